@@ -3,8 +3,6 @@
 use std::io;
 use std::path::Path;
 
-use crate::sweep::folder::FolderError;
-
 /// Exit codes of a command that stops early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
@@ -63,19 +61,5 @@ impl Failure {
 
     pub(crate) fn file(path: &Path, error: &io::Error) -> Failure {
         Failure::io(&path.display().to_string(), error)
-    }
-}
-
-impl From<FolderError> for Failure {
-    fn from(error: FolderError) -> Failure {
-        let exit = match &error {
-            FolderError::Differs { .. } | FolderError::Unnamed(_) => Exit::Usage,
-            FolderError::Io { .. }
-            | FolderError::Busy(_)
-            | FolderError::Manifest(_)
-            | FolderError::Grid(..)
-            | FolderError::Damaged { .. } => Exit::Io,
-        };
-        Failure { exit, text: error.to_string() }
     }
 }

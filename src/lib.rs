@@ -158,7 +158,11 @@ mod history;
 #[cfg(feature = "commands")]
 mod interrupt;
 #[cfg(feature = "commands")]
+mod maelstrom_rules;
+#[cfg(feature = "commands")]
 mod network_files;
+#[cfg(feature = "commands")]
+mod numbers;
 #[cfg(feature = "commands")]
 #[doc(hidden)]
 pub mod packets;

@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 use crate::base::hash::IndexMap;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
+use crate::results::exit_code;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::scenario::expect::valid_bounds;
@@ -25,6 +26,7 @@ mod load;
 mod map;
 pub(crate) mod network;
 pub(crate) mod node_logs;
+pub(crate) mod outcome;
 pub(crate) mod sentence;
 pub(crate) mod short;
 pub(crate) mod storm;
@@ -200,15 +202,6 @@ impl<'a> Report<'a> {
         limits.sort_unstable();
         limits.dedup();
         limits.into_iter().filter_map(|limit| Some((limit, times.within(limit).as_f64()?))).collect()
-    }
-}
-
-/// Returns the exit code of a command with this verdict.
-pub(crate) fn exit_code(verdict: Verdict) -> u8 {
-    match verdict {
-        Verdict::Pass => 0,
-        Verdict::Fail => 1,
-        Verdict::Unknown => 2,
     }
 }
 

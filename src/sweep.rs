@@ -29,11 +29,9 @@ pub mod shard;
 pub(crate) mod short_form;
 pub mod survey;
 pub mod table;
-mod tally;
 pub mod vary;
 
-pub(crate) use tally::format_excluded_rate;
-pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
+pub use crate::results::seed_stats::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
 
 // Names in earlier releases.
 #[doc(hidden)]

@@ -25,6 +25,7 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::run_command;
+use crate::report::outcome::find_cause;
 use crate::results::hunt_result::Finding;
 use crate::results::progress::{ProgressOutput, StatusLine, now};
 use crate::results::reach::{FaultGroup, list_effective_groups};
@@ -125,7 +126,7 @@ impl FailedRun {
     pub(super) fn new(scenario: Scenario, summary: &Summary) -> FailedRun {
         let faults = list_effective_groups(&scenario, summary);
         FailedRun {
-            cause: Cause::of_failure(&scenario, summary),
+            cause: find_cause(&scenario, summary),
             network_effects: name_network_effects(&faults, summary),
             faults,
             count: 1,
@@ -394,7 +395,7 @@ impl Examiner<'_> {
         shrunk.write_result?;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
-        let cause = Cause::of_failure(scenario, summary);
+        let cause = find_cause(scenario, summary);
         let mut faults = BTreeSet::new();
         for deviation in &scenario.deviations {
             // The shrinker also names messages that the scenario's own network has lost or duplicated.

@@ -20,9 +20,10 @@ use crate::deployment::{KnownFailure, REQUESTS};
 use crate::report::failures::{
     is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
 };
+use crate::report::outcome::{find_cause, to_outcome};
 use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::results::reach::list_effective_groups;
-use crate::results::tally::{Cause, KnownRun, KnownTally, RunOutcome};
+use crate::results::tally::{CountedEntry, KnownRun, KnownTally, RunOutcome};
 use crate::run::{Summary, explicit};
 use crate::scenario::Scenario;
 use crate::sim::fault::Fault;
@@ -87,7 +88,17 @@ impl Sorter {
 
     /// Returns the count of known failures before any run.
     pub(crate) fn to_empty_tally(self) -> KnownTally {
-        KnownTally::new(self.entries())
+        let to_counted = |entry: &KnownFailure| CountedEntry {
+            failure: entry.failure.clone(),
+            needs: entry.needs.clone(),
+            text: entry.text.as_ref().map(|pattern| pattern.0.as_str().to_owned()),
+            requests: entry.requests.clone(),
+            role: entry.role.clone(),
+            because: entry.because.clone(),
+            runs: 0,
+            first: None,
+        };
+        KnownTally { entries: self.entries().iter().map(to_counted).collect(), ..KnownTally::default() }
     }
 
     /// Returns the entries that describe a part of a problem, or else all of it, with their positions.
@@ -338,7 +349,7 @@ impl Sorting {
         entry.runs = 1;
         entry.first.get_or_insert_with(|| KnownRun {
             seed: run.scenario.seed,
-            message: Cause::of_failure(&run.scenario, &with_first_problem(&run.summary, position)).message,
+            message: find_cause(&run.scenario, &with_first_problem(&run.summary, position)).message,
         });
     }
 }
@@ -374,17 +385,17 @@ impl SortedRun {
     /// Returns the new failures. A missed bound is one, too.
     pub(crate) fn failures(&self) -> impl Iterator<Item = &ScenarioRun> {
         let has_failed =
-            |run: &&ScenarioRun| RunOutcome::new(&run.scenario, &run.summary).verdict == Verdict::Fail;
+            |run: &&ScenarioRun| to_outcome(&run.scenario, &run.summary).verdict == Verdict::Fail;
         std::iter::once(&self.first).chain(&self.further).filter(has_failed)
     }
 
     /// Returns the outcome of the run, in which only new failures count.
     pub(crate) fn to_outcome(&self) -> RunOutcome {
-        let to_cause = |run: &ScenarioRun| Cause::of_failure(&run.scenario, &run.summary);
+        let to_cause = |run: &ScenarioRun| find_cause(&run.scenario, &run.summary);
         RunOutcome {
             further_causes: self.further.iter().map(to_cause).collect(),
             known: self.known.clone(),
-            ..RunOutcome::new(&self.first.scenario, &self.first.summary)
+            ..to_outcome(&self.first.scenario, &self.first.summary)
         }
     }
 }

@@ -23,9 +23,9 @@ use crate::campaign::settings::event_budget::is_used_up;
 use crate::campaign::strategies::stress;
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
-use crate::report::warnings::WarningGroup;
+use crate::report::outcome::to_outcome;
 use crate::results::reach::{Reach, ReachCounter};
-use crate::results::tally::RunOutcome;
+use crate::results::tally::{RunOutcome, WarningGroup};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sim::{MultiObserver, Observer};
@@ -195,7 +195,7 @@ impl MeasuredRun {
             reach.steps = list_tried_steps(planned, &lock_driver(driver), summary);
         }
 
-        let mut outcome = RunOutcome::new(scenario, summary);
+        let mut outcome = to_outcome(scenario, summary);
         outcome.excuse_drawn_faults(scenario, summary, drawn_count);
         let has_own_faults = summary.faults.len() > scenario.faults.len() - drawn_count;
         if has_own_faults && reach.fault_count() > 0 {

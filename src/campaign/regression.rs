@@ -20,9 +20,10 @@ use crate::base::thread_pool::lock;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::packets::new_timeline;
+use crate::report::outcome::to_outcome;
 use crate::report::warnings::list_relevant;
 use crate::results::progress::{ProgressBar, ProgressOutput, now};
-use crate::results::tally::{RunOutcome, Tally};
+use crate::results::tally::Tally;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::sim::Observer;
@@ -139,7 +140,7 @@ fn try_neighbours(
         progress.show(made.min(planned), None);
 
         // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
-        let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
+        let mut outcome = to_outcome(&trial.scenario, &trial.summary);
         outcome.warnings.retain(|warning| {
             warning.kind.topic == WarningTopic::Nodes && !known_warnings.contains(&warning.kind)
         });

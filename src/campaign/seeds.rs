@@ -9,11 +9,11 @@ use super::scenario_run::ScenarioRun;
 use crate::failure::Failure;
 use crate::report::{Overridden, Report};
 use crate::results::progress::now;
+use crate::results::seed_stats::{FAULT_EVENTS, SeedOutcome};
 use crate::results::tally::{RunOutcome, SeedResults};
 use crate::scenario::Scenario;
 use crate::subject::require_start;
 use crate::sweep::columns::Column;
-use crate::sweep::{FAULT_EVENTS, SeedOutcome};
 use crate::workload::Verdict;
 
 /// A run of one seed.

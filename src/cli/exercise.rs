@@ -10,8 +10,8 @@ use crate::exercise::{Attempt, Exercise, FailedTrial, Grade, Grader, Solution, T
 use crate::interrupt::Interrupt;
 use crate::process::erase_workload;
 use crate::process::exercise::{run_in_real_time, run_in_virtual_time};
-use crate::report::exit_code;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
+use crate::results::exit_code;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::workload::Verdict;

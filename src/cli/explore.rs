@@ -235,7 +235,7 @@ pub(super) fn explore(
             counts.to_text(loaded.subject(), &loaded.scenario, &bounds, terminal)
         };
         print(out, &text)?;
-        return Ok(crate::report::exit_code(counts.verdict()));
+        return Ok(crate::results::exit_code(counts.verdict()));
     }
 
     let base = args.base_scenario(&loaded, &loaded.scenario);

@@ -333,7 +333,7 @@ fn to_exit_code(result: &HuntResult) -> u8 {
     if result.find_obstacle() == Some(Obstacle::NotDeterministic) {
         return NOT_DETERMINISTIC;
     }
-    crate::report::exit_code(result.verdict())
+    crate::results::exit_code(result.verdict())
 }
 
 /// Runs the file of each failure once more to log it, if anything is logged.

@@ -123,7 +123,7 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
         write_page(&report, &args.html)?;
     }
 
-    Ok(crate::report::exit_code(report.judgement.summary.verdict))
+    Ok(crate::results::exit_code(report.judgement.summary.verdict))
 }
 
 impl Args {

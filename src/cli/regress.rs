@@ -427,7 +427,7 @@ impl Regression<'_> {
         let message = format!("This file proves nothing: {reason}.");
         let case =
             Case { details: format!("{message}\n"), message, ..Case::new(name.to_owned(), Outcome::Unknown) };
-        Some(FileResult::without_run(case, crate::report::exit_code(Verdict::Unknown)))
+        Some(FileResult::without_run(case, crate::results::exit_code(Verdict::Unknown)))
     }
 
     /// Gives a file the verdict and the report of a run. `rows` follow the command that repeats it.

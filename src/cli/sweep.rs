@@ -22,6 +22,7 @@ use crate::campaign::save::sanitize_file_name;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
+use crate::report::outcome::to_outcome;
 use crate::report::short::describe_warning;
 use crate::report::terminal::{Terminal, join_facts};
 use crate::results::progress::now;
@@ -368,7 +369,7 @@ fn run_remaining(
         Ok(SweptRun {
             point_index,
             line,
-            outcome: RunOutcome::new(&scenario, &summary),
+            outcome: to_outcome(&scenario, &summary),
             elapsed: now() - started_at,
         })
     };

@@ -9,9 +9,9 @@ use super::scale::Scale;
 use super::words::{figure_label, format_duration};
 use crate::base::figure::{NEVER, Unit};
 use crate::base::time::Span;
+use crate::numbers::trim_decimal_zeros;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
-use crate::report::sentence::trim_decimal_zeros;
-use crate::sweep::Rate;
+use crate::results::seed_stats::Rate;
 use crate::sweep::columns::{Column, Quantiles};
 use crate::sweep::vary::last_segment;
 

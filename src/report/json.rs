@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::failures::split_failures;
 use super::{FORMAT, Report, difference, load, map, network};
 use crate::base::hash::IndexMap;
+use crate::report::outcome::find_cause;
 use crate::results::tally::Cause;
 use crate::run::{Stats, Summary};
 use crate::sim::ENGINE;
@@ -66,7 +67,7 @@ impl Report<'_> {
     fn list_findings(&self) -> Option<Vec<Value>> {
         self.scenario.system.as_ref()?;
         let to_json = |summary: &Summary| {
-            let Cause { identity, title, message, .. } = Cause::of_failure(self.scenario, summary);
+            let Cause { identity, title, message, .. } = find_cause(self.scenario, summary);
             json!({ "kind": title, "identity": identity, "message": message })
         };
         Some(split_failures(self.scenario, self.summary).iter().map(to_json).collect())

@@ -15,6 +15,10 @@ const MAX_NAMES_OF_FAILURE: usize = 12;
 /// Maximum length of a name in a short report, in characters.
 const MAX_NAME_CHARS: usize = 24;
 
+/// The warning that is added to a confidence interval if all runs have the same random graph.
+pub(crate) const SHARED_GRAPH: &str = "all seeds share one random graph, so intervals hold only for this graph; \
+     --set topology_seed=run draws one for each seed";
+
 /// Returns the rows for the short report of a pass.
 pub(super) fn short_rows(scenario: &Scenario) -> Vec<Row> {
     let mut rows: Vec<_> =

@@ -9,6 +9,7 @@ use super::storm::{count_by_name, count_faults};
 use crate::base::id::abbreviate_nodes;
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
+use crate::numbers::trim_decimal_zeros;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::Verdict;
 
@@ -190,11 +191,6 @@ pub(crate) fn format_duration(nanos: f64) -> String {
     let number = nanos / nanos_per_unit;
     let decimals = usize::from(number < 100.0) + usize::from(number < 10.0);
     format!("{} {unit}", trim_decimal_zeros(&format!("{number:.decimals$}")))
-}
-
-/// Removes trailing zeros after the decimal point: "1.50" becomes "1.5", and "2.00" becomes "2".
-pub(crate) fn trim_decimal_zeros(number: &str) -> &str {
-    if number.contains('.') { number.trim_end_matches('0').trim_end_matches('.') } else { number }
 }
 
 #[cfg(test)]

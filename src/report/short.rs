@@ -7,11 +7,12 @@
 use std::time::Duration;
 
 use super::Report;
-use super::terminal::{Row, Terminal, format_number, format_percent, join_facts};
+use super::terminal::{Row, Terminal, join_facts};
 use crate::base::figure::Unit;
 use crate::base::rounded::format_span;
 use crate::base::text::format_count;
 use crate::base::time::Span;
+use crate::numbers::{format_number, format_percent};
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
 

@@ -10,7 +10,6 @@ use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 use unicode_width::UnicodeWidthStr as _;
 
 use super::ColourMode;
-use super::sentence::trim_decimal_zeros;
 use crate::base::text::printable;
 use crate::run::Summary;
 use crate::workload::Verdict;
@@ -327,27 +326,6 @@ pub(crate) fn join_counts<const N: usize>(counts: [(u64, &str); N]) -> String {
     join_facts(counts.iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!("{count} {words}")))
 }
 
-/// Formats a number with three significant digits, or with all digits before the decimal point: "0.0123",
-/// "71.7", "1830".
-pub(crate) fn format_number(number: f64) -> String {
-    if number == 0.0 || !number.is_finite() {
-        return number.abs().to_string();
-    }
-    let decimals = (2.0 - libm::floor(libm::log10(number.abs()))).max(0.0) as usize;
-    trim_decimal_zeros(&format!("{number:.decimals$}")).to_owned()
-}
-
-/// Formats a share from 0 to 1 as a percentage: "3.7 %". A share below 1 gets enough digits to differ from
-/// "100 %".
-pub(crate) fn format_percent(share: f64) -> String {
-    let percent = 100.0 * share;
-    if percent > 99.9 && percent < 100.0 {
-        let decimals = -libm::floor(libm::log10(100.0 - percent)) as usize;
-        return format!("{} %", trim_decimal_zeros(&format!("{percent:.decimals$}")));
-    }
-    format!("{} %", format_number(percent))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -374,13 +352,5 @@ mod tests {
         let expected = "FAIL  a value is missing on one of\n      the five nodes\n\n  messages  \\u{1b}[2J is only text,\n            \
                         and it is wrapped\n  rerun     rumormill run a-file-with-a-long-name.json\n";
         assert_eq!(screen.finish(), expected);
-    }
-
-    #[test]
-    fn numbers_have_three_significant_digits() {
-        let numbers = [0.0, 0.012345, 71.66, 99.96, 1830.4, -2.5].map(format_number);
-        assert_eq!(numbers, ["0", "0.0123", "71.7", "100", "1830", "-2.5"]);
-        let shares = [0.0, 0.03699, 0.2, 0.999, 0.99996, 1.0].map(format_percent);
-        assert_eq!(shares, ["0 %", "3.7 %", "20 %", "99.9 %", "99.996 %", "100 %"]);
     }
 }

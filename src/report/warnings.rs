@@ -4,20 +4,13 @@
 use rumormill_core::internal::{WarningKind, WarningTopic};
 
 use crate::base::hash::IndexMap;
+use crate::results::tally::WarningGroup;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
 /// Maximum number of kinds of warnings in the text report.
 /// It only stops a flood, since warnings can quote a node.
 const MAX_KINDS: usize = 100;
-
-/// The warnings of a run that are of one kind.
-#[derive(Clone, Debug)]
-pub(crate) struct WarningGroup {
-    pub(crate) kind: WarningKind,
-    /// The first warning, and how many more there are.
-    pub(crate) text: String,
-}
 
 /// Returns the warnings of a run by kind, in the order of their first occurrence.
 pub(super) fn group(summary: &Summary) -> Vec<WarningGroup> {

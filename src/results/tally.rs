@@ -10,7 +10,7 @@ use rumormill_core::internal::{FaultCoverage, Forgiven};
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::{IndexMap, hash_of};
-use crate::sweep::{SeedOutcome, SeedStats};
+use crate::results::seed_stats::{SeedOutcome, SeedStats};
 use crate::workload::Verdict;
 
 mod known;
@@ -18,7 +18,7 @@ mod outcome;
 mod verdict_count;
 
 pub(crate) use known::{CountedEntry, KnownRun, KnownTally};
-pub(crate) use outcome::{Cause, RunOutcome};
+pub(crate) use outcome::{Cause, RunOutcome, WarningGroup};
 pub(crate) use verdict_count::VerdictCount;
 
 /// Maximum number of kinds of warnings, and of failures, that are counted apart.
@@ -203,7 +203,6 @@ mod tests {
     use rumormill_core::internal::{WarningKind, WarningTopic};
 
     use super::*;
-    use crate::report::warnings::WarningGroup;
 
     fn outcome(verdict: Verdict, identity: &str) -> RunOutcome {
         RunOutcome {

@@ -4,18 +4,14 @@ use rumormill_core::internal::round_up;
 
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
-use super::tally::format_excluded_rate;
 use super::vary::Point;
 use crate::base::hash::IndexSet;
 use crate::base::text::format_bytes;
+use crate::numbers::format_number;
 use crate::report::sentence::format_duration;
-use crate::report::terminal::format_number;
+use crate::results::seed_stats::format_excluded_rate;
 use crate::scenario::{Scenario, TopologySeed};
 use crate::workload::Verdict;
-
-/// The warning that is added to a confidence interval if all runs have the same random graph.
-pub(crate) const SHARED_GRAPH: &str = "all seeds share one random graph, so intervals hold only for this graph; \
-     --set topology_seed=run draws one for each seed";
 
 /// The figure by which settings are compared for speed.
 const TYPICAL_LATENCY: &str = "time_to_all_p50";

@@ -5,7 +5,6 @@
 
 use std::ops::Range;
 
-use super::answer::SHARED_GRAPH;
 use super::columns::{Column, Quantiles};
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD, SaveOutcome};
 use super::manifest::format_seeds;
@@ -14,7 +13,7 @@ use super::table::{Cell, Table};
 use super::vary::{Point, label};
 use crate::base::figure::Unit;
 use crate::base::text::{format_bytes, format_count, printable};
-use crate::report::network::describe_estimates;
+use crate::report::network::{SHARED_GRAPH, describe_estimates};
 use crate::report::short::format_figure;
 use crate::report::terminal::{self, Screen, Style, Terminal, join_facts};
 use crate::scenario::expect::valid_bounds;

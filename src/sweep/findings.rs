@@ -5,7 +5,6 @@
 
 use std::fmt::Write as _;
 
-use super::answer::SHARED_GRAPH;
 use super::columns::{Quantiles, distributions};
 use super::manifest::{Manifest, format_seeds};
 use super::survey::{Row, SweepSummary};
@@ -14,7 +13,7 @@ use super::vary::{Point, label, last_segment};
 use crate::base::figure::NEVER;
 use crate::base::text::{format_count, printable, shell_word};
 use crate::base::time::Span;
-use crate::report::network::describe_estimates;
+use crate::report::network::{SHARED_GRAPH, describe_estimates};
 use crate::report::verbose::{command_row, paragraph, row};
 use crate::scenario::Scenario;
 use crate::sim::ENGINE;

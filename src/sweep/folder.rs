@@ -16,6 +16,7 @@ use super::run_reader::RunReader;
 use super::vary::{Point, VaryError};
 use crate::atomic_file;
 use crate::base::text::decode::to_utf8;
+use crate::failure::{Exit, Failure};
 use crate::scenario::document::ScenarioError;
 use crate::sim::ENGINE;
 
@@ -80,6 +81,20 @@ pub enum FolderError {
         /// The run that is expected on this line.
         run: String,
     },
+}
+
+impl From<FolderError> for Failure {
+    fn from(error: FolderError) -> Failure {
+        let exit = match &error {
+            FolderError::Differs { .. } | FolderError::Unnamed(_) => Exit::Usage,
+            FolderError::Io { .. }
+            | FolderError::Busy(_)
+            | FolderError::Manifest(_)
+            | FolderError::Grid(..)
+            | FolderError::Damaged { .. } => Exit::Io,
+        };
+        Failure { exit, text: error.to_string() }
+    }
 }
 
 pub(super) fn io_error(context: impl Display) -> impl FnOnce(std::io::Error) -> FolderError {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
-use super::tally::Rate;
+use crate::results::seed_stats::Rate;
 use crate::results::tally::VerdictCount;
 use crate::workload::Verdict;
 

@@ -101,7 +101,7 @@ pub(super) fn print_report(
     let annotations =
         Annotations { note: &text, extra_html: &section(&results, durations), ..Annotations::default() };
     rerun_for_page(protocol, scenario, Overridden::Yes, &replay, annotations, html)?;
-    Ok(crate::report::exit_code(verdict(scope, &results)))
+    Ok(crate::results::exit_code(verdict(scope, &results)))
 }
 
 /// Returns fail if a run breaks the protocol, and pass if it is known that none does.

@@ -32,7 +32,7 @@ pub(super) fn exit_code(results: &[FileResult]) -> u8 {
 fn verdict(results: &[FileResult]) -> Verdict {
     let runs = results.len() as u64;
     let failures =
-        results.iter().filter(|result| result.exit_code == crate::report::exit_code(Verdict::Fail)).count()
+        results.iter().filter(|result| result.exit_code == crate::results::exit_code(Verdict::Fail)).count()
             as u64;
     VerdictCount { runs, failures, unknown: runs - failures - count(results, Outcome::Pass) as u64 }.verdict()
 }

@@ -12,6 +12,7 @@ use crate::campaign::scenario_run::ScenarioRun;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::progress::progress_output;
 use crate::cli::{Failure, print, shrink};
+use crate::report::outcome::find_cause;
 use crate::report::short::known::add_entry;
 use crate::report::short::{Findings, describe_further_failure};
 use crate::report::terminal::{Row, Screen};
@@ -67,7 +68,7 @@ impl VirtualTest<'_> {
 }
 
 fn to_cause(failure: &ScenarioRun) -> Cause {
-    Cause::of_failure(&failure.scenario, &failure.summary)
+    find_cause(&failure.scenario, &failure.summary)
 }
 
 fn to_entry(subject: Subject, failure: &ScenarioRun) -> Option<String> {

@@ -21,21 +21,22 @@ use crate::cli::early_stop::CoveredSeeds;
 use crate::cli::page::{Annotations, RunPage, rerun_for_page};
 use crate::cli::progress::progress_output;
 use crate::cli::{CliResult, Failure, extend_json, load, print};
+use crate::report::network::SHARED_GRAPH;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::report::verbose::{command_row, paragraph, row};
-use crate::report::{Overridden, Report, exit_code};
+use crate::report::{Overridden, Report};
+use crate::results::exit_code;
 use crate::results::progress::now;
+use crate::results::seed_stats::{FAULT_EVENTS, Rate, SeedStats};
 use crate::results::tally::{CountedFailure, CountedWarning, SeedResults};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::subject::Subject;
-use crate::sweep::answer::SHARED_GRAPH;
 use crate::sweep::columns::{Quantiles, distributions, in_json};
 use crate::sweep::manifest::format_seeds;
-use crate::sweep::{FAULT_EVENTS, Rate, SeedStats};
 use crate::watch::transcript::Window;
 
 pub(super) fn test(

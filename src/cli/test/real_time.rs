@@ -31,7 +31,8 @@ use crate::process::{
 };
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
-use crate::report::{Overridden, Report, exit_code};
+use crate::report::{Overridden, Report};
+use crate::results::exit_code;
 use crate::results::progress::now;
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};

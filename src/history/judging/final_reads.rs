@@ -10,7 +10,7 @@ use crate::base::value::Value;
 use crate::history::pairing::to_members;
 use crate::history::requests::{Recorded, Translation, translate};
 use crate::history::{History, HistoryError};
-use crate::report::difference::missing_rule;
+use crate::maelstrom_rules::missing_rule;
 use crate::run::Summary;
 use crate::workload::{Entry, EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
 

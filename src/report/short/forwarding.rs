@@ -8,7 +8,8 @@ use crate::base::text::{format_count, format_thousands};
 use crate::epidemic::exact::Work;
 use crate::epidemic::monte_carlo::trials_on_graph;
 use crate::epidemic::{Mode, Sender, Setting, answer_within};
-use crate::report::terminal::{Row, format_percent};
+use crate::numbers::format_percent;
+use crate::report::terminal::Row;
 use crate::run::Summary;
 
 /// The share of lost values at which a fanout counts as sufficient.

@@ -12,7 +12,8 @@ use crate::base::rounded::format_span;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
-use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
+use crate::numbers::format_percent;
+use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::results::hunt_result::{
     Calibrated, Divergence, Finding, HuntResult, MIN_RUNS_OF_RUST_NODES, Obstacle,
 };

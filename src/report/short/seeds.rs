@@ -10,14 +10,14 @@ use super::pass::{Pass, forgiven_row};
 use super::{describe_cost, describe_subject, format_figure};
 use crate::base::text::format_count;
 use crate::report::network;
+use crate::report::network::SHARED_GRAPH;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::system;
 use crate::report::terminal::{Row, Terminal, join_facts};
+use crate::results::column::{Column, Quantiles};
+use crate::results::seed_stats::{FAULT_EVENTS, SeedStats, format_excluded_rate};
 use crate::results::tally::{CountedFailure, SeedResults};
 use crate::scenario::Scenario;
-use crate::sweep::answer::SHARED_GRAPH;
-use crate::sweep::columns::{Column, Quantiles};
-use crate::sweep::{FAULT_EVENTS, SeedStats, format_excluded_rate};
 use crate::workload::Verdict;
 
 /// Maximum number of failing seeds that are named.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::deployment::KnownFailure;
 use crate::results::reach::FaultGroup;
 
 /// The known failures of some runs.
@@ -52,21 +51,6 @@ pub(crate) struct KnownRun {
 }
 
 impl KnownTally {
-    /// Returns the tally before any run.
-    pub(crate) fn new(entries: &[KnownFailure]) -> KnownTally {
-        let to_counted = |entry: &KnownFailure| CountedEntry {
-            failure: entry.failure.clone(),
-            needs: entry.needs.clone(),
-            text: entry.text.as_ref().map(|pattern| pattern.0.as_str().to_owned()),
-            requests: entry.requests.clone(),
-            role: entry.role.clone(),
-            because: entry.because.clone(),
-            runs: 0,
-            first: None,
-        };
-        KnownTally { entries: entries.iter().map(to_counted).collect(), ..KnownTally::default() }
-    }
-
     /// Returns the faults that took effect, but after which no run was judged in full.
     pub(crate) fn list_never_judged(&self) -> BTreeSet<FaultGroup> {
         &self.unjudged_faults - &self.judged_faults

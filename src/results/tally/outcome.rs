@@ -3,20 +3,16 @@
 use std::collections::BTreeSet;
 
 use rumormill_core::internal::{
-    FaultCoverage, FaultEffect, Forgivable, Forgiven, WarningKind, WrongWrites, count_forgiven,
-    fault_coverage, fault_effects, identify_failure, list_untried_paths, list_wrong_writes,
+    FaultCoverage, FaultEffect, Forgiven, WarningKind, WrongWrites, fault_effects,
 };
 
 use super::KnownTally;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::report::failures::list_failed_servers;
-use crate::report::warnings::{self, WarningGroup};
-use crate::report::{Overridden, Report, storm};
 use crate::results::reach::FaultGroup;
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, NemesisKind};
+use crate::sim::fault::Fault;
 use crate::workload::Verdict;
 
 /// The verdict, the warnings and the faults of a run.
@@ -59,80 +55,15 @@ pub(crate) struct Cause {
     pub(crate) message: String,
 }
 
-impl Cause {
-    /// Returns the cause of a run that fails: its first problem, or else an expectation that it misses.
-    pub(crate) fn of_failure(scenario: &Scenario, summary: &Summary) -> Cause {
-        let report = Report::new(scenario, summary, Overridden::Yes, "");
-        let problem = summary.problems.first();
-        let quote = problem.and_then(|problem| summary.programs.quotes_of(problem).first().copied());
-        let words = problem.and_then(|problem| summary.programs.identity_of(&problem.kind));
-        Cause {
-            identity: identify_failure(scenario, summary).unwrap_or_default(),
-            title: report.name_problem(),
-            words: words.map(str::to_owned),
-            kind: problem.map(|problem| problem.kind.to_string()).unwrap_or_default(),
-            log: quote.map(|quote| quote.lines.clone()).unwrap_or_default(),
-            servers: problem
-                .map(|problem| list_failed_servers(summary, problem).to_vec())
-                .unwrap_or_default(),
-            wrong_writes: problem.map(|problem| list_wrong_writes(summary, problem)).unwrap_or_default(),
-            message: report.describe_cause(),
-        }
-    }
+/// The warnings of a run that are of one kind.
+#[derive(Clone, Debug)]
+pub(crate) struct WarningGroup {
+    pub(crate) kind: WarningKind,
+    /// The first warning, and how many more there are.
+    pub(crate) text: String,
 }
 
 impl RunOutcome {
-    pub(crate) fn new(scenario: &Scenario, summary: &Summary) -> RunOutcome {
-        let report = Report::new(scenario, summary, Overridden::Yes, "");
-        let verdict = match summary.verdict {
-            Verdict::Pass if !report.unmet_expectations().is_empty() => Verdict::Fail,
-            verdict => verdict,
-        };
-
-        let cause = match verdict {
-            Verdict::Pass => Cause::default(),
-            Verdict::Fail => Cause::of_failure(scenario, summary),
-            Verdict::Unknown => {
-                Cause { message: report.explain_unknown(), ..Cause::of_failure(scenario, summary) }
-            }
-        };
-
-        // If each seed draws its own kinds, some often do nothing.
-        // The tally says which have done nothing in all runs.
-        let mut kinds = scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds);
-        let mut warnings = warnings::list_relevant(summary);
-        if kinds.any(|kind| matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive)) {
-            warnings.retain(|warning| !warning.kind.is_about_drawn_kind);
-        }
-
-        let mut fault_kinds = IndexMap::default();
-        let mut fault_groups = BTreeSet::new();
-        for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
-            *fault_kinds.entry(storm::name_in_plural(&fault.fault)).or_default() |=
-                effect == FaultEffect::TookEffect;
-            if effect == FaultEffect::TookEffect {
-                fault_groups.insert(FaultGroup::with_length(fault));
-            }
-        }
-
-        let mut forgiven = count_forgiven(summary);
-        forgiven.add(Forgivable::Exit, summary.programs.excused_exits.len());
-
-        RunOutcome {
-            seed: scenario.seed,
-            verdict,
-            cause,
-            further_causes: Vec::new(),
-            known: KnownTally::default(),
-            warnings,
-            forgiven,
-            fault_kinds,
-            fault_groups,
-            coverage: fault_coverage(summary, scenario),
-            untried_paths: list_untried_paths(scenario, summary),
-        }
-    }
-
     /// Treats the last faults of the scenario's list like those of a swarm: the tally says if their kind has
     /// done nothing in all runs.
     pub(crate) fn excuse_drawn_faults(&mut self, scenario: &Scenario, summary: &Summary, drawn_count: usize) {

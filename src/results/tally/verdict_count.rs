@@ -4,7 +4,7 @@
 //! Every command that runs many seeds, or reads their results, concludes from this count.
 //! A run with an unknown verdict is no failure.
 
-use crate::sweep::{Rate, format_excluded_rate};
+use crate::results::seed_stats::{Rate, format_excluded_rate};
 use crate::workload::Verdict;
 
 /// The verdicts of many runs.

@@ -6,8 +6,8 @@ use std::fmt;
 
 use rumormill_core::internal::round_up;
 
-use super::columns::Column;
-use crate::report::terminal::format_percent;
+use super::column::Column;
+use crate::numbers::format_percent;
 use crate::results::tally::VerdictCount;
 use crate::run::Summary;
 use crate::workload::{Metric, Verdict};
@@ -141,7 +141,7 @@ impl SeedStats {
     /// Returns the exit code of the command: 0 if all seeds pass, 1 if any fails, 2 if none fails but a
     /// verdict is unknown.
     pub fn exit_code(&self) -> u8 {
-        crate::report::exit_code(self.verdicts().verdict())
+        crate::results::exit_code(self.verdicts().verdict())
     }
 }
 
