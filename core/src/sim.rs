@@ -53,10 +53,10 @@ mod client_requests;
 pub mod client_sessions;
 
 // Faults: planned ones, and those that respond to the run.
+mod active_faults;
 pub(crate) mod aimed_faults;
 pub mod deviations;
 pub mod fault;
-mod faults;
 pub(crate) mod reactive;
 pub(crate) mod script;
 pub(crate) mod step;
@@ -78,6 +78,7 @@ mod maelstrom;
 
 pub use crate::node::client_hosts::PacketHost;
 pub use crate::node::file_operation::{FileCall, FileOperation};
+pub use active_faults::injection::InjectionPoint;
 pub(crate) use client::outcomes;
 pub use client::pacing::Pace;
 pub use client::when_busy::WhenBusy;
@@ -86,7 +87,6 @@ pub use counters::Counters;
 pub use digest::Digest;
 pub use disk::{DiskConfig, DiskCounters};
 pub use event::{Cause, Envelope, TraceEvent};
-pub use faults::injection::InjectionPoint;
 pub(crate) use guards::handler_status;
 pub use guards::serialization_check::SerializationCheck;
 pub(crate) use guards::timer_storm::has_too_many_timers;
@@ -97,6 +97,8 @@ pub use setup::Setup;
 #[cfg(all(unix, feature = "cli"))]
 pub use setup::size_and_absent;
 
+use active_faults::FaultSchedule;
+use active_faults::injection::FaultInjector;
 use backlog::Backlogs;
 use bandwidth::SendQueues;
 use client::Clients;
@@ -106,8 +108,6 @@ use deliverer::Deliverers;
 use digest::RunningDigest;
 use disk::Disks;
 use disk::file_faults::NodeFiles;
-use faults::FaultSchedule;
-use faults::injection::FaultInjector;
 use guards::handler_status::HandlerStatus;
 use guards::livelock::LivelockCheck;
 use handlers::NodeEnvironment;

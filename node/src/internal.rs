@@ -33,8 +33,8 @@ use crate::node::{Context, Node, QueuedEffect};
 pub use crate::node::{streams, tcp};
 
 pub mod files {
-    pub use crate::node::files::order::{OrderedEffects, offer_sync_timer, pin_calls};
-    pub use crate::node::files::{
+    pub use crate::node::file_support::order::{OrderedEffects, offer_sync_timer, pin_calls};
+    pub use crate::node::file_support::{
         FileDisk, PREVENTED, Root, Scope, count_calls, enter, has_files, has_waiting_writers, wait_for_calls,
         wake_tasks,
     };

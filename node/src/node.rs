@@ -26,7 +26,7 @@ mod effect;
 mod error;
 #[doc(hidden)]
 pub mod file_operation;
-pub(crate) mod files;
+pub(crate) mod file_support;
 #[cfg(feature = "fs")]
 pub mod fs;
 mod host;
@@ -73,7 +73,7 @@ pub use durability::SyncRequest;
 pub use effect::Effect;
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
-pub use files::Files;
+pub use file_support::Files;
 #[doc(hidden)]
 pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
 pub use input::Call;

@@ -10,11 +10,11 @@ use rumormill_core::internal::script::Rest;
 use rumormill_core::internal::{Forgivable, is_lost_to_wipes};
 
 use super::hunt_setup::Hunt;
-use super::planning::planner::{Measurements, Planner};
-use super::planning::strategy::{Refusal, Strategy};
-use super::planning::{Basis, PlannedRun, placement};
 use super::settings::{NodeKind, Settings};
 use super::strategies::{self, lasting_outages, nemesis, steps, stress, swarm};
+use super::strategy_parts::planner::{Measurements, Planner};
+use super::strategy_parts::strategy::{Refusal, Strategy};
+use super::strategy_parts::{Basis, PlannedRun, placement};
 use crate::base::hash::stable_hash;
 use crate::failure::Failure;
 use crate::results::hunt_result::{Calibrated, HuntResult, NotTried};

@@ -1,10 +1,10 @@
-//! The [strategies](super::planning::strategy) of a hunt without walks, such as one of programs.
+//! The [strategies](super::strategy_parts::strategy) of a hunt without walks, such as one of programs.
 //!
 //! Failovers, stress runs, client pauses, resumed actions and runs of one kind add little on planted bugs.
 //! They stay because each has been the first to find a published failure of a real server.
 
-use super::planning::planner::Planner;
-use super::planning::strategy::Offer;
+use super::strategy_parts::planner::Planner;
+use super::strategy_parts::strategy::Offer;
 
 mod acknowledgements;
 mod actions;

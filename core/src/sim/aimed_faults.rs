@@ -61,7 +61,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 }
 
-impl super::faults::FaultSchedule {
+impl super::active_faults::FaultSchedule {
     /// Counts a sync or stall of `node` that lasts from `now` to `due`, and fires an aimed fault if one has
     /// waited for it.
     ///

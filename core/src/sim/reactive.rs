@@ -5,10 +5,10 @@
 //! that lists them has the same run.
 
 use super::Sim;
+use super::active_faults::FaultSchedule;
+use super::active_faults::untouched::untouched_faults;
 use super::fault::Fault;
 use super::fault::TransitionKind::{Begin, End};
-use super::faults::FaultSchedule;
-use super::faults::untouched::untouched_faults;
 use super::network::Network;
 use super::observer::AttachedObserver;
 use super::script::driver::{Reaction, SharedDriver, lock_driver};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::files::PREVENTED;
+use super::file_support::PREVENTED;
 use crate::base::text::format_thousands;
 
 crate::identifiers! {

@@ -7,8 +7,8 @@ use std::hash::Hash;
 
 use super::adapters::HostKind;
 use super::file_operation::FileOperation;
-use super::files::has_files;
-use super::files::order::FileOrder;
+use super::file_support::has_files;
+use super::file_support::order::FileOrder;
 use super::kernel::ThreadStall;
 use super::log::{LogQueue, NoteSink};
 use super::rare_paths::SwitchSlot;

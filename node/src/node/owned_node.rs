@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::Node;
-use super::files::{Root, Scope, enter, has_files};
+use super::file_support::{Root, Scope, enter, has_files};
 
 /// A node whose destructor may panic after a handler has, for example on a poisoned lock.
 pub(super) struct OwnedNode<N> {

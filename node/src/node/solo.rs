@@ -9,7 +9,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
-use crate::node::files::FileDisk;
+use crate::node::file_support::FileDisk;
 use crate::node::log::{LogLine, LogQueue};
 use crate::node::owned_node::OwnedNode;
 use crate::node::program_disks::DataLoss;

@@ -5,9 +5,9 @@ use rumormill_core::internal::{Lookahead, with_abandonment};
 
 use crate::campaign::hunt_setup::Hunt;
 use crate::campaign::measured_run::MeasuredRun;
-use crate::campaign::planning::planner::separate_steps;
 use crate::campaign::settings::Settings;
 use crate::campaign::settings::event_budget::EventBudget;
+use crate::campaign::strategy_parts::planner::separate_steps;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::results::progress::now;

@@ -6,7 +6,7 @@
 use rumormill_core::internal::script::{Absence, Effect, ObservedPair, TaskClass};
 use rumormill_core::internal::{Driver, FaultEffect, FiredFault, count_restarts, fault_effects};
 
-use crate::campaign::planning::PlannedRun;
+use crate::campaign::strategy_parts::PlannedRun;
 use crate::deployment::UPGRADE;
 use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::Summary;

@@ -7,12 +7,12 @@ use rumormill_core::internal::plan::{Case, MAX_SIZE_KEY, Omission, Plan, Scenari
 use rumormill_core::internal::{LastingOutage, OpenSettings, WarningKind};
 
 use crate::base::id::abbreviate_nodes;
-use crate::campaign::planning::PlannedRun;
-use crate::campaign::planning::planner::{Planner, TimedScenario};
-use crate::campaign::planning::strategy::{Refusal, require};
 use crate::campaign::save::has_key;
 use crate::campaign::settings::NodeKind;
 use crate::campaign::settings::kinds;
+use crate::campaign::strategy_parts::PlannedRun;
+use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
+use crate::campaign::strategy_parts::strategy::{Refusal, require};
 use crate::results::hunt_result::NotTried;
 use crate::results::tally::WarningGroup;
 use crate::run::Protocol;

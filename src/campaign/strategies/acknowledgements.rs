@@ -7,7 +7,7 @@
 use rumormill_core::internal::script::{Cue, Effect, Line, Mark, Rest, Round, Script, Target, scale};
 
 use crate::base::time::Span;
-use crate::campaign::planning::{Basis, PlannedRun};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::sim::fault::{DiskFault, FaultKind, NemesisKind};
 use crate::sim::network::Latency;
 

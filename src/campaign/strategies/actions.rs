@@ -14,10 +14,10 @@ use rumormill_core::internal::script::{
 use super::restarts::{to_action_line, to_interruption};
 use crate::base::rng::Key;
 use crate::base::time::Span;
-use crate::campaign::planning::planner::{Planner, TimedScenario};
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
+use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 

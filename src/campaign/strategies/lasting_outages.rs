@@ -5,10 +5,10 @@ use rumormill_core::internal::plan::Turn;
 use rumormill_core::internal::{LastingOutage, OutageChoice};
 
 use super::nemesis;
-use crate::campaign::planning::planner::{Planner, TimedScenario};
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
+use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::run::Protocol;
 
 pub(in crate::campaign) const NAME: &str = "lasting outages";

@@ -3,11 +3,11 @@
 
 use rumormill_core::internal::plan::Turn;
 
-use crate::campaign::planning::placement::place_around_faults;
-use crate::campaign::planning::planner::Planner;
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
+use crate::campaign::strategy_parts::placement::place_around_faults;
+use crate::campaign::strategy_parts::planner::Planner;
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::{Nemesis, NemesisKind};
 

@@ -4,11 +4,11 @@
 use rumormill_core::internal::plan::Turn;
 use rumormill_core::internal::{Drawn, KindRow};
 
-use crate::campaign::planning::planner::Planner;
-use crate::campaign::planning::series::take_in_turn;
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
+use crate::campaign::strategy_parts::planner::Planner;
+use crate::campaign::strategy_parts::series::take_in_turn;
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 

@@ -19,11 +19,11 @@ use rumormill_core::internal::script::{
 use super::acknowledgements;
 use crate::base::rng::{Key, Stream};
 use crate::base::time::Span;
-use crate::campaign::planning::planner::{Planner, TimedScenario};
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
 use crate::campaign::settings::NodeKind;
+use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::Protocol;
 

@@ -4,12 +4,12 @@
 use rumormill_core::internal::plan::{BATCH_SIZES, Turn};
 
 use crate::base::time::Span;
-use crate::campaign::planning::planner::{Planner, TimedScenario};
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
 use crate::campaign::save::has_key;
 use crate::campaign::settings::LatencyShape;
+use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::failure::Failure;
 use crate::results::stress;
 use crate::run::Protocol;

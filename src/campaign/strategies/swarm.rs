@@ -4,14 +4,14 @@ use rumormill_core::internal::plan::Turn;
 
 use super::acknowledgements;
 use crate::base::rng::Key;
-use crate::campaign::planning::planner::Planner;
-use crate::campaign::planning::series::{
+use crate::campaign::settings::NodeKind;
+use crate::campaign::strategy_parts::planner::Planner;
+use crate::campaign::strategy_parts::series::{
     causes_restarts, draw_faults, draw_series, list_lasting, take_in_turn,
 };
-use crate::campaign::planning::size::Size;
-use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
-use crate::campaign::planning::{Basis, PlannedRun};
-use crate::campaign::settings::NodeKind;
+use crate::campaign::strategy_parts::size::Size;
+use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::deployment::DEFAULT_SETTLE;
 use crate::run::Protocol;
 use crate::sim::fault::{Fault, NemesisKind};

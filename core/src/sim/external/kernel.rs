@@ -3,8 +3,8 @@
 use crate::base::id::NodeId;
 use crate::node::kernel::{KernelEvent, ThreadStall};
 use crate::node::{Context, EventOf, Node, Source};
+use crate::sim::active_faults::untouched::Contact;
 use crate::sim::fault::Activity;
-use crate::sim::faults::untouched::Contact;
 use crate::sim::handlers::ONE_HANDLER;
 use crate::sim::host::NodeState;
 use crate::sim::{Sim, TraceEvent};

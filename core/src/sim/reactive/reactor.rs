@@ -14,10 +14,10 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::Node;
+use crate::sim::active_faults::FaultSchedule;
 use crate::sim::fault::program::program_fault;
 use crate::sim::fault::scope::FaultScope;
 use crate::sim::fault::{Fault, FaultKind, Nemesis};
-use crate::sim::faults::FaultSchedule;
 use crate::sim::{Setup, TraceEvent};
 use crate::workload::{Phase, ReadOrWrite};
 

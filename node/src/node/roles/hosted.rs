@@ -2,7 +2,7 @@
 
 use super::list::RoleList;
 use crate::base::hash::hash_of;
-use crate::node::files::has_files;
+use crate::node::file_support::has_files;
 use crate::node::library::wrappers::has_inexact_hash;
 use crate::node::{Context, Effect, EffectOf, Node, Outbox, QueuedEffect, SyncRequest};
 

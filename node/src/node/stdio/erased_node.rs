@@ -9,7 +9,7 @@ use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
 use crate::node::driver::{Action, Driver};
-use crate::node::files::{Root, enter};
+use crate::node::file_support::{Root, enter};
 use crate::node::log::LogLine;
 use crate::node::missing_durable::detect_missing_durable;
 use crate::node::roles::layout::{RoleLayout, show_role_names};

@@ -9,7 +9,7 @@ use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
 use crate::node::adapters::DetachedContext;
-use crate::node::files::wait_for_calls;
+use crate::node::file_support::wait_for_calls;
 use crate::node::tcp::{Connection, Failure, Flow, MAX_SEGMENT_BYTES, Phase, Slot};
 use crate::node::{Context, Node};
 

@@ -8,7 +8,7 @@ use super::pairs::Aim;
 use crate::base::id::NodeId;
 use crate::base::rng::Stream;
 use crate::base::time::{Offset, Span};
-use crate::campaign::planning::planner::Planner;
+use crate::campaign::strategy_parts::planner::Planner;
 use crate::sim::fault::FaultKind;
 
 /// The size of a small step, and the bounds of a large one, in seconds.

@@ -13,7 +13,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
 use crate::base::time::Span;
-use crate::campaign::planning::planner::Planner;
+use crate::campaign::strategy_parts::planner::Planner;
 use crate::results::step_coverage::StepFault;
 use crate::scenario::Scenario;
 use crate::sim::fault::{FaultKind, NemesisKind};
