@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use clap::builder::Resettable;
 use rumormill_core::internal::plan::SEEDS_PER_SHARD;
-use rumormill_core::internal::{DiagramStyle, IS_OPTIMISED};
+use rumormill_core::internal::{DiagramStyle, IS_OPTIMISED, Timeline};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::NOT_DETERMINISTIC;
 use super::early_stop::StopArgs;
 use super::experiment::{command_for_part, command_from_seed, optimised_command};
-use super::load::{self, Overrides, RANDOM_SEED};
+use super::load::{self, LoadedScenario, Overrides, RANDOM_SEED};
 use super::log_options::LogArgs;
 use super::program::ExternalProgramArgs;
 use super::progress::progress_output;
@@ -43,7 +43,7 @@ use crate::results::hunt_result::{HuntResult, Obstacle};
 use crate::results::progress::{StatusLine, now};
 use crate::results::tally::Cause;
 use crate::results::traffic::describe_unfinished_traffic;
-use crate::run::QuietPanics;
+use crate::run::{QuietPanics, Summary};
 use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
 
@@ -140,38 +140,10 @@ fn run_hunt(
     let _folder = args.program.is_given().then(EarlyFolder::create);
     let protocols = &*args.program.apply_to(built_in)?;
 
-    let mut settings = args.to_settings(protocols)?;
-    let load = |settings: &Settings| {
-        let mut overrides = Overrides { seed: Some(0), ..args.overrides.clone() };
-        overrides.set.retain(|change| {
-            if is_change_of_nemesis(change) { !settings.faults.kinds.is_empty() } else { args.file.is_none() }
-        });
-        load_settings(protocols, settings, &overrides)
-    };
-
-    if !settings.replaced_keys.is_empty() {
-        let mut with_nemesis = settings.clone();
-        with_nemesis.faults.kinds = kinds::with_strategy(with_nemesis.faults.kinds);
-        settings.merge_replaced(&load(&with_nemesis)?.scenario);
-    }
-
-    let named_kinds = settings.faults.kinds.clone();
-    // Without a strategy, this kind needs a long `--time-limit`. The plan chooses one.
-    if named_kinds.contains(&NemesisKind::LongOutage) {
-        settings.faults.kinds = kinds::with_strategy(named_kinds.clone());
-    }
-
-    let loaded = load(&settings)?;
-    let is_maelstrom_node =
-        matches!(settings.nodes, NodeKind::Program { has_disks: false, has_sockets: false });
-    settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
-    if settings.faults.has_all && !settings.nodes.has_disks() {
-        super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
-    }
-
-    settings.disk = args.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
+    let HuntSettings { settings, named_kinds, loaded } = choose_settings(args, protocols)?;
     suite.name.clone_from(&loaded.scenario.name);
-    let own_nodes = loaded.registry_entry.runs_own_nodes().then(|| load(&settings)).transpose()?;
+    let has_own_nodes = loaded.registry_entry.runs_own_nodes();
+    let own_nodes = has_own_nodes.then(|| args.load(protocols, &settings)).transpose()?;
 
     let subject = loaded.subject();
     if subject.program.is_none() && !IS_OPTIMISED {
@@ -203,7 +175,7 @@ fn run_hunt(
         built_in,
         settings,
         named_kinds,
-        load: &|settings| Ok(load(settings)?.scenario),
+        load: &|settings| Ok(args.load(protocols, settings)?.scenario),
         batch: Batch { unit: "runs", ..args.stop.to_batch(seeds, args.jobs, interrupt.flag()) },
         time_limits,
         logs: logs.with_label("no faults", "no-faults"),
@@ -214,94 +186,149 @@ fn run_hunt(
         interrupt,
     };
 
-    let EndedHunt { result, first_failure, seeds, first_result_at, is_out_of_time, deadline, notes, status } =
-        hunt.run(empty, || own_nodes.map_or(Ok(()), |loaded| loaded.check_durable()))?;
-
-    for note in &notes {
+    let ended = hunt.run(empty, || own_nodes.map_or(Ok(()), |loaded| loaded.check_durable()))?;
+    for note in &ended.notes {
         print_note(note);
     }
 
-    let mut commands = Vec::new();
-    let is_cut_short = is_out_of_time && result.complete;
-    let needed = first_result_at.or(is_cut_short.then(now)).map_or(Duration::ZERO, |at| at - started_at);
-
-    let mut next_duration = time_limits.duration();
-    if is_cut_short || time_limits.is_too_short_for(needed) {
-        let seconds = needed.as_secs() + 1;
-        next_duration = Duration::from_secs(seconds * FIRST_RESULTS_PER_HUNT);
-        let took = if is_cut_short {
-            format!("takes more than {} s", needed.as_secs())
-        } else {
-            format!("took {:.1} s", needed.as_secs_f64())
-        };
-
-        let text = format!(
-            "--for is too short for this system: measuring it and making one run {took}. To try every kind of fault, use at least --for {}s",
-            next_duration.as_secs()
-        );
-
-        if args.json {
-            print_note(&format!("warning: {text}"));
-        }
-
-        commands.push(Row::warning(&text));
-        commands.extend(describe_unfinished_traffic().map(|text| Row::warning(&text)));
-    }
-
-    if is_maelstrom_node {
-        commands.extend(describe_faults_beyond_maelstrom(&result).map(|text| Row::text("Maelstrom", &text)));
-    }
-
-    if time_limits.is_timed()
-        && let Some(text) = estimate_time_for_steps(&result, now() - started_at)
-    {
-        commands.push(Row::text("all steps", &text));
-    }
-
-    if result.settings.is_none()
-        && !is_cut_short
-        && result.complete
-        && !result.failures.is_empty()
-        && !args.stop.fail_fast
-    {
-        commands
-            .push(Row::warning("no faults were tried, because a run without them fails and passes no check"));
-    }
-
-    if !seeds.is_empty() {
-        commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
-    }
-
-    if (is_cut_short || !seeds.is_empty()) && result.failures.is_empty() && result.not_deterministic.is_none()
-    {
-        commands.push(Row::command("go on", &command_from_seed(seeds.end, next_duration)));
-    }
-
+    let closing_rows = list_closing_rows(args, &hunt, &ended);
+    let EndedHunt { result, first_failure, deadline, status, .. } = ended;
     if !interrupt.is_set() {
         log_failures(protocols, &result, &logs);
     }
-
     add_cases(&result, suite);
-    let draw = || first_failure?.into_run(subject, interrupt);
-    let drawn = if args.json { None } else { with_deadline(deadline, draw) };
-    let diagram = drawn.map_or_else(String::new, |(timeline, summary)| {
-        let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
-        let diagram = terminal.draw_diagram_without(&[], &timeline, &summary, lines);
-        let advice = [list_advice_rows(&timeline, &summary), list_silence_rows(&summary)].concat();
-        if advice.is_empty() { diagram } else { format!("{diagram}\n{}", format_rows(terminal, &advice)) }
-    });
 
-    let cost = describe_cost(terminal, now() - started_at);
-    print(
-        out,
-        &if args.json { result.to_json() } else { format_hunt(&result, &diagram, terminal, &cost, commands) },
-    )?;
+    if args.json {
+        print(out, &result.to_json())?;
+    } else {
+        let run = with_deadline(deadline, || first_failure?.into_run(subject, interrupt));
+        let diagram = run.map(|(timeline, summary)| draw_failure(terminal, &timeline, &summary));
+        let cost = describe_cost(terminal, now() - started_at);
+        print(out, &format_hunt(&result, &diagram.unwrap_or_default(), terminal, &cost, closing_rows))?;
+    }
 
     status?;
     if !result.complete {
         return Err(interrupt.to_failure(ALL_KEPT));
     }
     Ok(to_exit_code(&result))
+}
+
+/// What the options and the file of a hunt ask for.
+struct HuntSettings<'a> {
+    /// The settings, with all kinds of faults that the hunt uses.
+    settings: Settings,
+    /// The kinds of faults and the strategies that the user has named.
+    named_kinds: Vec<NemesisKind>,
+    /// The scenario with the faults that the user has named.
+    loaded: LoadedScenario<'a>,
+}
+
+/// Reads the options and the file, checks them, and adds the kinds of faults that a hunt uses by default.
+fn choose_settings<'a>(args: &Args, protocols: &'a Protocols) -> Result<HuntSettings<'a>, Failure> {
+    let mut settings = args.to_settings(protocols)?;
+    if !settings.replaced_keys.is_empty() {
+        let mut with_nemesis = settings.clone();
+        with_nemesis.faults.kinds = kinds::with_strategy(with_nemesis.faults.kinds);
+        settings.merge_replaced(&args.load(protocols, &with_nemesis)?.scenario);
+    }
+
+    let named_kinds = settings.faults.kinds.clone();
+    // Without a strategy, this kind needs a long `--time-limit`. The plan chooses one.
+    if named_kinds.contains(&NemesisKind::LongOutage) {
+        settings.faults.kinds = kinds::with_strategy(named_kinds.clone());
+    }
+
+    let loaded = args.load(protocols, &settings)?;
+    settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
+    if settings.faults.has_all && !settings.nodes.has_disks() {
+        super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
+    }
+
+    settings.disk = args.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
+    Ok(HuntSettings { settings, named_kinds, loaded })
+}
+
+/// Returns the last rows of the report: what limited the hunt, and the commands that repeat and continue it.
+fn list_closing_rows(args: &Args, hunt: &Hunt<'_>, ended: &EndedHunt) -> Vec<Row> {
+    let EndedHunt { result, seeds, .. } = ended;
+    let time_limits = hunt.time_limits;
+    let mut rows = Vec::new();
+
+    let lack_of_time = find_lack_of_time(time_limits, ended);
+    if let Some(LackOfTime { warning, .. }) = &lack_of_time {
+        if args.json {
+            print_note(&format!("warning: {warning}"));
+        }
+        rows.push(Row::warning(warning));
+        rows.extend(describe_unfinished_traffic().map(|text| Row::warning(&text)));
+    }
+
+    if matches!(hunt.settings.nodes, NodeKind::Program { has_disks: false, has_sockets: false }) {
+        rows.extend(describe_faults_beyond_maelstrom(result).map(|text| Row::text("Maelstrom", &text)));
+    }
+
+    if time_limits.is_timed()
+        && let Some(text) = estimate_time_for_steps(result, now() - time_limits.started_at)
+    {
+        rows.push(Row::text("all steps", &text));
+    }
+
+    let is_cut_short = is_cut_short(ended);
+    let has_failures = !result.failures.is_empty();
+    if result.settings.is_none() && !is_cut_short && result.complete && has_failures && !args.stop.fail_fast {
+        rows.push(Row::warning("no faults were tried, because a run without them fails and passes no check"));
+    }
+
+    if !seeds.is_empty() {
+        rows.push(Row::command("repeat", &command_for_part(hunt.subject, seeds)));
+    }
+
+    if (is_cut_short || !seeds.is_empty()) && !has_failures && result.not_deterministic.is_none() {
+        let duration = lack_of_time.map_or(time_limits.duration(), |lack| lack.needed_duration);
+        rows.push(Row::command("go on", &command_from_seed(seeds.end, duration)));
+    }
+    rows
+}
+
+/// Returns whether `--for`, and no signal, has ended a hunt before its first result.
+fn is_cut_short(ended: &EndedHunt) -> bool {
+    ended.is_out_of_time && ended.result.complete
+}
+
+/// The finding that `--for` was too short to try every kind of fault.
+struct LackOfTime {
+    warning: String,
+    needed_duration: Duration,
+}
+
+/// Compares `--for` with the time that a hunt has needed for its first result.
+fn find_lack_of_time(time_limits: TimeLimits, ended: &EndedHunt) -> Option<LackOfTime> {
+    let is_cut_short = is_cut_short(ended);
+    let waited_until = ended.first_result_at.or(is_cut_short.then(now));
+    let waited = waited_until.map_or(Duration::ZERO, |at| at - time_limits.started_at);
+
+    let took = if is_cut_short {
+        format!("takes more than {} s", waited.as_secs())
+    } else if time_limits.is_too_short_for(waited) {
+        format!("took {:.1} s", waited.as_secs_f64())
+    } else {
+        return None;
+    };
+
+    let seconds = (waited.as_secs() + 1) * FIRST_RESULTS_PER_HUNT;
+    let warning = format!(
+        "--for is too short for this system: measuring it and making one run {took}. To try every kind of fault, use at least --for {seconds}s"
+    );
+    Some(LackOfTime { warning, needed_duration: Duration::from_secs(seconds) })
+}
+
+/// Returns the diagram of a failure, followed by advice if there is any.
+fn draw_failure(terminal: Terminal, timeline: &Timeline, summary: &Summary) -> String {
+    let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
+    let diagram = terminal.draw_diagram_without(&[], timeline, summary, lines);
+    let advice = [list_advice_rows(timeline, summary), list_silence_rows(summary)].concat();
+    if advice.is_empty() { diagram } else { format!("{diagram}\n{}", format_rows(terminal, &advice)) }
 }
 
 /// Prints a failure that has just been found. It goes to stderr, because the report will have it, too.
@@ -380,6 +407,15 @@ impl Args {
         }
 
         self.scenario.to_settings(protocols, &self.program, &self.overrides, file.as_ref())
+    }
+
+    /// Returns the checked scenario of some settings, with the changes of `--set` that they still lack.
+    fn load<'a>(&self, protocols: &'a Protocols, settings: &Settings) -> Result<LoadedScenario<'a>, Failure> {
+        let mut overrides = Overrides { seed: Some(0), ..self.overrides.clone() };
+        overrides.set.retain(|change| {
+            if is_change_of_nemesis(change) { !settings.faults.kinds.is_empty() } else { self.file.is_none() }
+        });
+        load_settings(protocols, settings, &overrides)
     }
 
     fn list_seeds(&self) -> Result<Range<u64>, Failure> {
