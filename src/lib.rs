@@ -123,15 +123,24 @@
 //! | build only the commands for nodes in Rust | the feature `commands` in place of `cli` |
 //!
 //! These pages show what the guides use.
-//! Other public items stay available, but are hidden; `tests/public-interface.txt` lists them all.
+//! Other public items are hidden; `tests/public-interface.txt` lists them all.
 //!
 //! # Versions
 //!
 //! Code that compiles with a released version also compiles with every later version: public paths, methods,
 //! fields, variants and trait impls stay, and traits get no new required items. An exhaustive `match` and a
 //! struct literal keep compiling, because only types that are `#[non_exhaustive]` or have private fields can
-//! grow. Later versions also read the files of released versions. `docs/reference/formats.md` has the
-//! complete promise.
+//! grow. Later versions also read the files of released versions.
+//!
+//! This includes the hidden items that were released up to version 0.1.9 (commit 944dcee0). A hidden item
+//! that was added later can change or disappear.
+//!
+//! One addition is an exception. With `rumormill-tokio`, [`Rejection`](node::Rejection) implements
+//! `From<Elapsed>`, which version 0.1.8 (commit 421ee4ee) did not have. So an async block or a closure that
+//! uses `?` may have to name its error type: `Ok::<_, Rejection>(value)`. The conversion stays, because code
+//! written since then needs it.
+//!
+//! `docs/reference/formats.md` has the complete promise.
 #![cfg_attr(
     all(feature = "commands", not(all(unix, feature = "cli"))),
     expect(dead_code, unused_imports, reason = "this build runs no external programs")

@@ -9,8 +9,8 @@
 //! rumormill = { package = "rumormill-core", path = "../rumormill/core", features = ["proptest"] }
 //! ```
 //!
-//! Only the paths that `rumormill` also has are stable. Other items are public whenever `rumormill` needs
-//! them.
+//! The promise of `rumormill` for later versions covers only the paths that it also has. Other items are
+//! public whenever `rumormill` needs them.
 //!
 //! # A property test
 //!

@@ -204,8 +204,8 @@ fn the_list_of_the_public_interface_is_up_to_date() {
     let [old, new] = [&committed, &now].map(|text| text.lines().collect::<BTreeSet<_>>());
     assert!(
         old == new,
-        "added: {:#?}\nremoved: {:#?}\nA released item stays forever. If users need the change, run this test with UPDATE_EXPECT=1 to \
-         rewrite {LIST}. Otherwise use pub(crate) or rumormill_core::internal.",
+        "added: {:#?}\nremoved: {:#?}\nA released item stays forever, unless it is hidden and newer than 944dcee0. If users need the change, run this test with UPDATE_EXPECT=1 to \
+         rewrite {LIST}. Otherwise use pub(crate), rumormill_core::internal or a hidden method.",
         new.difference(&old).collect::<Vec<_>>(),
         old.difference(&new).collect::<Vec<_>>()
     );
