@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the CPU seconds of docs/measurements/async.md for the register: five for each cell, in ascending order.
-# First run this in the folder above: cargo build --release --workspace --bin abd --bin abd-turmoil
+# First run this in the folder above: cargo build --release -p abd
 set -euo pipefail
 bench=$(realpath "$(dirname "$0")")
 PATH=$bench/../target/release:$PATH
