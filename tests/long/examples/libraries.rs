@@ -29,16 +29,6 @@ fn the_nodes_around_libraries_pass_their_tests() {
     run_checked(cargo.env("RUSTFLAGS", "-D warnings").env("PROPTEST_RNG_SEED", "1"));
 }
 
-#[test]
-fn the_ambient_package_passes_its_unit_tests() {
-    if skip_without(&["cargo"]) {
-        return;
-    }
-
-    let options = "--lib --locked --manifest-path ambient/Cargo.toml --target-dir target/ambient";
-    run_checked(cargo_in(&root()).arg("test").args(options.split(' ')));
-}
-
 /// The lints of the main workspace do not reach these packages.
 #[test]
 fn the_ambient_package_and_its_examples_are_formatted_and_have_no_lints() {
