@@ -35,15 +35,19 @@ impl IrohNode {
         for effect in effects {
             match effect {
                 OutEvent::SendMessage(to, message) => {
-                    let bytes = postcard::to_stdvec(&message).expect("the library's own message can be written");
+                    let bytes =
+                        postcard::to_stdvec(&message).expect("the library's own message can be written");
                     self.connections.send(ctx, to, Packet::new(bytes));
                 }
                 OutEvent::EmitEvent(_, proto::Event::Received(gossip)) => {
-                    let value = std::str::from_utf8(&gossip.content).ok().and_then(|text| Value::parse(text).ok());
+                    let value =
+                        std::str::from_utf8(&gossip.content).ok().and_then(|text| Value::parse(text).ok());
                     self.learn(value.expect("a value was sent"), 1, ctx);
                 }
                 OutEvent::EmitEvent(..) | OutEvent::PeerData(..) => {}
-                OutEvent::ScheduleTimer(after, timer) => ctx.set_timer(self.timers.insert(timer), after.into()),
+                OutEvent::ScheduleTimer(after, timer) => {
+                    ctx.set_timer(self.timers.insert(timer), after.into())
+                }
                 OutEvent::DisconnectPeer(peer) => self.connections.close(ctx, peer),
             }
         }
@@ -93,7 +97,8 @@ impl Node for IrohNode {
         for arrival in self.connections.receive(ctx, from, frame) {
             let event = match arrival {
                 Arrival::Content(packet) => {
-                    let message = postcard::from_bytes(packet.bytes()).expect("a peer sends what can be read");
+                    let message =
+                        postcard::from_bytes(packet.bytes()).expect("a peer sends what can be read");
                     InEvent::RecvMessage(from, message)
                 }
                 Arrival::Broken => InEvent::PeerDisconnected(from),
