@@ -1,8 +1,6 @@
 //! One gossip protocol in two forms, to measure what `rumormill-ambient` costs. The form `ambient` has a
 //! `HashMap`, `rand::random()` and `Instant::now()`, and the form `context` has the means of its context.
 
-#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "their cost is measured")]
-
 use std::collections::{BTreeMap, HashMap};
 use std::time::Instant;
 

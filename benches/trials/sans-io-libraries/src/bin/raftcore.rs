@@ -37,8 +37,7 @@ impl Node for Server {
     type Durable = Opaque<(u64, Option<u64>, Vec<LogEntry>)>;
 
     fn start(_: &(), Opaque(disk): Self::Durable, ctx: &mut Context<'_, Self>) -> Self {
-        let mut raft =
-            RaftNode::new(ctx.me().0.into(), ctx.peers().into_iter().map(|peer| peer.0.into()).collect());
+        let mut raft = RaftNode::new(ctx.me().0.into(), ctx.peers().map(|peer| peer.0.into()).collect());
         (raft.current_term, raft.voted_for, raft.log) = disk;
         wait(ctx);
         ctx.set_timer(Timer::Heartbeat, Span::from_millis(100));

@@ -26,19 +26,19 @@ impl StorageBackend for Backend {
     }
 
     fn read(&self, offset: u64, buffer: &mut [u8]) -> Result<(), BackendError> {
-        Ok(self.0.read_exact_at(buffer, offset)?)
+        self.0.read_exact_at(buffer, offset)
     }
 
     fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), BackendError> {
-        Ok(self.0.write_all_at(bytes, offset)?)
+        self.0.write_all_at(bytes, offset)
     }
 
     fn set_len(&self, length: u64) -> Result<(), BackendError> {
-        Ok(self.0.set_len(length)?)
+        self.0.set_len(length)
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
-        Ok(self.0.sync_data()?)
+        self.0.sync_data()
     }
 }
 

@@ -30,7 +30,7 @@ impl Node for End {
     type Durable = ();
 
     fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
-        let peer = ctx.peers().into_iter().next().unwrap();
+        let peer = ctx.peers().next().unwrap();
         let mut endpoint = Endpoint::new(Arc::default(), Some(Arc::default()));
         let association =
             (ctx.me() < peer).then(|| endpoint.connect(ClientConfig::new(), address(peer)).unwrap().1);

@@ -72,7 +72,7 @@ impl Node for End {
     type Durable = ();
 
     fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
-        let peer = ctx.peers().into_iter().next().unwrap();
+        let peer = ctx.peers().next().unwrap();
         let mut wire = Wire::default();
         let mut config = Config::new(HardwareAddress::Ip);
         config.random_seed = ctx.rng().below(u64::MAX);

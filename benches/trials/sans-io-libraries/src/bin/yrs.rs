@@ -31,7 +31,8 @@ struct Replica {
 }
 
 fn apply(doc: &Doc, bytes: &[u8]) {
-    _ = doc.transact_mut().apply_update(yrs::Update::decode_v1(bytes).unwrap());
+    #[allow(clippy::let_unit_value, reason = "later versions of yrs return a `Result`")]
+    let _ = doc.transact_mut().apply_update(yrs::Update::decode_v1(bytes).unwrap());
 }
 
 impl Node for Replica {
@@ -48,7 +49,7 @@ impl Node for Replica {
         let mut unacked = BTreeSet::new();
         for (id, (own, bytes)) in log.iter().enumerate() {
             apply(&doc, bytes);
-            unacked.extend(ctx.peers().into_iter().filter(|_| *own).map(|peer| (peer, id)));
+            unacked.extend(ctx.peers().filter(|_| *own).map(|peer| (peer, id)));
         }
         ctx.set_timer((), Span::from_millis(500));
         Replica { doc, log, unacked }
