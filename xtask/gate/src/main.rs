@@ -9,6 +9,7 @@ mod confined;
 mod docs;
 mod features;
 mod lint;
+mod packages;
 
 /// The output of a stage that has passed, or the reason why it has failed.
 type Outcome = Result<String, String>;
@@ -20,7 +21,8 @@ fn main() -> ExitCode {
         Some("docs") => docs::check_rendered_docs(),
         Some("features") => features::check_builds(),
         Some("lint") => lint::check_new_files(),
-        _ => Err("usage: .ci/run bare|confined|docs|features|lint".to_owned()),
+        Some("packages") => packages::check_workspaces(),
+        _ => Err("usage: .ci/run bare|confined|docs|features|lint|packages".to_owned()),
     };
     match outcome {
         Ok(output) => {

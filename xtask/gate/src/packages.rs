@@ -1,0 +1,133 @@
+//! Runs rustfmt and clippy on every workspace but the main one, which has the stages `format` and `clippy`.
+//! It also checks that no package of the repository is outside these workspaces.
+//!
+//! All checks have one target folder, one profile and the same flags, so that they share their dependencies.
+//! `xtask/shared-features` makes the features of those equal, too.
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Instant;
+
+use serde_json::Value;
+
+use super::{Outcome, command, files, output, root};
+
+/// Maximum number of workspaces in the repository, including the main one.
+const MAX_WORKSPACES: usize = 6;
+
+/// The folders of the workspaces that this stage checks.
+const WORKSPACES: &[&str] =
+    &["tokio", "examples/libraries", "examples/servers/redb", "examples/sockets/tokio", "benches/trials"];
+
+/// The flags and the profile of `tokio/`, whose tests thus share macros and build scripts with this stage.
+const SETTINGS: [(&str, &str); 6] = [
+    ("RUSTFLAGS", "--cfg tokio_unstable"),
+    ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
+    ("CARGO_PROFILE_DEV_DEBUG", "false"),
+    ("CARGO_PROFILE_DEV_DEBUG_ASSERTIONS", "false"),
+    ("CARGO_PROFILE_DEV_OVERFLOW_CHECKS", "true"),
+    ("CARGO_PROFILE_DEV_INCREMENTAL", "false"),
+];
+
+/// A member of a workspace.
+struct Package {
+    name: String,
+    manifest: PathBuf,
+}
+
+pub(super) fn check_workspaces() -> Outcome {
+    check_membership(&files(&["*Cargo.toml"])?)?;
+
+    for workspace in WORKSPACES {
+        check_format(workspace)?;
+    }
+
+    let mut times = String::new();
+    for workspace in WORKSPACES {
+        let start = Instant::now();
+        check_lints(workspace)?;
+        times += &format!("{workspace}: {} s\n", start.elapsed().as_secs());
+    }
+    Ok(times)
+}
+
+/// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.
+fn check_membership(manifests: &[String]) -> Result<(), String> {
+    let workspaces = [&["."], WORKSPACES].concat();
+    if workspaces.len() > MAX_WORKSPACES {
+        return Err(format!("there are more than {MAX_WORKSPACES} workspaces: merge two of {workspaces:?}"));
+    }
+
+    let mut covered = Vec::new();
+    for workspace in &workspaces {
+        covered.push(root().join(workspace).join("Cargo.toml"));
+        covered.extend(list_members(workspace)?.into_iter().map(|package| package.manifest));
+    }
+
+    for manifest in manifests {
+        if !covered.contains(&root().join(manifest)) {
+            return Err(format!(
+                "no stage compiles {manifest}: make it a member of one of the workspaces {workspaces:?}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn list_members(workspace: &str) -> Result<Vec<Package>, String> {
+    let json = run_cargo(workspace, "metadata --no-deps --format-version 1")?;
+    let metadata: Value = serde_json::from_str(&json).map_err(|error| format!("cargo metadata: {error}"))?;
+
+    let mut members = Vec::new();
+    for package in metadata["packages"].as_array().expect("the metadata lists packages") {
+        let name = package["name"].as_str().expect("a package has a name");
+        let manifest = package["manifest_path"].as_str().expect("a package has a manifest");
+        members.push(Package { name: name.to_owned(), manifest: PathBuf::from(manifest) });
+    }
+    Ok(members)
+}
+
+fn check_format(workspace: &str) -> Outcome {
+    // `--all` would also read the packages of other workspaces on which the members depend.
+    let mut arguments = "fmt --check".to_owned();
+    for package in list_members(workspace)? {
+        arguments += &format!(" --package {}", package.name);
+    }
+    run_cargo(workspace, &arguments)
+}
+
+fn check_lints(workspace: &str) -> Outcome {
+    let selection = "--workspace --all-targets --all-features";
+    run_cargo(workspace, &format!("clippy --quiet --locked --keep-going {selection} -- -D warnings"))
+}
+
+fn run_cargo(workspace: &str, arguments: &str) -> Outcome {
+    output(cargo_in(workspace).args(arguments.split(' '))).map_err(|error| format!("in {workspace}: {error}"))
+}
+
+/// Returns a command for Cargo that builds in the target folder of the stage `tokio`.
+fn cargo_in(workspace: &str) -> Command {
+    let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
+
+    let mut cargo = command("cargo");
+    cargo.current_dir(root().join(workspace)).envs(SETTINGS);
+    cargo.env("CARGO_TARGET_DIR", root().join(target).join("tokio"));
+    cargo
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The stage `source` thus finds a stray package without compiling anything.
+    #[test]
+    fn every_manifest_is_in_a_workspace_that_the_gate_compiles() {
+        assert_eq!(check_membership(&files(&["*Cargo.toml"]).unwrap()), Ok(()));
+    }
+
+    #[test]
+    fn a_manifest_in_the_folder_of_a_workspace_must_also_be_a_member() {
+        let error = check_membership(&["tokio/new/Cargo.toml".to_owned()]).unwrap_err();
+        assert!(error.starts_with("no stage compiles tokio/new/Cargo.toml"), "{error}");
+    }
+}

@@ -1,0 +1,1 @@
+//! An empty library. Only the dependencies in its manifest matter.
