@@ -10,6 +10,8 @@ use std::process::Output;
 use rumormill::sim::ENGINE;
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, root, skip_without};
 
+mod rust_nodes;
+
 /// A release with its files and results.
 struct Release {
     name: String,
@@ -20,18 +22,28 @@ struct Release {
     files: tempfile::TempDir,
 }
 
-fn releases() -> Vec<Release> {
+/// Returns the folders of all releases.
+fn list_releases() -> Vec<PathBuf> {
     let folders =
         std::fs::read_dir(root().join("tests/released")).unwrap().map(|entry| entry.unwrap().path());
     let mut folders: Vec<PathBuf> = folders.filter(|folder| folder.join("opened.tsv").exists()).collect();
     folders.sort();
-    folders.iter().map(|folder| release(folder)).collect()
+    folders
+}
+
+fn releases() -> Vec<Release> {
+    list_releases().iter().map(|folder| release(folder)).collect()
+}
+
+/// Returns the engine of the release in a folder.
+fn read_engine(folder: &Path) -> u32 {
+    let text = std::fs::read_to_string(folder.join("opened.tsv")).unwrap();
+    text.lines().next().unwrap().strip_prefix("engine\t").unwrap().parse().unwrap()
 }
 
 fn release(folder: &Path) -> Release {
     let text = std::fs::read_to_string(folder.join("opened.tsv")).unwrap();
-    let mut lines = text.lines().map(|line| line.split('\t').collect::<Vec<_>>());
-    let engine = lines.next().unwrap()[1].parse().unwrap();
+    let lines = text.lines().skip(1).map(|line| line.split('\t').collect::<Vec<_>>());
     let command = |line: Vec<&str>| {
         let digest = Some(line[2]).filter(|digest| *digest != "-").map(str::to_owned);
         (line[0].to_owned(), line[1].parse().unwrap(), digest)
@@ -40,7 +52,7 @@ fn release(folder: &Path) -> Release {
     let files = tempfile::tempdir().unwrap();
     copy(&folder.join("files"), files.path());
     let name = folder.file_name().unwrap().to_string_lossy().into_owned();
-    Release { name, engine, commands: lines.map(command).collect(), files }
+    Release { name, engine: read_engine(folder), commands: lines.map(command).collect(), files }
 }
 
 fn copy(from: &Path, to: &Path) {

@@ -5,18 +5,19 @@ trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $1 is not
 [[ $# = 1 && $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
 cd "$(dirname "$0")/../.."
 release=tests/released/$1
-for part in files opened.tsv surface.txt api.rs tokio_api.rs; do
+for part in files opened.tsv surface.txt api.rs tokio_api.rs hosts_api.rs; do
   [ ! -e "$release/$part" ] || { echo "$release/$part exists: a release is registered once" >&2; exit 1; }
 done
 staged=$(mktemp -d) scratch=$(mktemp -d)
 trap 'rm -rf "$staged" "$scratch"' EXIT
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-test_tokio() (cd tokio && cargo test --locked --target-dir "$target/tokio" --package rumormill-tokio --test released)
+test_tokio() (cd tokio && cargo test --locked --target-dir "$target/tokio" --package rumormill-tokio --package rumormill-hosts --test released)
 cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
 RELEASE=$staged cargo test --locked --test it released_surface
+RELEASE=$staged cargo test --locked --test it released_files::rust_nodes
 RELEASE=$staged test_tokio
 python3 tests/released/api.py "$staged"
 
@@ -28,5 +29,7 @@ sed -i "0,/^mod node;/s||#[cfg(target_os = \"linux\")]\n#[path = \"../../../$1/a
   tests/released/4655519/crate/tests/released.rs
 cargo check --locked --package released-4655519 --tests
 printf '#[rustfmt::skip]\n#[path = "../../../tests/released/%s/tokio_api.rs"]\nmod api_%s;\n' "$1" "$1" >> tokio/tests/released/interface.rs
+printf '#[rustfmt::skip]\n#[path = "../../../../tests/released/%s/hosts_api.rs"]\nmod api_%s;\n' "$1" "$1" >> tokio/hosts/tests/released/interface.rs
 test_tokio
+cargo test --locked --test it released_
 du -sh "$release"

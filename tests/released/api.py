@@ -2,12 +2,13 @@
 
     python3 tests/released/api.py tests/released/VERSION
 
-`add.sh` runs it. It writes api.rs for rumormill, and tokio_api.rs for rumormill-tokio. Each holds only what the files of
-earlier releases lack. It prints how many items it uses in which way, and those that it leaves out.
+`add.sh` runs it. It writes api.rs for rumormill, tokio_api.rs for rumormill-tokio, and hosts_api.rs for rumormill-hosts.
+Each holds only what the files of earlier releases lack. It prints how many items it uses in which way, and those that it
+leaves out.
 
 Each enum gets an exhaustive `match`, and each struct and variant that a program can build gets a literal. Left alone is
 what may grow: `#[non_exhaustive]` types, provided methods, and lists in constants. Items that the documentation hides are
-listed like all others.
+listed like all others, except the modules `internal`.
 
 Rustdoc's JSON is unstable. If its format is a new one, compare it with what is read here, then change `FORMATS`.
 """
@@ -20,14 +21,16 @@ import pathlib
 import re
 import subprocess
 import sys
+from collections.abc import Container
 
 LIBRARY = "rumormill"
 CORE = "rumormill_core"
 NODE = "rumormill_node"
 TOKIO = "rumormill_tokio"
+HOSTS = "rumormill_hosts"
 # Keys of rustdoc's JSON whose numbers refer to items.
 REFERENCES = {"id", "root", "items", "impls", "implementations", "variants", "fields", "tuple"}
-PATH = rf"\b(?:{LIBRARY}|{NODE}|{TOKIO})(?:::\w+)+"
+PATH = rf"\b(?:{LIBRARY}|{NODE}|{TOKIO}|{HOSTS})(?:::\w+)+"
 FORMATS = range(50, 58)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -50,6 +53,8 @@ PRELUDE = set(
 CRATES = {"alloc": "std", "core": "std", "rand_core": f"{LIBRARY}::rand", "serde_core": "serde", "clap_builder": "clap"}
 # Private modules of other crates, and where their items are exported.
 PRIVATE_MODULES = {"schemars::schema": "schemars", "serde_json::raw": "serde_json::value"}
+# Modules of the standard library whose inner modules are public.
+NESTED_MODULES = {"os"}
 # What the compiler adds to derived traits, and what no program calls by its name.
 UNWRITTEN = {"Drop", "StructuralPartialEq", "TrivialClone"}
 # Bodies for the traits of the standard library that traits of ours require.
@@ -80,16 +85,18 @@ def main(folder):
     node = document(NODE)
     found = merged(document(LIBRARY), merged(document(CORE), node))
     older = read_older("api*.rs", folder)
-    library = Library(found, "\n".join(older), {LIBRARY: found["root"]})
+    # The test that compiles api.rs has no tokio, and so none of the items that `rumormill-node` has only for tokio.
+    library = Library(found, "\n".join(older), {LIBRARY: found["root"]}, absent_crates={"tokio"})
     kinds = {path: library.item(number) for number, paths in library.paths.items() for path in paths}
     if not kinds.get(f"{LIBRARY}::node::Node"):
         sys.exit(f"{LIBRARY}::node::Node was not found, so the list would lack the items of {NODE}")
     write(folder / "api.rs", Uses(library, older, LIBRARY))
 
-    found = merged(document(TOKIO, ROOT / "tokio"), node)
-    older = read_older("tokio_api.rs", folder)
-    library = Library(found, "\n".join(older), {TOKIO: found["root"], NODE: node["root"]})
-    write(folder / "tokio_api.rs", Uses(library, older, TOKIO, node["index"]))
+    for crate, name in [(TOKIO, "tokio_api.rs"), (HOSTS, "hosts_api.rs")]:
+        found = merged(document(crate, ROOT / "tokio"), node)
+        older = read_older(name, folder)
+        library = Library(found, "\n".join(older), {crate: found["root"], NODE: node["root"]})
+        write(folder / name, Uses(library, older, crate, node["index"]))
 
 
 def read_older(pattern: str, folder: pathlib.Path) -> list[str]:
@@ -190,8 +197,9 @@ def unnumbered(piece):
 class Library:
     """The items of the library, their paths, and types as Rust writes them."""
 
-    def __init__(self, found, older, roots):
+    def __init__(self, found: dict, older: str, roots: dict[str, int], absent_crates: Container[str] = ()) -> None:
         self.index, self.summaries = found["index"], found["paths"]
+        self.absent_crates = absent_crates
         paths = collections.defaultdict(dict)
         for crate, root in roots.items():
             self.visit(self.item(root), crate, VISIBLE, (), paths)
@@ -217,6 +225,8 @@ class Library:
         """Notes all paths of everything in a module."""
         for child in self.children(module):
             kind, inner = opened(child)
+            if kind == "module" and child["name"] == "internal":
+                continue
             sees = HIDDEN if "doc(hidden)" in json.dumps(child["attrs"]) else seen
             number = inner["id"] if kind == "use" else child["id"]
             # What another crate defines has a path here, but no item.
@@ -257,13 +267,14 @@ class Library:
         if path["id"] in self.paths:
             return self.paths[path["id"]][0]
         summary = self.summaries.get(str(path["id"]))
-        if summary is None or summary["crate_id"] == 0:
+        if summary is None or summary["crate_id"] == 0 or summary["path"][0] in self.absent_crates:
             raise Unreachable(path["path"])
         crate, *modules, name = summary["path"]
         if crate in ("std", "core", "alloc") and name in PRELUDE and modules[0] not in ("fmt", "io", "thread"):
             return name
         # Most inner modules are private, and the outermost has what they define.
-        modules = [module for place, module in enumerate(modules) if place == 0 or module == "atomic"]
+        if not NESTED_MODULES.intersection(modules[:1]):
+            modules = [module for place, module in enumerate(modules) if place == 0 or module == "atomic"]
         # This crate is known by what `rand` exports, which has no modules.
         modules = [] if crate == "rand_core" else modules
         place = "::".join([CRATES.get(crate, crate), *modules])
@@ -630,6 +641,10 @@ class Uses:
                 parameters.insert(0, "'own")
             lifetime = inputs[0][1:].split(" ")[0]
             output = re.sub(r"&(?!')", f"&{lifetime} ", output).replace("'_", lifetime)
+        if "'_" in own and inputs[:1] == ["Self"] == [output] and any("&" in one for one in inputs):
+            # The result has the lifetime of `self`, which a function can elide only if no other argument has one.
+            own = own.replace("'_", "'own")
+            parameters.insert(0, "'own")
         text = lambda part: re.sub(r"\bSelf\b", own, part)
         call = f"{path}{joined(chosen, '::<{}>')}({arguments}){'.await' * inner['header']['is_async']}{end}"
         self.function(what, (parameters, map(text, conditions)), map(text, inputs), text(output), call, qualifier(inner))

@@ -2,6 +2,7 @@
 # Writes a file of every kind with the program of a release: write.sh PROGRAM DISK_PROGRAM EXAMPLES FOLDER. tests/released/add.sh calls it.
 # DISK_PROGRAM is the program of `new --crate my-node --example consensus`, because no built-in protocol syncs.
 # EXAMPLES is the folder with the programs `bank` and `odd_nodes`, because no built-in protocol has roles or rare paths, or serves a log or a channel.
+# Files that only Rust code can write, such as the failures of hosts, come from tests that add.sh runs afterwards.
 # FOLDER/files stays as it is from then on. FOLDER/opened.tsv says what the release itself made of the files: a command, its exit code, and
 # the digest of the run. tests/it/released_files.rs gives the same commands to today's program.
 # shellcheck disable=SC2086 # Lists of options are split into words on purpose.
@@ -16,6 +17,8 @@ fixtures=$(realpath "$(dirname "$0")/../fixtures")
 files=$(realpath -m "$4")/files
 [ ! -e "$files" ] || { echo "$files exists: files of a release are written once" >&2; exit 1; }
 mkdir -p "$files" && cd "$files"
+# A launcher of Python, such as that of pyenv, is very slow under the tracer.
+PATH=$(dirname "$(python3 -c 'import sys; print(sys.executable)')"):$PATH
 # Some of these runs fail on purpose. Saved failures must not describe the environment of this shell.
 # A stored hunt has commands, which must not contain the program's folder.
 run() { env -i PATH="${program%/*}:$PATH" "${program##*/}" "$@" > /dev/null 2>&1 || [ $? -le 2 ]; }
@@ -89,6 +92,7 @@ for workload in broadcast g-set g-counter pn-counter unique-ids echo lin-kv txn-
   run test -w "$workload" --nemesis partition,crash --nemesis-interval 1 --time-limit 2 --settle 2 --rate 5 --save "$workload.json"
 done
 run shrink lossy.json --out smallest.json
+grep -q '"loss_rate":' smallest.json
 # A saved failure of a program with sockets.
 cp "$udp_node" udp_node.py
 sockets="--bin ./udp_node.py --virtual --sockets"
@@ -215,6 +219,19 @@ for part in 1 2; do
   run hunt -w lin-kv --node-count 3 --seeds 0..4 --shard $part/2 --out passed-hunt-$part
 done
 grep -q '"thin": true' thin-hunt-1/hunt.json
+# A hunt whose judge forgives a write that only a wiped disk held.
+cat > wiped.json << 'END'
+{
+  "format": 1, "name": "wiped", "nodes": 3, "protocol": { "g-set": {} }, "workload": { "g-set": { "time_limit": "2s" } }, "settle": "3s",
+  "operations": [{ "at": "100ms", "node": "n0", "request": { "type": "add", "element": 1 } }],
+  "faults": [
+    { "at": "0s", "for": "1500ms", "fault": { "partition": [["n0"], ["rest"]] } },
+    { "at": "1s", "for": "100ms", "fault": { "wipe": ["n0"] } }
+  ]
+}
+END
+for part in 1 2; do run hunt wiped.json --nemesis pause --seeds 0..4 --shard $part/2 --out forgiven-hunt-$part; done
+grep -q '"lost_writes":' forgiven-hunt-1/hunt.json
 # A graph and a matrix: as files beside their scenarios, and copied into saved ones.
 printf 'source,target,latency_ms\nOslo,Rome,21\nRome,Lima,105\nLima,Apia,80\n' > links.csv
 printf 'round trip (ms),east,west\neast,2,70\nwest,72,3\n' > round-trips.csv
@@ -293,7 +310,7 @@ open run saved/tolerates.json
 open merge walk-hunt --out walk-hunt-again
 for file in walk-hunt/failures/*.json; do open regress "$file"; done
 for file in system/*.toml; do open check "$file"; done
-for name in hunt system-hunt passed-hunt known-hunt known-role-hunt known-requests-hunt thin-hunt; do open merge $name-1 $name-2 --out $name; done
+for name in hunt system-hunt passed-hunt known-hunt known-role-hunt known-requests-hunt thin-hunt forgiven-hunt; do open merge $name-1 $name-2 --out $name; done
 for name in graph matrix; do
   open run saved/$name.json
   open sweep $name.json --seeds 0..2 --out $name

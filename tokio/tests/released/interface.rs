@@ -7,3 +7,9 @@ mod inference_421ee4ee;
 #[rustfmt::skip]
 #[path = "../../../tests/released/421ee4ee/tokio_api.rs"]
 mod api_421ee4ee;
+#[rustfmt::skip]
+#[path = "../../../tests/released/944dcee0/tokio_inference.rs"]
+mod inference_944dcee0;
+#[rustfmt::skip]
+#[path = "../../../tests/released/944dcee0/tokio_api.rs"]
+mod api_944dcee0;

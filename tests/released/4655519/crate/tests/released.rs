@@ -56,6 +56,11 @@ mod without_path_ce66251f;
 #[cfg(target_os = "linux")]
 #[path = "../../../421ee4ee/api.rs"]
 mod api_421ee4ee;
+#[cfg(target_os = "linux")]
+#[path = "../../../944dcee0/api.rs"]
+mod api_944dcee0;
+#[path = "../../../944dcee0/without_path.rs"]
+mod without_path_944dcee0;
 mod node;
 mod own_workload;
 

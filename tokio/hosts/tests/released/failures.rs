@@ -1,0 +1,124 @@
+//! A test of hosts still fails by the failure that a release has saved for it.
+//! `add.sh` sets `RELEASE` to the folder in which this test stores the failures of a new release.
+//!
+//! Stored files depend on the tests here, which must keep their hosts, their steps and their bugs.
+#![allow(clippy::unwrap_used, reason = "a test may stop at what it did not expect")]
+
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+use std::time::Duration;
+
+use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, Test};
+use rumormill_node::fs;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+
+/// The working directory of the failing tests, within the folder of a release.
+const TESTS: &str = "files/hosts";
+
+/// The request that reads. Any other number is written.
+const READ: u64 = 0;
+
+/// Serves one number from a file, which it never syncs.
+async fn serve() -> Result {
+    let listener = TcpListener::bind("0.0.0.0:80").await?;
+    loop {
+        tokio::spawn(answer(listener.accept().await?.0));
+    }
+}
+
+async fn answer(mut stream: TcpStream) -> io::Result<()> {
+    loop {
+        let request = stream.read_u64().await?;
+        if request != READ {
+            fs::write("number", request.to_be_bytes())?;
+        }
+
+        let stored = fs::read("number").unwrap_or_default();
+        stream.write_all(&stored.try_into().unwrap_or([0; 8])).await?;
+    }
+}
+
+async fn call(stream: &mut TcpStream, request: u64) -> Result<u64> {
+    stream.write_u64(request).await.or_unknown()?;
+    stream.read_u64().await.or_unknown()
+}
+
+fn add_client(sim: &mut Sim) -> Role<'_, TcpStream> {
+    sim.clients("app", 1, async |_| TcpStream::connect("db:80").await.or_unknown())
+        .timeout(Duration::from_secs(1))
+        .step("set", async |stream, step| call(stream, step.register("k").begin_write()).await.map(drop))
+        .step("get", async |stream, step| {
+            let value = call(stream, READ).await?;
+            step.register("k").record_read(Some(value).filter(|value| *value > 0));
+            Ok(())
+        })
+}
+
+/// Returns a test that needs a fault of a host, and one that needs a fault of the network, with their symptoms.
+fn list_failing_tests() -> [(Test, &'static str); 2] {
+    let unsynced_file = Test::new("unsynced-file", |sim| {
+        sim.host("db", serve).with_faults([Fault::Crash]).without_faults([Fault::Pause]);
+        add_client(sim).reconnect();
+    });
+    let kept_connection = Test::new("kept-connection", |sim| {
+        sim.host("db", serve).without_faults([Fault::Pause]);
+        add_client(sim).without_faults([Fault::Pause]);
+    });
+    [(unsynced_file, "found no key"), (kept_connection, "keeps failing")]
+}
+
+/// Runs a test in a working directory, and returns the message with which it fails.
+fn run_failing_test(test: Test, directory: &Path) -> String {
+    // This changes the whole process, which has no other test.
+    std::env::set_current_dir(directory).unwrap();
+    let result = catch_unwind(AssertUnwindSafe(|| test.seed(1).assert_pass_within(Budget::Cases(100))));
+    *result.unwrap_err().downcast().unwrap()
+}
+
+fn copy_folder(from: &Path, to: &Path) {
+    std::fs::create_dir_all(to).unwrap();
+    for entry in from.read_dir().unwrap() {
+        let entry = entry.unwrap();
+        if entry.path().is_dir() {
+            copy_folder(&entry.path(), &to.join(entry.file_name()));
+        } else {
+            std::fs::copy(entry.path(), to.join(entry.file_name())).unwrap();
+        }
+    }
+}
+
+#[test]
+fn failures_that_a_release_has_saved_still_fail() {
+    if let Some(release) = std::env::var_os("RELEASE") {
+        let directory = Path::new(&release).join(TESTS);
+        std::fs::create_dir_all(&directory).unwrap();
+        for (test, symptom) in list_failing_tests() {
+            let message = run_failing_test(test, &directory);
+            assert!(message.contains(symptom) && message.contains("\n  saved   "), "{message}");
+        }
+        return;
+    }
+
+    let mut count = 0;
+    for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").read_dir().unwrap() {
+        let release = release.unwrap().path();
+        if !release.join("hosts_api.rs").exists() {
+            continue;
+        }
+
+        let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released-failures");
+        _ = std::fs::remove_dir_all(&copy);
+        copy_folder(&release.join(TESTS), &copy);
+
+        // Only a retest has the row `file`: if the test ignored its file, the search would save another one.
+        // A retest also tries other timing, so it finds the bug with another engine, too.
+        for (test, symptom) in list_failing_tests() {
+            let message = run_failing_test(test, &copy);
+            assert!(message.contains(symptom) && message.contains("\n  file    "), "{release:?}: {message}");
+        }
+        count += 1;
+    }
+    assert!(count > 0);
+}

@@ -1,0 +1,6 @@
+//! Code and saved failures of released versions keep working. `tests/released/README.md` in the repository's
+//! root says how to add a release.
+
+#[cfg(can_simulate)]
+mod failures;
+mod interface;
