@@ -1,4 +1,4 @@
-"""Writes Rust files that use every public item of the libraries, so that the compiler names those that a change breaks.
+"""Writes Rust files that use every documented item of the libraries, so that the compiler names those that a change breaks.
 
     python3 tests/released/api.py tests/released/VERSION
 
@@ -7,8 +7,10 @@ Each holds only what the files of earlier releases lack. It prints how many item
 leaves out.
 
 Each enum gets an exhaustive `match`, and each struct and variant that a program can build gets a literal. Left alone is
-what may grow: `#[non_exhaustive]` types, provided methods, and lists in constants. Items that the documentation hides are
-listed like all others, except the modules `internal`.
+what may grow: `#[non_exhaustive]` types, provided methods, and lists in constants.
+
+Items that the documentation hides are left out, and so are the modules `internal`. The files up to 944dcee0 list hidden items,
+which therefore stay promised, and which a signature may still name.
 
 Rustdoc's JSON is unstable. If its format is a new one, compare it with what is read here, then change `FORMATS`.
 """
@@ -35,7 +37,7 @@ FORMATS = range(50, 58)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 HEADER = """\
-//! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
+//! Uses every documented item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
 //! calls the new one keeps an old signature. Written by tests/released/api.py.
 
@@ -181,6 +183,10 @@ def is_provided(item):
     return bool(inner.get("has_body") or inner.get("value"))
 
 
+def is_hidden(item: dict) -> bool:
+    return "doc(hidden)" in json.dumps(item["attrs"])
+
+
 def is_exhaustive(item: dict) -> bool:
     return "non_exhaustive" not in json.dumps(item["attrs"])
 
@@ -212,7 +218,13 @@ class Library:
         # Older files have an item most often by the path that was its first. By another, all would be said again.
         older = collections.Counter(re.findall(PATH, older))
         rank = lambda path: (-older[path[0]], path[1], path[0].count(":"), path[0])
-        self.paths = {number: [path for path, _ in sorted(of.items(), key=rank)] for number, of in paths.items()}
+        # Items that have paths, but only hidden ones.
+        self.hidden = {number for number, of in paths.items() if min(of.values()) == HIDDEN}
+        # A hidden path counts only if a release has promised it.
+        self.paths = {}
+        for number, of in paths.items():
+            if promised := [path for path, seen in sorted(of.items(), key=rank) if seen != HIDDEN or older[path]]:
+                self.paths[number] = promised
 
     def item(self, number):
         return self.index.get(str(number))
@@ -221,13 +233,24 @@ class Library:
         inner = opened(item)[1]
         return [child for child in map(self.item, inner.get("items") or inner.get("variants") or []) if child]
 
+    def shown_children(self, item: dict) -> list[dict]:
+        return [child for child in self.children(item) if not is_hidden(child)]
+
+    def is_hidden_type(self, of: dict) -> bool:
+        """Whether the documentation hides a type or a trait, or the type behind a reference."""
+        if "borrowed_ref" in of:
+            return self.is_hidden_type(of["borrowed_ref"]["type"])
+        number = of.get("resolved_path", {}).get("id")
+        item = self.item(number)
+        return number in self.hidden or (number not in self.paths and bool(item) and is_hidden(item))
+
     def visit(self, module, path, seen, above, paths):
         """Notes all paths of everything in a module."""
         for child in self.children(module):
             kind, inner = opened(child)
             if kind == "module" and child["name"] == "internal":
                 continue
-            sees = HIDDEN if "doc(hidden)" in json.dumps(child["attrs"]) else seen
+            sees = HIDDEN if is_hidden(child) else seen
             number = inner["id"] if kind == "use" else child["id"]
             # What another crate defines has a path here, but no item.
             item = self.item(number)
@@ -235,6 +258,8 @@ class Library:
                 if item:
                     self.visit(item, path, sees, above, paths)
                 continue
+            if item and is_hidden(item):
+                sees = HIDDEN
             name = f"{path}::{inner['name'] if kind == 'use' else child['name']}"
             paths[number][name] = min(sees, paths[number].get(name, HIDDEN))
             if item and "module" in item["inner"] and number not in above:
@@ -250,13 +275,13 @@ class Library:
         return target["id"] if names == [one["name"] for one in alias["generics"]["params"]] else None
 
     def fields(self, item):
-        """The kind of a struct or a variant, its public fields, and whether it has no others."""
+        """The kind of a struct or a variant, its documented fields, and whether it has no others."""
         inner = opened(item)[1]["kind"]
         if isinstance(inner, str):
             return "unit", [], True
         kind, fields = opened(inner)
         fields = fields["fields"] if "fields" in fields else fields
-        found = [field for field in map(self.item, fields) if field]
+        found = [field for field in map(self.item, fields) if field and not is_hidden(field)]
         is_whole = len(found) == len(fields) and not (kind != "tuple" and opened(inner)[1]["has_stripped_fields"])
         return "tuple" if kind == "tuple" else "named", found, is_whole
 
@@ -392,7 +417,7 @@ class Uses:
         for number, (path, *_) in sorted(library.paths.items(), key=lambda item: item[1]):
             item = library.item(number)
             use = item and getattr(self, f"use_{opened(item)[0]}", None)
-            if use and str(number) not in foreign:
+            if use and str(number) not in foreign and number not in library.hidden:
                 with self.names(path):
                     use(item, path)
         items = [item for number, item in library.index.items() if number not in foreign]
@@ -443,10 +468,9 @@ class Uses:
 
     def use_struct(self, item, path):
         scope, of = self.library.scope(item), own(item, path)
-        _, fields, is_whole = self.library.fields(item)
-        for field in fields:
+        for field in self.library.fields(item)[1]:
             self.use_field(field, scope, of, "a0")
-        if is_whole and is_exhaustive(item):
+        if is_exhaustive(item):
             self.build("struct literals", item, path, scope, of)
 
     def use_field(self, field: dict, scope: tuple, outermost: str, owner: str) -> None:
@@ -459,6 +483,8 @@ class Uses:
 
     def use_unnamed_value(self, of: dict, scope: tuple, outermost: str, place: str) -> None:
         """Uses a value whose type has no path. A program can still use its elements, its fields and its traits."""
+        if self.library.is_hidden_type(of):
+            return
         named = of.get("resolved_path", {})
         if step := ELEMENTS.get(named.get("path", "").split("::")[-1]):
             element = plain(named["args"])[-1]["type"]
@@ -478,7 +504,8 @@ class Uses:
     def use_enum(self, item, path):
         scope, of = self.library.scope(item), own(item, path)
         arms = []
-        for variant in self.library.children(item):
+        variants = self.library.shown_children(item)
+        for variant in variants:
             name = f"{path}::{variant['name']}"
             arms.append(f"{name} {{ .. }} => (),")
             if is_exhaustive(variant):
@@ -490,11 +517,13 @@ class Uses:
                     self.use_unnamed_value(opened(field)[1], scope, of, place)
                 elif not is_exhaustive(variant):
                     self.same("fields", scope, of, written, f"&mut {place}")
-        if is_exhaustive(item):
+        if is_exhaustive(item) and variants == self.library.children(item):
             self.function("exhaustive matches", scope, [of], None, f"match a0 {{ {' '.join(arms)} }}")
 
     def build(self, what, item, path, scope, of):
-        kind, fields, _ = self.library.fields(item)
+        kind, fields, is_whole = self.library.fields(item)
+        if not is_whole:
+            return
         # A field whose type has no path is left to inference.
         inputs = [self.library.type_if_named(opened(field)[1]) for field in fields]
         names = [f"{field['name']}: " if kind == "named" else "" for field in fields]
@@ -510,7 +539,7 @@ class Uses:
         scope = [*parameters, f"Own: {of}"], conditions
         required = joined(["Sized", self.library.bounds(inner["bounds"])], between=" + ")
         self.function("traits that traits require", scope, ["Own"], f"impl {required}", "a0")
-        for child in self.library.children(item):
+        for child in self.library.shown_children(item):
             with self.names(f"{path}::{child['name']}"):
                 self.use_member(child, f"<Own as {of}>", "Own", scope, "of traits")
         # Where every type has the trait, there is none to implement it for.
@@ -541,7 +570,7 @@ class Uses:
                 # Types are called as the parameters are, as `Self` cannot be used before it is complete.
                 types[child["name"]] = re.sub(r"<Self as .*?>::", "", self.library.bounds(inner["bounds"]))
                 items.append(f"type {child['name']} = {child['name']};")
-            elif is_provided(child) and not is_full:
+            elif is_provided(child) and (is_hidden(child) or not is_full):
                 continue
             elif is_provided(child) and not self.library.can_write(child):
                 # No program can replace this item, but it can replace the others.
@@ -573,12 +602,12 @@ class Uses:
 
     def use_impls(self, impls):
         traits = collections.defaultdict(list)
-        for item in impls:
+        for item in filter(self.is_shown, impls):
             # What no program can name has traits, too.
             with contextlib.suppress(Unreachable):
                 inner, of = opened(item)[1], self.library.type(opened(item)[1]["for"])
                 if inner["trait"] is None:
-                    for child in self.library.children(item):
+                    for child in self.library.shown_children(item):
                         with self.names(f"{of}::{child['name']}"):
                             self.use_member(child, f"<{of}>", of, self.library.scope(item), "of types")
                 elif self.is_written(inner):
@@ -594,6 +623,15 @@ class Uses:
             bounds = [bound for bound in sorted(bounds) if not any(f" {bound} " in piece for piece in said)]
             if bounds:
                 self.function("types with traits", scope, [of], f"impl {' + '.join(bounds)}", "a0")
+
+    def is_shown(self, item: dict) -> bool:
+        """Whether the documentation shows an `impl`, its type, and its trait with the types that it is given."""
+        inner = opened(item)[1]
+        types = [inner["for"]]
+        if trait := inner["trait"]:
+            arguments = (trait["args"] or {}).get("angle_bracketed", {}).get("args", [])
+            types += [{"resolved_path": trait}, *(one["type"] for one in arguments if "type" in one)]
+        return not is_hidden(item) and not any(map(self.library.is_hidden_type, types))
 
     def is_written(self, inner):
         """Whether programs rely on an implementation. Of those that the compiler finds, on what threads need."""
