@@ -2,13 +2,15 @@
 //!
 //! `tests/released/RELEASE/opened.tsv` lists commands with the exit codes and digests of that release.
 //! It is never updated: `tests/released/README.md` says how to add a release, and what to do if a line fails.
+//!
+//! The quick size must not grow with the releases, so it leaves out the lists of all but the newest.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
 use rumormill::sim::ENGINE;
-use support::{CommandOutput, TRACING, assert_says, example, fixed_command, root, skip_without};
+use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
 mod rust_nodes;
 
@@ -31,8 +33,14 @@ fn list_releases() -> Vec<PathBuf> {
     folders
 }
 
-fn releases() -> Vec<Release> {
-    list_releases().iter().map(|folder| release(folder)).collect()
+/// Returns all releases, or at the quick size only the newest.
+fn choose_releases() -> Vec<Release> {
+    let mut folders = list_releases();
+    assert!(folders.len() >= 2);
+    if is_quick() {
+        folders = folders.into_iter().max_by_key(|folder| read_engine(folder)).into_iter().collect();
+    }
+    folders.iter().map(|folder| release(folder)).collect()
 }
 
 /// Returns the engine of the release in a folder.
@@ -89,12 +97,11 @@ fn digest(output: &Output) -> Option<String> {
 
 #[test]
 fn files_of_every_release_give_the_same_results() {
-    let releases = releases();
-    assert!(releases.len() >= 2);
-    for release in &releases {
+    for release in choose_releases() {
         for (command, code, expected) in &release.commands {
             let has_program = ["--virtual", "--client", "system"].iter().any(|word| command.contains(word));
-            if has_program && skip_without(&[TRACING, "python3"]) {
+            let runs_program = has_program && command.starts_with("run ");
+            if (runs_program && is_quick()) || (has_program && skip_without(&[TRACING, "python3"])) {
                 continue;
             }
 
@@ -177,6 +184,12 @@ fn a_saved_failure_of_a_web_service_still_fails() {
     assert!(output.status.code() == Some(1) && report.contains("listed"), "{output:?}");
 }
 
+/// Returns whether to skip a test that runs a system in Python. That takes seconds, so the quick size has only
+/// one saved failure of a system, and one known failure.
+fn skip_further_systems() -> bool {
+    is_quick() || skip_without(&[TRACING, "python3"])
+}
+
 /// Moves the only request of a saved failure behind its fault, and asserts that the first neighbour still
 /// fails. That needs the anchor, and its step under the saved name.
 #[track_caller]
@@ -198,7 +211,7 @@ fn a_saved_fault_of_rust_nodes_follows_its_anchor() {
 
 #[test]
 fn a_saved_fault_of_a_system_follows_its_anchor() {
-    if skip_without(&[TRACING, "python3"]) {
+    if skip_further_systems() {
         return;
     }
     assert_fault_follows_anchor("saved/system-anchors.json", "3ms", "regress --system system/http.toml");
@@ -218,7 +231,7 @@ fn files_with_roles_varied_settings_and_rare_paths_keep_their_meaning() {
 
 #[test]
 fn a_saved_failure_of_a_flow_still_fails() {
-    if skip_without(&[TRACING, "python3"]) {
+    if skip_further_systems() {
         return;
     }
     let command = "regress saved/flow.json --system system/login.toml --env MODE=forgets-deletes";
@@ -289,8 +302,19 @@ fn merged_hunts_keep_their_walks_their_known_failures_and_a_thin_pass() {
 }
 
 #[test]
+fn merged_hunts_keep_what_they_have_forgiven() {
+    let release = release_named("944dcee0");
+    let count_lost_writes = |hunt: serde_json::Value| hunt["forgiven"]["lost_writes"].as_u64().unwrap();
+    let shards = [1, 2].map(|shard| release.read(&format!("forgiven-hunt-{shard}/hunt.json")));
+    let stored: u64 = shards.iter().map(|text| count_lost_writes(serde_json::from_str(text).unwrap())).sum();
+
+    let merged = release.run("merge forgiven-hunt-1 forgiven-hunt-2 --out forgiven --json");
+    assert_eq!(count_lost_writes(CommandOutput::new(merged).json()), stored);
+}
+
+#[test]
 fn a_known_failure_is_still_limited_to_its_role_and_its_requests() {
-    if skip_without(&[TRACING, "python3"]) {
+    if skip_further_systems() {
         return;
     }
 
@@ -318,7 +342,7 @@ fn a_known_failure_is_still_limited_to_its_role_and_its_requests() {
 #[test]
 fn served_nodes_start_with_the_data_that_a_release_has_stored() {
     let mut count = 0;
-    for release in releases() {
+    for release in choose_releases() {
         for entry in release.files.path().join("served").read_dir().into_iter().flatten() {
             let folder = entry.unwrap().path();
             if !folder.is_dir() {

@@ -5,6 +5,8 @@
 //! of a release. The test fails if today's program lacks an entry. It never changes such a list, not even
 //! with `UPDATE_EXPECT=1`.
 //!
+//! The quick size must not grow with the releases, so it has only the script and the list of the newest.
+//!
 //! `tests/released/add.sh` registers a release.
 //! It sets `RELEASE` to the folder in which this test writes the list, once.
 
@@ -15,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 use options::Options;
 use scenarios::Scenarios;
-use support::{TRACING, root, skip_without};
+use support::{TRACING, is_quick, root, skip_without};
 
 mod options;
 mod output;
@@ -38,13 +40,15 @@ Scripts that were written for a release need them.
 
 #[test]
 fn scripts_written_for_a_release_keep_working() {
-    let releases = releases();
+    let new_release = std::env::var_os("RELEASE");
+    let has_only_newest = new_release.is_none() && is_quick();
+    let releases = if has_only_newest { vec![find_newest_release()] } else { releases() };
     let output = output::script_outputs(&releases);
     let lists: Vec<PathBuf> =
         releases.iter().map(|release| release.join("surface.txt")).filter(|list| list.exists()).collect();
     assert!(!lists.is_empty());
 
-    if let Ok(folder) = std::env::var("RELEASE") {
+    if let Some(folder) = new_release {
         let earlier: Vec<String> = lists.iter().map(|list| std::fs::read_to_string(list).unwrap()).collect();
         let earlier: BTreeSet<&str> = earlier.iter().flat_map(|list| list.lines()).collect();
         let entries = entries(&output).into_iter().filter(|entry| !earlier.contains(entry.as_str()));
@@ -54,7 +58,11 @@ fn scripts_written_for_a_release_keep_working() {
     // Only a release needs all of today's entries, but they must be found at any time.
     assert!(Scenarios::current().entries().len() > 300);
     let missing = lists.iter().flat_map(|list| {
-        let text = std::fs::read_to_string(list).unwrap();
+        let mut text = std::fs::read_to_string(list).unwrap();
+        if has_only_newest {
+            text = output::keep_entries_of_script(&text, &list.with_file_name("surface/script.sh"));
+        }
+
         let release = list.parent().unwrap().file_name().unwrap().display().to_string();
         missing(&text, &output).into_iter().map(move |entry| format!("{release}: {entry}"))
     });
@@ -105,6 +113,16 @@ fn releases() -> Vec<PathBuf> {
         entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect();
     folders.sort();
     folders
+}
+
+/// Returns the folder of the release with the highest engine among those that have a script.
+fn find_newest_release() -> PathBuf {
+    let read_engine = |release: &PathBuf| -> u32 {
+        let text = std::fs::read_to_string(release.join("opened.tsv")).unwrap();
+        text.lines().next().unwrap().strip_prefix("engine\t").unwrap().parse().unwrap()
+    };
+    let with_script = releases().into_iter().filter(|release| release.join("surface/script.sh").exists());
+    with_script.max_by_key(read_engine).unwrap()
 }
 
 /// Lists what today's program accepts and writes.

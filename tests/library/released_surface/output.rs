@@ -78,6 +78,17 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
     found
 }
 
+/// Returns a list without the entries about files that this script does not name.
+/// The list of a release also has the keys that it has added to the output of earlier scripts.
+pub(super) fn keep_entries_of_script(list: &str, script: &Path) -> String {
+    let script = std::fs::read_to_string(script).unwrap();
+    let is_of_script = |entry: &&str| match entry.split(' ').collect::<Vec<_>>()[..] {
+        ["output" | "column", file, ..] => script.split_whitespace().any(|word| word == file),
+        _ => true,
+    };
+    list.lines().filter(is_of_script).collect::<Vec<_>>().join("\n")
+}
+
 /// Lists the files of a folder, and of the folders in it.
 fn list_files(folder: &Path, prefix: &str, found: &mut BTreeSet<String>) {
     for entry in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap()) {
