@@ -184,8 +184,8 @@ fn a_saved_failure_of_a_web_service_still_fails() {
     assert!(output.status.code() == Some(1) && report.contains("listed"), "{output:?}");
 }
 
-/// Returns whether to skip a test that runs a system in Python. That takes seconds, so the quick size has only
-/// one saved failure of a system, and one known failure.
+/// Returns whether to skip a test that runs a system in Python. That takes seconds, so the quick size has
+/// only one saved failure of a system, and one known failure.
 fn skip_further_systems() -> bool {
     is_quick() || skip_without(&[TRACING, "python3"])
 }

@@ -56,7 +56,8 @@ fn add_client(sim: &mut Sim) -> Role<'_, TcpStream> {
         })
 }
 
-/// Returns a test that needs a fault of a host, and one that needs a fault of the network, with their symptoms.
+/// Returns a test that needs a fault of a host, and one that needs a fault of the network, with their
+/// symptoms.
 fn list_failing_tests() -> [(Test, &'static str); 2] {
     let unsynced_file = Test::new("unsynced-file", |sim| {
         sim.host("db", serve).with_faults([Fault::Crash]).without_faults([Fault::Pause]);
