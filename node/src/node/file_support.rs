@@ -19,6 +19,8 @@ pub use super::fs::{
 #[cfg(feature = "fs")]
 use super::{fs::settings::Settings, machine_settings::DiskModel};
 #[cfg(not(feature = "fs"))]
+use absent::Settings;
+#[cfg(not(feature = "fs"))]
 pub use absent::{
     FileDisk, Root, Scope, count_calls, enter, has_waiting_writers, wait_for_calls, wake_tasks,
 };
