@@ -23,6 +23,7 @@ use rumormill::topology::Topology;
 use rumormill::value::Value;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Operation, Phase, ReadOrWrite};
+use support::choose_size;
 
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
@@ -148,9 +149,10 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
 
 #[test]
 fn the_summary_of_a_sweep_allocates_the_same_for_each_point() {
+    let points = choose_size(100, 1_000, 1_000) as _;
     for fails in [false, true] {
-        let ((few, before), bytes_before) = counted_bytes(|| counted(|| summarize_sweep(1_000, fails)));
-        let ((more, after), bytes_after) = counted_bytes(|| counted(|| summarize_sweep(10_000, fails)));
+        let ((few, before), bytes_before) = counted_bytes(|| counted(|| summarize_sweep(points, fails)));
+        let ((more, after), bytes_after) = counted_bytes(|| counted(|| summarize_sweep(10 * points, fails)));
         assert!(more.len() > 9 * few.len() && more.len() < 12 * few.len());
         assert!(after < 12 * before, "{before} allocations, then {after}");
         assert!(bytes_after < 15 * bytes_before, "{bytes_before} bytes, then {bytes_after}");

@@ -518,12 +518,3 @@ fn node_slot<T: Default>(table: &mut Vec<T>, node: NodeId) -> &mut T {
     }
     &mut table[node.index()]
 }
-
-/// Returns the number of random histories for a test of a judge: ten times as many if RUMORMILL_THOROUGH=1 is
-/// set.
-#[cfg(test)]
-#[expect(clippy::disallowed_methods, reason = "only tests read the environment")]
-pub(crate) fn case_count(default_count: u64) -> u64 {
-    let is_thorough = std::env::var("RUMORMILL_THOROUGH").is_ok_and(|value| value == "1");
-    if is_thorough { 10 * default_count } else { default_count }
-}

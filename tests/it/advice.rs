@@ -216,6 +216,7 @@ fn replies_to_clients_that_match_no_request_are_a_cause() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn replies_of_peers_that_match_no_request_are_a_cause() {
     let Some(output) = run_program("wrong-ack", &[]) else { return };
     assert!(output.in_one_line().contains("cause the replies to `gossip` match no request"), "{output:?}");

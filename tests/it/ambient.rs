@@ -9,7 +9,7 @@ use rumormill::cluster::{Cluster, secs};
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{assert_fixed, assert_seeds_pass};
 use rumormill::strategy::storms;
-use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, choose_cases, example, fixed_command};
 
 #[path = "../fixtures/lazy.rs"]
 mod lazy;
@@ -165,13 +165,16 @@ fn the_key_and_the_option_set_the_date_in_every_command() {
     workspace.write("dated.json", text.replacen('{', r#"{ "start_date": "2030-05-17","#, 1));
     assert_says(&run(&workspace, "run s.json"), 1, &["the date is missing"]);
 
-    for command in [
-        "run FILE --check-determinism",
-        "regress FILE --neighbours 2",
-        "sweep FILE --seeds 0..2",
-        "explore FILE --kinds crash --deviations 1",
-        "hunt FILE --nemesis crash --node-count 3 --time-limit 1 --seeds 0..2 --budget 0s",
-    ] {
+    for command in choose_cases(
+        2,
+        [
+            "run FILE --check-determinism",
+            "regress FILE --neighbours 2",
+            "sweep FILE --seeds 0..2",
+            "explore FILE --kinds crash --deviations 1",
+            "hunt FILE --nemesis crash --node-count 3 --time-limit 1 --seeds 0..2 --budget 0s",
+        ],
+    ) {
         for input in ["dated.json", "s.json --start-date 2030-05-17"] {
             assert_says(&run(&workspace, &command.replace("FILE", input)), 0, &[]);
         }

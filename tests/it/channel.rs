@@ -9,6 +9,7 @@ use rumormill::workload::channel::{Channel, Inbox, Request, Response};
 use rumormill_core::internal::plan::{Plan, find_open_settings};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
+use support::choose_size;
 
 mod oracle;
 
@@ -155,7 +156,7 @@ fn a_search_has_long_messages_unless_the_scenario_sets_a_size() {
     for (text, is_open) in [(open.to_string(), true), (chosen.to_string(), false)] {
         let given = read(of::<Stream>(), "channel", &text).unwrap();
         let plan = Plan::new(of::<Stream>(), &given, find_open_settings(&text, &given));
-        let mut drawn = (0..20).map(|seed| json!(plan.draw(seed).scenario.workload));
+        let mut drawn = (0..choose_size(3, 20, 20)).map(|seed| json!(plan.draw(seed).scenario.workload));
         assert_eq!(drawn.any(|workload| workload["channel"]["max_size"] != 4_000), is_open);
     }
 }

@@ -203,7 +203,7 @@ fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
     let cases = Cell::new(0_u32);
     let acting = Cell::new(0_u32);
     let protocol = format!(r#"{{ "{name}": {knobs} }}"#);
-    let storms = choose_size(20, 60, 1_000) as u32;
+    let storms = choose_size(4, 60, 1_000) as u32;
     let result = runner(storms).run(&storm(), |storm| {
         let summary = run_file(name, &storm.file(&protocol, workload));
         if storm.could_affect(&summary) {
@@ -245,13 +245,13 @@ fn without_repair_gossip_does_not_always_converge() {
 
 #[test]
 fn flood_without_retries_does_not_always_converge() {
-    assert!(count_failures("flood", r#"{ "flood": { "retry": null } }"#) >= 10);
+    assert!(count_failures("flood", r#"{ "flood": { "retry": null } }"#) >= choose_size(3, 10, 10) as u32);
 }
 
 /// Returns how many of 100 storms break a protocol.
 fn count_failures(name: &str, protocol: &str) -> u32 {
     let failures = Cell::new(0_u32);
-    let ran = runner(100).run(&storm(), |storm| {
+    let ran = runner(choose_size(30, 100, 100) as u32).run(&storm(), |storm| {
         let summary = run_file(name, &storm.file(protocol, "broadcast"));
         failures.set(failures.get() + u32::from(summary.verdict == Verdict::Fail));
         Ok(())

@@ -12,7 +12,7 @@ use rumormill::time::{Span, Time};
 use rumormill::value::Value;
 use rumormill::workload::broadcast::{Event, Request};
 use rumormill::workload::{EventCollector, Operation, Phase, ReadOrWrite};
-use support::Workspace;
+use support::{Workspace, choose_cases};
 
 /// When each value was first delivered to each node.
 #[derive(Clone, Default)]
@@ -86,7 +86,7 @@ fn removing_an_operation_keeps_the_deliveries_of_other_values() {
     let whole = watch(setup()).deliveries;
     assert_eq!(whole.len(), 40 * 25, "every value reaches every node");
     let mut worst = 1.0_f64;
-    for without in 0..40 {
+    for without in choose_cases(5, 0..40) {
         let mut less = setup();
         less.operations.remove(without);
         let value = Value::from(without as i64);

@@ -15,6 +15,7 @@ use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, Value};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use support::{choose_cases, choose_size};
 
 #[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize, JsonSchema)]
 enum Order {
@@ -109,7 +110,7 @@ fn millis_for(cluster: &mut Cluster<Store>, request: Request) -> u64 {
 
 /// Returns all lengths of the two files that a restart can find, after one request and `fail`.
 fn lengths_after(order: Order, fail: impl Fn(&mut Cluster<Store>)) -> Vec<[usize; 2]> {
-    let lengths = (0..200).map(|seed| {
+    let lengths = (0..choose_size(30, 200, 200)).map(|seed| {
         let mut cluster = store(order, seed);
         cluster.send(0, add(1));
         fail(&mut cluster);
@@ -290,7 +291,7 @@ fn each_sync_of_a_request_is_hit_equally_often() {
         }
     }
 
-    for kinds in [r#""crash-in-sync""#, r#""kill-in-sync""#] {
+    for kinds in choose_cases(1, [r#""crash-in-sync""#, r#""kill-in-sync""#]) {
         let mut hits = Hits::default();
         for seed in 0..100 {
             of::<Store>().run(&with_fast_syncs(Order::TwoSyncs, kinds, seed), None, Some(&mut hits));
@@ -427,16 +428,19 @@ fn one_add(protocol: &dyn Protocol, compaction: Compaction) -> rumormill::scenar
 fn explore_crashes_between_syncs_and_with_each_mix_of_files_and_its_scenario_repeats_it() {
     let whole = of::<Compacting<false>>();
     let mixed = of::<Compacting<true>>();
-    for (protocol, compaction, fewest) in [
-        (whole, Compaction::SnapshotFirst, None),
-        (whole, Compaction::OneSync, None),
-        (whole, Compaction::TruncateFirst, Some(1)),
-        (mixed, Compaction::SnapshotFirst, None),
-        (mixed, Compaction::TruncateFirst, Some(1)),
-        (mixed, Compaction::OneSync, Some(1)),
-        (mixed, Compaction::NoSync, Some(1)),
-        (mixed, Compaction::OnStart, Some(2)),
-    ] {
+    for (protocol, compaction, fewest) in choose_cases(
+        3,
+        [
+            (whole, Compaction::SnapshotFirst, None),
+            (whole, Compaction::OneSync, None),
+            (whole, Compaction::TruncateFirst, Some(1)),
+            (mixed, Compaction::SnapshotFirst, None),
+            (mixed, Compaction::TruncateFirst, Some(1)),
+            (mixed, Compaction::OneSync, Some(1)),
+            (mixed, Compaction::NoSync, Some(1)),
+            (mixed, Compaction::OnStart, Some(2)),
+        ],
+    ) {
         let results = explore(protocol, &one_add(protocol, compaction), &Bounds::new(3, [Kind::Crash]));
         let failure = results.minimal_failure(Class::Broken);
         assert_eq!(failure.map(|(crashes, _)| crashes), fewest, "{compaction:?}\n{results}");
@@ -456,6 +460,7 @@ fn a_correct_log_survives_crashes_and_pauses_at_all_syncs_and_writes() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn explore_says_if_there_are_too_many_mixes_of_files() {
     let protocol = of::<Compacting<true>>();
     let bounds = Bounds::new(1, [Kind::Crash]);

@@ -162,7 +162,7 @@ fn evidence_names_the_node_and_the_time_and_numbers_operations_as_traces_do() {
 mod programs {
     use serde_json::{Value as Json, json};
 
-    use support::{BASIC_TRACING, Workspace, skip_without};
+    use support::{BASIC_TRACING, Workspace, choose_cases, skip_without};
 
     /// Echoes, but n1 answers wrongly, or exits if the program has an argument.
     const NODE: &str = r#"
@@ -185,7 +185,7 @@ for line in sys.stdin:
         }
 
         let workspace = Workspace::with("node.py", NODE);
-        for time in ["", "--virtual"] {
+        for time in choose_cases(1, ["", "--virtual"]) {
             let test =
                 format!("$RUMORMILL test -w echo --node-count 2 --rate 20 --time-limit 1 --json {time}");
             let report =

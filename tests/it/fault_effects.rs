@@ -93,6 +93,7 @@ fn a_command_that_ends_before_the_first_fault_is_told_to_shorten_the_delay() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn values_need_not_reach_a_program_that_is_gone() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

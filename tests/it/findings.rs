@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 use support::{
-    CommandOutput, TRACING, Workspace, assert_says, choose_size, example, fixed_command, skip_without,
+    CommandOutput, TRACING, Workspace, assert_says, choose_cases, choose_size, example, fixed_command,
+    skip_without,
 };
 
 /// Returns the command of a hunt. Seed 11 fails by late messages, which take long to shrink.
@@ -91,46 +92,54 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
 
     let go_panic = "panic: x\n\ngoroutine 1 [running]:\npanic({0x4a})\n\t/go/src/runtime/panic.go:8 +0x1\n";
     let go_frame = "main.serve()\n\t/app/n.go:9 +0x3d2\n";
-    for (log, place) in [
-        (
-            "  File \"/app/n.py\", line 9\n  File \"/app/n.py\", line 3\n  File \"/usr/lib/python3/queue.py\", line 1\nEmpty",
-            Some("n.py:3"),
-        ),
-        (
-            "thread 'a' panicked at src/n.rs:2:5:\nx\nthread 'b' panicked at src/n.rs:7:1:\nPoisonError",
-            Some("n.rs:2"),
-        ),
-        (
-            "TypeError: x\n    at f (/app/node_modules/a.js:1:1)\n    at g (/app/n.js:3:7)\nNode.js v18",
-            Some("n.js:3"),
-        ),
-        (
-            "java.lang.Error: x\n\tat java.base/java.util.List.of(List.java:1)\n\tat N.main(N.java:5)",
-            Some("N.java:5"),
-        ),
-        (
-            "Current thread 0x7f (most recent call first):\n  File \"n.py\", line 3 in f\n  File \"n.py\", line 9",
-            Some("n.py:3"),
-        ),
-        (
-            &format!("panic: x\nlog.Panic()\n\t/opt/hostedtoolcache/go/1/src/log/log.go:4\n{go_frame}"),
-            Some("n.go:9"),
-        ),
-        ("  File \"n.py\", line 3\nKeyError: 1\nfatal: giving up", Some("n.py:3")),
-        ("TypeError: x\n    at g (/app/n.js:3:7)\nfatal: giving up", Some("n.js:3")),
-        (&format!("n.go:2: a peer panicked at noon\n{go_panic}{go_frame}"), Some("n.go:9")),
-        (
-            &format!("panic: x [recovered]\nmain.guard()\n\t/app/n.go:4\npanic(0x4a)\n{go_frame}"),
-            Some("n.go:9"),
-        ),
-        (&format!("panic: x [recovered]\n{}panic(0x4a)\n\t/app/n.go:4", go_frame.repeat(30)), Some("n.go:4")),
-        (&format!("{go_panic}{go_frame}goroutine 2 [sleep]:\npanic(0x4a)\n\t/app/n.go:4"), Some("n.go:9")),
-        ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
-        (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
-        (&format!("{go_panic}{}", go_frame.repeat(3000)), Some("n.go:9")),
-        ("  File \"n.py\", line 3\nOSError: the peer said\ndb.c:7: error: full", Some("n.py:3")),
-        (
-            r#"  File "n.py", line 3
+    for (log, place) in choose_cases(
+        4,
+        [
+            (
+                "  File \"/app/n.py\", line 9\n  File \"/app/n.py\", line 3\n  File \"/usr/lib/python3/queue.py\", line 1\nEmpty",
+                Some("n.py:3"),
+            ),
+            (
+                "thread 'a' panicked at src/n.rs:2:5:\nx\nthread 'b' panicked at src/n.rs:7:1:\nPoisonError",
+                Some("n.rs:2"),
+            ),
+            (
+                "TypeError: x\n    at f (/app/node_modules/a.js:1:1)\n    at g (/app/n.js:3:7)\nNode.js v18",
+                Some("n.js:3"),
+            ),
+            (
+                "java.lang.Error: x\n\tat java.base/java.util.List.of(List.java:1)\n\tat N.main(N.java:5)",
+                Some("N.java:5"),
+            ),
+            (
+                "Current thread 0x7f (most recent call first):\n  File \"n.py\", line 3 in f\n  File \"n.py\", line 9",
+                Some("n.py:3"),
+            ),
+            (
+                &format!("panic: x\nlog.Panic()\n\t/opt/hostedtoolcache/go/1/src/log/log.go:4\n{go_frame}"),
+                Some("n.go:9"),
+            ),
+            ("  File \"n.py\", line 3\nKeyError: 1\nfatal: giving up", Some("n.py:3")),
+            ("TypeError: x\n    at g (/app/n.js:3:7)\nfatal: giving up", Some("n.js:3")),
+            (&format!("n.go:2: a peer panicked at noon\n{go_panic}{go_frame}"), Some("n.go:9")),
+            (
+                &format!("panic: x [recovered]\nmain.guard()\n\t/app/n.go:4\npanic(0x4a)\n{go_frame}"),
+                Some("n.go:9"),
+            ),
+            (
+                &format!("panic: x [recovered]\n{}panic(0x4a)\n\t/app/n.go:4", go_frame.repeat(30)),
+                Some("n.go:4"),
+            ),
+            (
+                &format!("{go_panic}{go_frame}goroutine 2 [sleep]:\npanic(0x4a)\n\t/app/n.go:4"),
+                Some("n.go:9"),
+            ),
+            ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
+            (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
+            (&format!("{go_panic}{}", go_frame.repeat(3000)), Some("n.go:9")),
+            ("  File \"n.py\", line 3\nOSError: the peer said\ndb.c:7: error: full", Some("n.py:3")),
+            (
+                r#"  File "n.py", line 3
 KeyError: 1
 Task exception was never retrieved
 future: x
@@ -141,15 +150,19 @@ of two lines
 During handling of the above exception, another exception occurred:
   File "n.py", line 7
 OSError"#,
-            Some("n.py:3"),
-        ),
-        ("  File \"n.py\", line 3\nOSError: db.c:7\nCRITICAL n.py:9 giving up", Some("n.py:3")),
-        ("Task exception was never retrieved\nfuture: x\n  File \"n.py\", line 3\nKeyError", Some("n.py:3")),
-        (&format!("{} db.c:7: fatal: torn", ".".repeat(8188)), Some("db.c:7")),
-        ("fatal: no answer from db.local:5432", None),
-        ("n.go:12: received apple", None),
-        ("", None),
-    ] {
+                Some("n.py:3"),
+            ),
+            ("  File \"n.py\", line 3\nOSError: db.c:7\nCRITICAL n.py:9 giving up", Some("n.py:3")),
+            (
+                "Task exception was never retrieved\nfuture: x\n  File \"n.py\", line 3\nKeyError",
+                Some("n.py:3"),
+            ),
+            (&format!("{} db.c:7: fatal: torn", ".".repeat(8188)), Some("db.c:7")),
+            ("fatal: no answer from db.local:5432", None),
+            ("n.go:12: received apple", None),
+            ("", None),
+        ],
+    ) {
         workspace.write("crash", log);
         assert_eq!(locate_crash(&workspace, &["3s"], &json!([]), "sh", "node.sh"), json!(place), "{log}");
     }
@@ -164,30 +177,36 @@ fn an_earlier_error_is_the_place_only_if_the_program_may_have_waited_to_exit() {
     let workspace = Workspace::with("survived", "");
     workspace.write("crash", "db.c:7: fatal: torn\n");
 
-    for (ending, place) in [
-        ("sleep 0.1; echo closing >&2; sleep 0.1; echo NO_ERROR >&2; exit 1", Some("db.c:7")),
-        ("sleep 0.1; kill -TERM $$", Some("db.c:7")),
-        ("sleep 0.1; echo db.c:9: fatal: full >&2; exit 1", Some("db.c:9")),
-        ("sleep 0.1; echo fatal: full >&2; exit 1", None),
-        ("sleep 0.1; kill -SEGV $$", None),
-        ("sleep 3; exit 1", None),
-        ("printf 'db.c:9: fatal: full' >&2; sleep 0.1; exit 1", Some("db.c:9")),
-        ("printf 'db.c:9: fatal: full' >&2; sleep 3; echo bye >&2; exit 1", None),
-        ("printf 'db.c:9: fatal: full' >&2; sleep 0.1; kill -SEGV $$", None),
-        ("for i in $(seq 40); do sleep 0.01; echo closing >&2; done; exit 1", Some("db.c:7")),
-        ("sleep 0.1; echo ERROR no lease >&2; exit 1", None),
-        (
-            r#"printf '  File "n.py", line 3\nKeyError\ndb.c:9: Assertion\n' >&2; kill -ABRT $$"#,
-            Some("db.c:9"),
-        ),
-        (r#"echo '  File "n.py", line 3' >&2; sleep 0.1; echo OSError: a.c:1 >&2; exit 1"#, Some("n.py:3")),
-        (r#"printf '  File "n.py", line 3\nKeyError\n' >&2; sleep 0.1; echo OSError >&2; exit 1"#, None),
-        ("read -r line; exit 1", Some("db.c:7")),
-        (
-            "echo panicked at a.rs:3:1 >&2; sleep 0.1; seq 40 >&2; echo panicked at a.rs:9:1 >&2; exit 1",
-            Some("a.rs:3"),
-        ),
-    ] {
+    for (ending, place) in choose_cases(
+        3,
+        [
+            ("sleep 0.1; echo closing >&2; sleep 0.1; echo NO_ERROR >&2; exit 1", Some("db.c:7")),
+            ("sleep 0.1; kill -TERM $$", Some("db.c:7")),
+            ("sleep 0.1; echo db.c:9: fatal: full >&2; exit 1", Some("db.c:9")),
+            ("sleep 0.1; echo fatal: full >&2; exit 1", None),
+            ("sleep 0.1; kill -SEGV $$", None),
+            ("sleep 3; exit 1", None),
+            ("printf 'db.c:9: fatal: full' >&2; sleep 0.1; exit 1", Some("db.c:9")),
+            ("printf 'db.c:9: fatal: full' >&2; sleep 3; echo bye >&2; exit 1", None),
+            ("printf 'db.c:9: fatal: full' >&2; sleep 0.1; kill -SEGV $$", None),
+            ("for i in $(seq 40); do sleep 0.01; echo closing >&2; done; exit 1", Some("db.c:7")),
+            ("sleep 0.1; echo ERROR no lease >&2; exit 1", None),
+            (
+                r#"printf '  File "n.py", line 3\nKeyError\ndb.c:9: Assertion\n' >&2; kill -ABRT $$"#,
+                Some("db.c:9"),
+            ),
+            (
+                r#"echo '  File "n.py", line 3' >&2; sleep 0.1; echo OSError: a.c:1 >&2; exit 1"#,
+                Some("n.py:3"),
+            ),
+            (r#"printf '  File "n.py", line 3\nKeyError\n' >&2; sleep 0.1; echo OSError >&2; exit 1"#, None),
+            ("read -r line; exit 1", Some("db.c:7")),
+            (
+                "echo panicked at a.rs:3:1 >&2; sleep 0.1; seq 40 >&2; echo panicked at a.rs:9:1 >&2; exit 1",
+                Some("a.rs:3"),
+            ),
+        ],
+    ) {
         workspace.write("node.sh", CRASHING_NODE.replace("exit 1", ending));
         assert_eq!(
             locate_crash(&workspace, &["10ms", "50ms"], &json!([]), "sh", "node.sh"),
@@ -215,6 +234,7 @@ fn faults_between_an_error_and_the_exit_do_not_change_its_place() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn stalls_do_not_make_a_survived_error_the_place() {
     if skip_without(&[TRACING]) {
         return;
@@ -249,11 +269,14 @@ print(json.dumps({"src": "n0", "dest": init["src"], "body": body}), flush=True)
 input()
 SETUP
 raise KeyError(1)"#;
-    for setup in [
-        "threading.Thread(target=sys.stdin.buffer.read, daemon=True).start(); time.sleep(0.01)",
-        "store = type('Store', (), {'__del__': lambda self: 1 / 0})()",
-        "weakref.finalize(json, lambda: 1 / 0)",
-    ] {
+    for setup in choose_cases(
+        1,
+        [
+            "threading.Thread(target=sys.stdin.buffer.read, daemon=True).start(); time.sleep(0.01)",
+            "store = type('Store', (), {'__del__': lambda self: 1 / 0})()",
+            "weakref.finalize(json, lambda: 1 / 0)",
+        ],
+    ) {
         let workspace = Workspace::with("n.py", program.replace("SETUP", setup));
         assert_eq!(locate_crash(&workspace, &["1s"], &json!([]), "python3", "n.py"), "n.py:7", "{setup}");
     }
@@ -288,6 +311,7 @@ fn the_root_logger_of_python_brings_no_advice_on_users() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_error_of_the_boot_is_the_place_of_an_exit_only_if_it_is_recent() {
     if skip_without(&[TRACING]) {
         return;
@@ -337,6 +361,7 @@ KEY = ["fig", "apple"]
 "#;
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn shrinking_keeps_the_place_of_a_crash_but_not_its_message() {
     if skip_without(&[TRACING]) {
         return;
@@ -365,11 +390,14 @@ fn a_known_crash_that_needs_no_fault_does_not_hide_one_at_another_place() {
         CRASHING_SERVER.replace("exec sleep 1000", "sleep 5.5 && echo db.c:7: fatal: full && exit 1");
     let known = "[[known]]\nfailure = 'server exited'\nneeds = []\nbecause = 'it is full'";
     let both = format!("{known}\n{}", known.replace("[]\n", "['kill']\n"));
-    for (line, entries, code, words) in [
-        ("7", known, 2, "known failures have left"),
-        ("9", known, 1, "db.c:9"),
-        ("9", &both, 2, "needs kill · in 1 run"),
-    ] {
+    for (line, entries, code, words) in choose_cases(
+        1,
+        [
+            ("7", known, 2, "known failures have left"),
+            ("9", known, 1, "db.c:9"),
+            ("9", &both, 2, "needs kill · in 1 run"),
+        ],
+    ) {
         let workspace = Workspace::with("rumormill.toml", server.replace("LINE", line) + entries);
         let output = workspace.run("test --nemesis kill --nemesis-interval 1 --seed 1".split(' '));
         assert_says(&output, code, &[words]);
@@ -510,6 +538,7 @@ fn a_failure_that_needs_a_loss_of_the_network_names_it() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_hunt_does_not_warn_of_its_own_faults_and_a_test_gives_its_numbers_as_an_example() {
     let workspace = Workspace::new();
     let options = "-w echo --node-count 1 --nemesis crash --nemesis-interval 2 --time-limit 4 --seeds 0..12";

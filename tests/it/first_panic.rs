@@ -9,7 +9,7 @@ use rumormill::solo::Solo;
 use rumormill::time::Time;
 use rumormill::workload::echo::Request;
 use rumormill::{Members, NodeId};
-use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, choose_cases, example, fixed_command};
 
 #[path = "../fixtures/poisoned.rs"]
 mod poisoned;
@@ -69,7 +69,7 @@ fn the_first_panic_may_be_that_of_a_destructor() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_destructor_that_aborts_or_loops_does_not_hide_the_panic() {
-    for (on, then) in [("start", "panic"), ("request", "panic panic"), ("request", "loop")] {
+    for (on, then) in choose_cases(1, [("start", "panic"), ("request", "panic panic"), ("request", "loop")]) {
         assert_says(&assert_reported(on, then, "run s.json"), 1, &["panic · seed 3"]);
     }
 }

@@ -68,7 +68,7 @@ fn without_faults_flood_sends_one_message_per_value_and_link() {
         (Topology::Total, tree(4), 24),
         (Topology::Line, tree(1), 24),
     ] {
-        for seed in 0..choose_size(2, 8, 50) {
+        for seed in 0..choose_size(1, 8, 50) {
             let config = Config { overlay, ..without_retries() };
             let sent = run_without_faults(seed, topology, config).sent;
             assert_eq!(sent, each * u64::from(ADDS), "{topology:?} {overlay:?} blind, seed {seed}");

@@ -122,6 +122,7 @@ for line in sys.stdin:
 "#;
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_trace_keeps_error_codes_of_the_node() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

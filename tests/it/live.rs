@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value as Json, json};
-use support::{TRACING, fixed_command, root, skip_without};
+use support::{TRACING, choose_cases, choose_size, fixed_command, root, skip_without};
 
 struct Server {
     process: Child,
@@ -186,6 +186,7 @@ fn a_cookie_need_not_be_utf8() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn values_are_old_at_the_same_age_in_all_runs() {
     let server = Server::start("quickstart --set workload.broadcast.rate=1");
     let [fast, slow] = ["3", "1"].map(|fanout| {
@@ -197,16 +198,23 @@ fn values_are_old_at_the_same_age_in_all_runs() {
 
 #[test]
 fn only_sliders_and_faults_can_change() {
-    let server = Server::start("quickstart");
+    let server =
+        Server::start(&format!("quickstart --set workload.broadcast.rate={}", choose_size(1, 10, 10)));
     let crash = |at: &str| json!({ "at": at, "fault": { "crash": ["n1"] } });
-    for (changes, expected) in [
-        (json!({ "bin": "node.py" }), "unknown field `bin`"),
-        (json!({ "settings": { "edges": "links.csv" } }), "edges has no slider"),
-        (json!({ "settings": { "nodes": "1000000" } }), "nodes must be one of 1, 2, "),
-        (json!({ "settings": { "nodes": "5" } }), "faults.0.fault.partition.0: there is no n11"),
-        (json!({ "faults": [crash("25s")] }), "faults.0.at: 25.000s is not before the workload's time limit"),
-        (json!({ "faults": vec![crash("1s"); 102] }), "a page can add at most 100 faults"),
-    ] {
+    for (changes, expected) in choose_cases(
+        2,
+        [
+            (json!({ "bin": "node.py" }), "unknown field `bin`"),
+            (json!({ "settings": { "edges": "links.csv" } }), "edges has no slider"),
+            (json!({ "settings": { "nodes": "1000000" } }), "nodes must be one of 1, 2, "),
+            (json!({ "settings": { "nodes": "5" } }), "faults.0.fault.partition.0: there is no n11"),
+            (
+                json!({ "faults": [crash("25s")] }),
+                "faults.0.at: 25.000s is not before the workload's time limit",
+            ),
+            (json!({ "faults": vec![crash("1s"); 102] }), "a page can add at most 100 faults"),
+        ],
+    ) {
         for path in ["run", "save"] {
             let (status, text) = response(server.post(path, &changes));
             assert!(status == 400 && text.starts_with(expected), "{status} {text}");

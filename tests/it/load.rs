@@ -13,7 +13,7 @@ use rumormill::time::{Span, Time};
 use rumormill::workload::unique_ids::{Request, Response, UniqueIds};
 use rumormill::workload::{Metric, Verdict};
 use serde::{Deserialize, Serialize};
-use support::{BASIC_TRACING, CommandOutput, Workspace, few_or_many, root, skip_without};
+use support::{BASIC_TRACING, CommandOutput, Workspace, choose_cases, few_or_many, root, skip_without};
 
 /// A correct node that answers each request after a delay, and handles any number of requests at once.
 struct Slow {
@@ -224,9 +224,10 @@ fn slow_programs_pass_in_real_time() {
 
     // They mostly wait, so some run in parallel.
     std::thread::scope(|scope| {
-        for (workload, seconds) in
-            [("unique-ids", "0.01"), ("lin-kv", "0.01"), ("broadcast", "0.2"), ("kafka", "0.2")]
-        {
+        for (workload, seconds) in choose_cases(
+            1,
+            [("unique-ids", "0.01"), ("lin-kv", "0.01"), ("broadcast", "0.2"), ("kafka", "0.2")],
+        ) {
             scope.spawn(move || check(workload, seconds));
         }
     });

@@ -6,7 +6,7 @@ use rumormill::run::{explicit, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
-use support::choose_size;
+use support::{choose_cases, choose_size};
 
 /// Requests and answers, one per line.
 #[derive(Default)]
@@ -78,7 +78,7 @@ fn clients_poll_known_keys_commit_offsets_and_end_with_a_complete_read() {
 #[test]
 fn a_run_is_the_same_with_explicit_operations_and_faults() {
     let protocol = of::<Log>();
-    for workers in ["in_turn", "rotating", "random"] {
+    for workers in choose_cases(1, ["in_turn", "rotating", "random"]) {
         let scenario = |seed: u64| {
             format!(
                 r#"{{ "name": "logs", "seed": {seed}, "nodes": 3, "protocol": {{ "log": {{}} }},

@@ -9,7 +9,7 @@ use rumormill::sim::fault::Fault;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{FaultClass, Verdict};
 use serde_json::{Value, json};
-use support::{Workspace, built_in, built_ins, fault_tolerant_settings, few_or_many};
+use support::{Workspace, built_in, built_ins, choose_size, fault_tolerant_settings};
 
 /// Returns the faults that a nemesis draws for three nodes in 10 s.
 fn draw(nemesis: &Value, seed: u64) -> Vec<Fault> {
@@ -30,7 +30,7 @@ fn every_protocol_survives_the_outage_of_all_nodes() {
         );
 
         let scenario = read(entry.protocol, "outage.json", &text).unwrap();
-        for seed in 0..few_or_many(3, 50) {
+        for seed in 0..choose_size(1, 3, 50) {
             let summary = entry.protocol.run(&Scenario { seed, ..scenario.clone() }, None, None);
             assert_eq!(summary.verdict, Verdict::Pass, "{}, seed {seed}: {:?}", entry.name, summary.problems);
             assert!(summary.counters.crashes >= 10 && summary.counters.crashes % 5 == 0);

@@ -17,7 +17,7 @@ use rumormill::watch::export::{Exporter, Format, Part};
 use rumormill::watch::recording::Recorder;
 use rumormill::watch::transcript::{Transcript, Window};
 use rumormill::workload::echo::{Echo, Request, Response};
-use support::{CommandOutput, Workspace, example};
+use support::{CommandOutput, Workspace, choose_cases, example};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
@@ -235,22 +235,25 @@ fn rust_nodes_log_what_they_receive_note_and_send_in_this_order() {
 fn every_command_logs_the_runs_that_it_reports() {
     let workspace = Workspace::with("ring.json", RING);
     let test = "test -w broadcast -p ring --node-count 2 --time-limit 2 --loss 1";
-    for (command, marks, folder) in [
-        ("run ring.json --check-determinism", "", ""),
-        ("replay ring.json", "", ""),
-        ("view ring.json", "", ""),
-        ("view ring.json --format csv", "", ""),
-        ("why ring.json --samples 2 --grid 2", "", ""),
-        ("shrink ring.json", "", ""),
-        ("explore ring.json --set 'faults=[]' --kinds lose", "", ""),
-        ("explore ring.json --set 'faults=[]' --kinds lose --seeds 3..5", "[seed 4] ", "seed-4"),
-        ("sweep ring.json --seeds 3..5", "[seed 4] ", "seed-4"),
-        ("sweep ring.json --seeds 3..5 --vary nodes=3,4", "[nodes 4] [seed 4] ", "2-nodes-4/seed-4"),
-        ("compare gossip ring --scenario ring.json --seeds 3..5", "[ring] [seed 4] ", "2-ring/seed-4"),
-        (test, "", ""),
-        (&format!("{test} --seeds 3..5"), "[seed 4] ", "seed-4"),
-        (&format!("{test} --shrink"), "[shrunk] ", "shrunk"),
-    ] {
+    for (command, marks, folder) in choose_cases(
+        3,
+        [
+            ("run ring.json --check-determinism", "", ""),
+            ("replay ring.json", "", ""),
+            ("view ring.json", "", ""),
+            ("view ring.json --format csv", "", ""),
+            ("why ring.json --samples 2 --grid 2", "", ""),
+            ("shrink ring.json", "", ""),
+            ("explore ring.json --set 'faults=[]' --kinds lose", "", ""),
+            ("explore ring.json --set 'faults=[]' --kinds lose --seeds 3..5", "[seed 4] ", "seed-4"),
+            ("sweep ring.json --seeds 3..5", "[seed 4] ", "seed-4"),
+            ("sweep ring.json --seeds 3..5 --vary nodes=3,4", "[nodes 4] [seed 4] ", "2-nodes-4/seed-4"),
+            ("compare gossip ring --scenario ring.json --seeds 3..5", "[ring] [seed 4] ", "2-ring/seed-4"),
+            (test, "", ""),
+            (&format!("{test} --seeds 3..5"), "[seed 4] ", "seed-4"),
+            (&format!("{test} --shrink"), "[shrunk] ", "shrunk"),
+        ],
+    ) {
         let output = run_ring(&workspace, &format!("{command} {}", ALL_OPTIONS.join(" ")));
         let timeline = workspace.read(&format!("logs/{folder}/timeline.txt"));
         let has_all_kinds = [": learns ", " send n", " recv n"].iter().all(|kind| timeline.contains(kind));

@@ -12,7 +12,7 @@ use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, ValueSet};
 use rumormill_core::internal::plan::{Plan, find_open_settings, run_scripts};
 use serde_json::{Value, json};
-use support::{CommandOutput, Workspace, assert_says, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, choose_cases, fixed_command};
 
 /// Gossip loses values unless it has an interval for `anti_entropy`.
 fn to_storm(anti_entropy: Value) -> Value {
@@ -34,7 +34,7 @@ fn a_seed_has_the_same_case_in_a_test_and_in_a_hunt() {
     let mut broken = to_storm(Value::Null);
     broken["nemesis"]["interval"] = json!("1s");
 
-    for storm in [to_storm(json!("1s")), broken, fixed] {
+    for storm in choose_cases(1, [to_storm(json!("1s")), broken, fixed]) {
         let text = storm.to_string();
         let scenario = read(of::<Gossip>(), "x", &text).unwrap();
         let plan = Plan::new(of::<Gossip>(), &scenario, find_open_settings(&text, &scenario));
@@ -148,10 +148,13 @@ fn shrink_repeater(config: Value, network: Value) -> Value {
 
 #[test]
 fn surviving_the_one_named_message_is_no_fix_for_a_rate() {
-    for (broken, half_fixed, network, key) in [
-        (json!([1, 9]), json!([2, 9]), json!({ "loss": 0.5 }), "loss_rate"),
-        (json!([2, 2]), json!([2, 3]), json!({ "duplicate": 0.5, "latency": "5ms" }), "copy_rate"),
-    ] {
+    for (broken, half_fixed, network, key) in choose_cases(
+        1,
+        [
+            (json!([1, 9]), json!([2, 9]), json!({ "loss": 0.5 }), "loss_rate"),
+            (json!([2, 2]), json!([2, 3]), json!({ "duplicate": 0.5, "latency": "5ms" }), "copy_rate"),
+        ],
+    ) {
         let mut file = shrink_repeater(broken, network);
         file["protocol"]["repeater"] = half_fixed;
         assert!(catch_unwind(|| assert_fixed::<Repeater>(&file.to_string())).is_err(), "{file}");

@@ -3,7 +3,7 @@
 
 use std::process::Output;
 
-use support::{CommandOutput, Workspace, example, fixed_command, root, with_input};
+use support::{CommandOutput, Workspace, choose_cases, example, fixed_command, root, with_input};
 
 /// Runs a command of the program with the odd nodes. `arguments` are separated by spaces.
 pub(crate) fn run_odd_nodes(workspace: &Workspace, arguments: &str, input: &str) -> CommandOutput {
@@ -193,9 +193,10 @@ fn an_own_default_needs_no_name() {
     };
     run("new written", "");
 
-    for arguments in
-        ["run unnamed.json", "run written.json", "test --time-limit 1", "test -w broadcast --time-limit 1"]
-    {
+    for arguments in choose_cases(
+        1,
+        ["run unnamed.json", "run written.json", "test --time-limit 1", "test -w broadcast --time-limit 1"],
+    ) {
         let report = run(arguments, "");
         assert!(report.contains("ring · broadcast"), "{arguments}: {report}");
     }

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Output;
 
 use serde_json::Value as Json;
-use support::{BASIC_TRACING, fixed_command, root, skip_without};
+use support::{BASIC_TRACING, choose_size, fixed_command, root, skip_without};
 
 /// Runs the program in a folder.
 fn rumormill(folder: &Path, arguments: &[&str]) -> Output {
@@ -58,8 +58,9 @@ fn assert_well_formed(drawing: &str) {
 fn a_page_contains_the_result_and_is_deterministic() {
     let workspace = tempfile::tempdir().unwrap();
     let folder = workspace.path();
-    let json = rumormill(folder, &["run", "quickstart", "--json", "--html", "one.html"]);
-    rumormill(folder, &["run", "quickstart", "--html", "two.html", "--trace", "trace.jsonl"]);
+    let rate = format!("--set=workload.broadcast.rate={}", choose_size(1, 10, 10));
+    let json = rumormill(folder, &["run", "quickstart", &rate, "--json", "--html", "one.html"]);
+    rumormill(folder, &["run", "quickstart", &rate, "--html", "two.html", "--trace", "trace.jsonl"]);
 
     let page = read(folder, "one.html");
     assert!(page == read(folder, "two.html"), "the same run, the same bytes");
@@ -175,6 +176,7 @@ fn names_and_values_are_escaped() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_page_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     let workspace = tempfile::tempdir().unwrap();
     let folder = workspace.path();

@@ -194,7 +194,7 @@ proptest! {
     #![proptest_config(ProptestConfig {
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
-        ..ProptestConfig::with_cases(60)
+        ..ProptestConfig::with_cases(support::choose_size(20, 60, 60) as u32)
     })]
 
     #[test]

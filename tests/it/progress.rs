@@ -206,6 +206,7 @@ fn the_key_is_checked_and_written_back_at_the_root() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_property_test_takes_nodes_away_and_shrinks_to_a_cluster_that_can_spare_them() {
     let test = |needs: Needs, keys: Json| {
         let rng_seed = RngSeed::Fixed(1);

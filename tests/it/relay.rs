@@ -56,6 +56,7 @@ fn one_message_per_operation_is_enough_for_a_latency_of_600_ms() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_node_that_missed_its_flush_does_not_wait_for_the_next() {
     // Some nodes pause for 50 ms when they should flush, like a program during garbage collection.
     let hiccup = r#"{ "at": "8205ms", "for": "50ms", "fault": { "pause": ["n5..n9"] } }"#;

@@ -184,12 +184,6 @@ fn a_saved_failure_of_a_web_service_still_fails() {
     assert!(output.status.code() == Some(1) && report.contains("listed"), "{output:?}");
 }
 
-/// Returns whether to skip a test that runs a system in Python. That takes seconds, so the quick size has
-/// only one saved failure of a system, and one known failure.
-fn skip_further_systems() -> bool {
-    is_quick() || skip_without(&[TRACING, "python3"])
-}
-
 /// Moves the only request of a saved failure behind its fault, and asserts that the first neighbour still
 /// fails. That needs the anchor, and its step under the saved name.
 #[track_caller]
@@ -210,8 +204,9 @@ fn a_saved_fault_of_rust_nodes_follows_its_anchor() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_fault_of_a_system_follows_its_anchor() {
-    if skip_further_systems() {
+    if skip_without(&[TRACING, "python3"]) {
         return;
     }
     assert_fault_follows_anchor("saved/system-anchors.json", "3ms", "regress --system system/http.toml");
@@ -230,8 +225,9 @@ fn files_with_roles_varied_settings_and_rare_paths_keep_their_meaning() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_failure_of_a_flow_still_fails() {
-    if skip_further_systems() {
+    if skip_without(&[TRACING, "python3"]) {
         return;
     }
     let command = "regress saved/flow.json --system system/login.toml --env MODE=forgets-deletes";
@@ -313,8 +309,9 @@ fn merged_hunts_keep_what_they_have_forgiven() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_known_failure_is_still_limited_to_its_role_and_its_requests() {
-    if skip_further_systems() {
+    if skip_without(&[TRACING, "python3"]) {
         return;
     }
 

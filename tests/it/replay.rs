@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 use rumormill::sim::ENGINE;
-use support::{CommandOutput, Workspace};
+use support::{CommandOutput, Workspace, choose_cases};
 
 /// Two values spread along a line of three nodes, and a partition loses one of them.
 const LINE: &str = r#"{
@@ -227,16 +227,19 @@ fn an_option_without_effect_is_named() {
     workspace.run_verbose(format!("run {scenario} --trace t.jsonl").split(' '));
     workspace.run(format!("sweep {scenario} --seeds 0..1 --out swept").split(' '));
 
-    for (command, options) in [
-        ("replay t.jsonl", "--bytes"),
-        ("view t.jsonl", "--bytes --within=1s"),
-        ("view t.jsonl --format csv", "--bytes --seed=3 --set=nodes=3 --within=1s"),
-        ("view swept", "--bytes --seed=3 --set=nodes=3 --from=1s --until=2s --value=1"),
-        (&format!("view {scenario}"), "--within=1s --value=99999"),
-        (&format!("view {scenario} --format csv"), "--bytes"),
-        ("check --schema", "--seed=3"),
-        ("compare swept swept", "--set=nodes=3 --seeds=0..5 --loss=0.1"),
-    ] {
+    for (command, options) in choose_cases(
+        3,
+        [
+            ("replay t.jsonl", "--bytes"),
+            ("view t.jsonl", "--bytes --within=1s"),
+            ("view t.jsonl --format csv", "--bytes --seed=3 --set=nodes=3 --within=1s"),
+            ("view swept", "--bytes --seed=3 --set=nodes=3 --from=1s --until=2s --value=1"),
+            (&format!("view {scenario}"), "--within=1s --value=99999"),
+            (&format!("view {scenario} --format csv"), "--bytes"),
+            ("check --schema", "--seed=3"),
+            ("compare swept swept", "--set=nodes=3 --seeds=0..5 --loss=0.1"),
+        ],
+    ) {
         let plain = workspace.run_verbose(command.split(' '));
         let output = workspace.run_verbose(command.split(' ').chain(options.split(' ')));
         assert!(output.code == plain.code && output.stdout == plain.stdout, "{command}: {}", output.stderr);

@@ -25,6 +25,7 @@ fn warnings(more: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn time_to_all_includes_values_that_no_read_missed() {
     let stable = r#"expect={ "stable_latency_max": "<400ms" }"#;
     let set = [

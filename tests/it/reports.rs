@@ -7,7 +7,9 @@ use rumormill::run::{of, read};
 use rumormill::sim::{Cause, Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Metric;
-use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, few_or_many, root, run_for, skip_without};
+use support::{
+    BASIC_TRACING, CommandOutput, TRACING, Workspace, choose_cases, few_or_many, root, run_for, skip_without,
+};
 
 /// Creates a node in Python with the library in contrib/nodes, from a statement per type of message.
 /// A statement can use `node`, `values` (a list), `body` and `src`.
@@ -442,26 +444,29 @@ fn a_report_says_why_maelstrom_differs() {
     let read = first_is("-7", "type='read_ok', value");
     let generate = first_is("'a'", "type='generate_ok', id");
 
-    for (workload, operations, handlers, expected) in [
-        (
-            "lin-kv",
-            write_and_cas,
-            vec![write, ("cas", "node.reply(msg, type='error', code=10)")],
-            "pass (decisive); Maelstrom says fail, since no `cas` succeeded",
-        ),
-        (
-            "g-counter",
-            add_and_read,
-            vec![("add", "node.reply(msg, type='add_ok')"), ("read", read.as_str())],
-            "fail (decisive); Maelstrom says pass, since it checks only the final reads",
-        ),
-        (
-            "unique-ids",
-            two_ids,
-            vec![("generate", generate.as_str())],
-            "pass (decisive); Maelstrom says unknown, since its checker crashes on ids that it cannot sort",
-        ),
-    ] {
+    for (workload, operations, handlers, expected) in choose_cases(
+        1,
+        [
+            (
+                "lin-kv",
+                write_and_cas,
+                vec![write, ("cas", "node.reply(msg, type='error', code=10)")],
+                "pass (decisive); Maelstrom says fail, since no `cas` succeeded",
+            ),
+            (
+                "g-counter",
+                add_and_read,
+                vec![("add", "node.reply(msg, type='add_ok')"), ("read", read.as_str())],
+                "fail (decisive); Maelstrom says pass, since it checks only the final reads",
+            ),
+            (
+                "unique-ids",
+                two_ids,
+                vec![("generate", generate.as_str())],
+                "pass (decisive); Maelstrom says unknown, since its checker crashes on ids that it cannot sort",
+            ),
+        ],
+    ) {
         let scenario = format!(
             r#"{{ "name": "differs", "nodes": 1, "protocol": {{ "{}": {{}} }}, "workload": {{ "{workload}": {{ "time_limit": "2s" }} }},
                   "operations": {operations} }}"#,

@@ -2,7 +2,9 @@
 //! get.
 
 use expect_test::expect;
-use support::{BASIC_TRACING, CommandOutput, TRACING, Workspace, is_thorough, program, root, skip_without};
+use support::{
+    BASIC_TRACING, CommandOutput, TRACING, Workspace, choose_cases, is_thorough, program, root, skip_without,
+};
 
 /// Options of `test` under which gossip loses values in some seeds.
 const LOSSY: &str = "test -w broadcast -p gossip:anti_entropy=null --loss 0.1 --time-limit 2";
@@ -236,7 +238,7 @@ fn the_page_of_a_shrunk_failure_shows_the_small_run() {
 #[test]
 fn text_wraps_at_the_width_of_the_terminal_but_commands_do_not() {
     let workspace = Workspace::new();
-    for line in ["run quickstart", "run lossy-without-repair", "run two-losses"] {
+    for line in choose_cases(1, ["run two-losses", "run lossy-without-repair", "run quickstart"]) {
         for columns in [60, 170] {
             let output = run_in_columns(&workspace, columns, line);
             let is_command = |line: &str| line.contains(program().to_str().unwrap());

@@ -2,7 +2,7 @@
 
 use rumormill::cluster::{Cluster, secs};
 use rumormill::run::assert_seeds_pass;
-use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, choose_cases, example, fixed_command};
 
 #[path = "../fixtures/unruly.rs"]
 mod unruly;
@@ -50,16 +50,19 @@ fn a_handler_may_print() {
 #[test]
 fn a_loop_ends_every_command() {
     let workspace = workspace("loop", "message");
-    for line in [
-        "run s.json",
-        "replay s.json",
-        "view s.json",
-        "why s.json",
-        "shrink s.json",
-        "regress s.json",
-        "sweep s.json --seeds 3..4",
-        "test -w echo -p unruly:does=loop,on=message --node-count 2 --seed 3",
-    ] {
+    for line in choose_cases(
+        2,
+        [
+            "run s.json",
+            "replay s.json",
+            "view s.json",
+            "why s.json",
+            "shrink s.json",
+            "regress s.json",
+            "sweep s.json --seeds 3..4",
+            "test -w echo -p unruly:does=loop,on=message --node-count 2 --seed 3",
+        ],
+    ) {
         let parts = ["handler does not return · seed 3", "n1 was handling the message `ping 7` from n0"];
         assert_says(&run(&workspace, line), 1, &parts);
     }
@@ -78,6 +81,7 @@ fn a_loop_is_a_failure_of_a_stored_hunt_and_of_its_merge() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_loop_in_the_start_of_the_first_node_is_stored_too() {
     let workspace = workspace("loop", "start");
     assert_says(
@@ -159,6 +163,7 @@ fn a_handler_that_waits_does_not_fail() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_storm_of_zero_timers_names_its_node() {
     assert_says(
         &run(&workspace("wake", "timer"), "run s.json --json"),

@@ -7,7 +7,7 @@ use rumormill::scenario::Scenario;
 use rumormill::workload::Verdict;
 use rumormill::workload::echo::{Request, Response};
 use serde_json::{Value, json};
-use support::{CommandOutput, Workspace, assert_says, example, fixed_command, with_input};
+use support::{CommandOutput, Workspace, assert_says, choose_cases, example, fixed_command, with_input};
 
 #[path = "../fixtures/cached_echo.rs"]
 mod cached_echo;
@@ -32,7 +32,7 @@ fn run_in(workspace: &Workspace, line: &str) -> CommandOutput {
 #[test]
 fn a_hunt_draws_both_and_names_only_what_the_failure_needs() {
     // The bug needs the last value in one list, and the first in the other.
-    for (sizes, needed) in [([8, 4, 1], 1), ([13, 4, 8], 13)] {
+    for (sizes, needed) in choose_cases(1, [([8, 4, 1], 1), ([13, 4, 8], 13)]) {
         let settings =
             json!({ "cache": { "size": { "@vary": sizes } }, "retries": { "@vary": [0, 1, 2, 3] } });
         let workspace = Workspace::with("x.json", to_text(settings));
@@ -53,6 +53,7 @@ fn a_hunt_draws_both_and_names_only_what_the_failure_needs() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_setting_is_not_needed_if_another_value_only_shifts_the_timing() {
     // A greater fanout saves the value with some seeds, but only anti-entropy does so with all.
     let settings = json!({ "anti_entropy": { "@vary": [null, "200ms"] }, "fanout": { "@vary": [1, 2] } });

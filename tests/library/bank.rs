@@ -1,7 +1,10 @@
 //! The example with two roles and a model of its own, through the commands that its users run.
 
 use serde_json::json;
-use support::{CommandOutput, Workspace, assert_says, example, fixed_command, root, with_input};
+use support::{
+    CommandOutput, Workspace, assert_says, choose_cases, choose_size, example, fixed_command, root,
+    with_input,
+};
 
 fn run(workspace: &Workspace, arguments: &str, input: &str) -> CommandOutput {
     let mut command = fixed_command(example("bank"));
@@ -15,8 +18,13 @@ fn the_glue_has_at_most_50_lines() {
 
 #[test]
 fn the_correct_bank_passes_a_hunt_with_any_number_of_nodes() {
-    for size in ["--node-count 5", "--node-count 2 --set protocol.chain.gateways=1"] {
-        assert_says(&run(&Workspace::new(), &format!("hunt --seeds 0..8 {size}"), ""), 0, &["PASS"]);
+    let seed_count = choose_size(2, 8, 8);
+    for size in choose_cases(1, ["--node-count 5", "--node-count 2 --set protocol.chain.gateways=1"]) {
+        assert_says(
+            &run(&Workspace::new(), &format!("hunt --seeds 0..{seed_count} {size}"), ""),
+            0,
+            &["PASS"],
+        );
     }
     assert_says(&run(&Workspace::new(), "hunt --node-count 2", ""), 65, &["use at least 3 nodes"]);
 }

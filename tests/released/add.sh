@@ -16,7 +16,7 @@ test_tokio() (cd tokio && cargo test --locked --target-dir "$target/tokio" --pac
 cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
-RELEASE=$staged cargo test --locked --test it released_surface
+RELEASE=$staged cargo test --locked --test library released_surface
 RELEASE=$staged cargo test --locked --test it released_files::rust_nodes
 RELEASE=$staged test_tokio
 python3 tests/released/api.py "$staged"
@@ -31,5 +31,5 @@ cargo check --locked --package released-4655519 --tests
 printf '#[rustfmt::skip]\n#[path = "../../../tests/released/%s/tokio_api.rs"]\nmod api_%s;\n' "$1" "$1" >> tokio/tests/released/interface.rs
 printf '#[rustfmt::skip]\n#[path = "../../../../tests/released/%s/hosts_api.rs"]\nmod api_%s;\n' "$1" "$1" >> tokio/hosts/tests/released/interface.rs
 test_tokio
-cargo test --locked --test it released_
+cargo test --locked --test it --test library released_
 du -sh "$release"

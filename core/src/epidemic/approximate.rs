@@ -137,6 +137,8 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_cases;
+
     use super::*;
     use crate::base::ratio::Chance;
     use crate::epidemic::{Sender, exact};
@@ -175,7 +177,9 @@ mod tests {
 
     #[test]
     fn the_error_is_within_the_stated_bound() {
-        for setting in [push(10_000, 3, 10, 0.0), push(10_000, 3, 14, 0.0), push(3_000, 2, 14, 0.1)] {
+        for setting in
+            choose_cases(1, [push(10_000, 3, 10, 0.0), push(10_000, 3, 14, 0.0), push(3_000, 2, 14, 0.1)])
+        {
             let (per_node, atomic) = relative_errors(&setting);
             assert!(per_node < 1e-6 && atomic < 1e-4, "{setting:?}: {per_node} {atomic}");
         }

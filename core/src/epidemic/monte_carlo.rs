@@ -240,6 +240,8 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
 
 #[cfg(test)]
 mod tests {
+    use test_size::{choose_cases, choose_size};
+
     use super::*;
     use crate::base::ratio::Chance;
     use crate::epidemic::Sender;
@@ -275,7 +277,7 @@ mod tests {
             (2, 0.0, 0.266010, 0.012978, None),
             (3, 0.05, 0.010603, f64::NAN, None),
         ] {
-            let result = trials(&push(25, fanout, 5, loss), 30_000, 1).unwrap();
+            let result = trials(&push(25, fanout, 5, loss), choose_size(8_000, 30_000, 30_000), 1).unwrap();
             assert_near(result.atomic_rate, 1.0 - p_not_all, 5e-7);
             if !per_node.is_nan() {
                 assert_near(result.delivery_rate, 1.0 - per_node, 5e-6);
@@ -288,14 +290,17 @@ mod tests {
 
     #[test]
     fn rounds_to_all_agree_with_the_public_check_values() {
-        for (nodes, fanout, count, mean) in [
-            (25, 1, 10_000, 8.659),
-            (25, 2, 10_000, 5.201),
-            (25, 3, 10_000, 4.051),
-            (1_000, 2, 400, 10.665),
-            (1_000, 3, 400, 8.173),
-            (10_000, 3, 20, 10.565),
-        ] {
+        for (nodes, fanout, count, mean) in choose_cases(
+            1,
+            [
+                (25, 1, 10_000, 8.659),
+                (25, 2, 10_000, 5.201),
+                (25, 3, 10_000, 4.051),
+                (1_000, 2, 400, 10.665),
+                (1_000, 3, 400, 8.173),
+                (10_000, 3, 20, 10.565),
+            ],
+        ) {
             let result = trials(&push(nodes, fanout, 1_000, 0.0), count, 2).unwrap();
             let rounds = result.rounds_to_all.unwrap();
             assert_eq!((result.trials_reached_all, result.atomic_rate.mean), (count, 1.0));
@@ -351,7 +356,7 @@ mod tests {
 
     #[test]
     fn any_number_of_threads_gives_the_same_answer() {
-        for mode in MODES {
+        for mode in choose_cases(1, MODES) {
             let setting = setting(mode, 100, 3, Some(8), 0.1);
             let run =
                 |jobs| trials_with_progress(&setting, 500, 5, jobs, &AtomicBool::new(false), |_| ()).unwrap();
@@ -486,7 +491,7 @@ mod tests {
             for loss in [0.0, 0.2] {
                 let setting = setting(mode, 7, 2, Some(3), loss);
                 let truth = crate::epidemic::answer(&setting).unwrap();
-                let result = trials_on(complete, &setting, 20_000);
+                let result = trials_on(complete, &setting, choose_size(3_000, 20_000, 20_000));
                 assert_near(result.delivery_rate, 1.0 - truth.per_node_miss, 1e-4);
                 assert_near(result.atomic_rate, 1.0 - truth.p_not_all, 1e-4);
                 assert_near(result.messages, truth.expected_messages, 1e-6);

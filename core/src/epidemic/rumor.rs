@@ -304,6 +304,8 @@ fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_cases;
+
     use super::*;
     use expect_test::expect;
 
@@ -352,7 +354,7 @@ mod tests {
             (Pull, Feedback, Counter, 3, (4e-6, 5e-7), (6.1, 0.05), (14.0, 0.05)),
         ];
 
-        for (direction, interest, removal, k, s, m, t_last) in rows {
+        for (direction, interest, removal, k, s, m, t_last) in choose_cases(2, rows) {
             let ours = mongering(1_000, direction, interest, removal, k).trials(TRIALS, 1).unwrap();
             let holds = agrees(s.0, s.1, ours.residue, TRIALS, s.0 / 1_000.0)
                 && agrees(m.0, m.1, ours.traffic, TRIALS, 0.0)

@@ -260,6 +260,8 @@ impl PushPull {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_size;
+
     use super::*;
     use crate::cluster::{Cluster, ms, secs};
     use crate::figure::Metric;
@@ -285,7 +287,7 @@ mod tests {
     /// The number of transmissions for each node grows with log log n: hardly at all.
     #[test]
     fn all_nodes_get_all_values_after_few_transmissions() {
-        let [small, large] = [16, 512].map(|nodes| redundancy(nodes, 2));
+        let [small, large] = [16, choose_size(64, 512, 512) as u32].map(|nodes| redundancy(nodes, 2));
         assert_eq!((small.1, large.1), (Verdict::Pass, Verdict::Pass));
         assert!(large.0 < 12.0 && large.0 < 1.3 * small.0, "{small:?} {large:?}");
         let more_levels = redundancy(16, 4);

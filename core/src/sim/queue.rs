@@ -353,6 +353,8 @@ fn insertion_sort(keys: &mut [u64]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_size;
+
     use super::*;
     use proptest::prelude::*;
 
@@ -375,7 +377,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig { cases: choose_size(10, 60, 60) as u32, failure_persistence: None, ..ProptestConfig::default() })]
 
         /// Compares the queue with a list that is sorted by time and sequence number.
         #[test]

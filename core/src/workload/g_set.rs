@@ -107,12 +107,14 @@ impl SetWorkload for GSet {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_size;
+
     use super::*;
     use crate::base::id::NodeId;
     use crate::base::rng::Stream;
     use crate::base::time::{Span, Time};
     use crate::workload::set_full::tests::{SetRequest, story};
-    use crate::workload::{EventCollector as _, Metric, Outcome, Phase, case_count};
+    use crate::workload::{EventCollector as _, Metric, Outcome, Phase};
 
     type Entry = crate::workload::Entry<SetRequest, ValueList>;
 
@@ -313,13 +315,14 @@ mod tests {
     fn the_judge_agrees_with_the_reference_checker() {
         let mut valid = 0;
         let mut invalid = 0;
-        for seed in 0..case_count(3_000) {
+        let count = choose_size(600, 3_000, 30_000);
+        for seed in 0..count {
             let story = random_story(&mut Key::new(seed, "sets").stream());
             let (_, strict, problems) = verdicts(2, &story);
             assert_eq!(strict != Verdict::Fail, is_correct(&story), "{problems:?}\n{story}");
             *if strict == Verdict::Fail { &mut invalid } else { &mut valid } += 1;
         }
-        assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong");
+        assert!(valid > count / 3 && invalid > count / 6, "{valid} right, {invalid} wrong");
     }
 
     #[test]

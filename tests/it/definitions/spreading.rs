@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-use support::{BASIC_TRACING, Workspace, few_or_many, root, skip_without};
+use support::{BASIC_TRACING, Workspace, choose_size, root, skip_without};
 
 use super::{Choices, Run, names, quantile, text};
 
@@ -185,7 +185,7 @@ fn scenario(seed: u64) -> Value {
 
 #[test]
 fn figures_of_random_runs_match_their_traces() {
-    for seed in 0..few_or_many(8, 300) {
+    for seed in 0..choose_size(2, 8, 300) {
         let run = Run::new(scenario(seed));
         let mut expected = figures(&run);
 

@@ -10,7 +10,7 @@ use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::{NodeId, Value};
 use rumormill_core::internal::{Colour, DiagramStyle, Focus, Row, Selection, Shape, Timeline, draw_diagram};
 use serde::{Deserialize, Serialize};
-use support::few_or_many;
+use support::{choose_cases, few_or_many};
 use unicode_width::UnicodeWidthStr as _;
 
 /// A register that answers at once, and copies writes around a ring.
@@ -158,7 +158,7 @@ fn every_selection_has_its_evidence_in_causal_order_and_ends_at_the_violation() 
 
 #[test]
 fn the_terminal_keeps_to_its_room_and_shows_text_as_text() {
-    for FailedRun { timeline, focus, evidence } in failed_runs() {
+    for FailedRun { timeline, focus, evidence } in choose_cases(2, failed_runs()) {
         for (width, lines) in [(20, 12), (47, 19), (80, 6), (100, 19), (170, 50)] {
             let draw = |colour| draw_diagram(&timeline, &focus, DiagramStyle { width, lines, colour });
             let text = draw(Colour::Plain);

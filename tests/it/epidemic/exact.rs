@@ -135,13 +135,13 @@ fn push_matches_the_enumeration() {
 #[test]
 fn pull_matches_the_enumeration() {
     assert_every_round_enumerated(Mode::Pull, 4, 3);
-    assert_enumerated(&setting(Mode::Pull, 5, 2, 2, 0.3), 2);
+    assert_enumerated(&setting(Mode::Pull, choose_size(4, 5, 5), 2, 2, 0.3), 2);
 }
 
 #[test]
 fn push_pull_matches_the_enumeration() {
     assert_every_round_enumerated(Mode::PushPull, 4, 3);
-    assert_enumerated(&setting(Mode::PushPull, 5, 2, 2, 0.3), 2);
+    assert_enumerated(&setting(Mode::PushPull, choose_size(4, 5, 5), 2, 2, 0.3), 2);
 }
 
 #[test]

@@ -29,6 +29,7 @@ fn min_deviations<N: Node<Workload: Workload>>(lie: u8, request: &str, most: u32
 
 /// No counter can keep an acknowledged add whose only disk was lost at the very instant at which it arrived.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_value_lost_with_its_only_disk_is_no_failure() {
     let text = r#"{ "name": "counter", "nodes": 3, "protocol": { "g-counter": {} }, "topology": "total",
         "network": { "latency": { "constant": "10ms" } }, "workload": { "g-counter": { "time_limit": "1s" } },

@@ -11,7 +11,7 @@ use rumormill::shrink::Shrinker;
 use rumormill::sim::{Cause, Envelope, Observer, TraceEvent};
 use rumormill::time::Time;
 use serde_json::{Value, json};
-use support::choose_size;
+use support::{choose_cases, choose_size};
 
 /// What has happened to the messages of a run.
 #[derive(Default)]
@@ -84,10 +84,13 @@ fn a_reliable_link_stays_reliable() {
 
 #[test]
 fn a_fast_link_stays_fast() {
-    for keys in [
-        json!({ "network": { "latency": "80ms", "links": [{ "latency": "5ms" }] } }),
-        json!({ "nodes": 2, "network": { "latency": "80ms" }, "edges": [["n0", "n1", "5ms"]] }),
-    ] {
+    for keys in choose_cases(
+        1,
+        [
+            json!({ "network": { "latency": "80ms", "links": [{ "latency": "5ms" }] } }),
+            json!({ "nodes": 2, "network": { "latency": "80ms" }, "edges": [["n0", "n1", "5ms"]] }),
+        ],
+    ) {
         assert_kept(&keys, |scenario, _| {
             observe(scenario).deliveries.iter().all(|(envelope, at)| at.since(envelope.sent) <= ms(5))
         });
@@ -96,9 +99,10 @@ fn a_fast_link_stays_fast() {
 
 #[test]
 fn a_tree_gets_no_cycle() {
-    for keys in
-        [json!({ "topology": "line" }), json!({ "edges": [["n0", "n1"], ["n0", "n2"], ["n0", "n3"]] })]
-    {
+    for keys in choose_cases(
+        1,
+        [json!({ "topology": "line" }), json!({ "edges": [["n0", "n1"], ["n0", "n2"], ["n0", "n3"]] })],
+    ) {
         assert_kept(&keys, |scenario, _| {
             let redundant = of::<Flood>().run_without_digest(scenario).metric("redundant");
             redundant.unwrap().as_f64() == Some(0.0)

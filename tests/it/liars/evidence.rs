@@ -16,7 +16,7 @@ use rumormill::workload::{
     Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
     Workload, lin_kv,
 };
-use support::few_or_many;
+use support::choose_size;
 
 use super::Liar;
 
@@ -80,7 +80,7 @@ impl<W: Workload> Observer for Operations<W> {
 
 pub(super) fn check<N: Liar>() {
     for mistake in N::MISTAKES {
-        for seed in 0..few_or_many(4, 100) {
+        for seed in 0..choose_size(1, 4, 100) {
             check_run::<N>(&N::scenario(mistake.lie, seed), &format!("{}, seed {seed}", mistake.name));
         }
     }

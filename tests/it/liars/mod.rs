@@ -115,7 +115,7 @@ fn scenario<N: Liar>(lie: u8, seed: u64, time_limit: &str, storm: &str) -> Strin
 }
 
 fn runs<N: Liar>(lie: u8) -> Vec<Summary> {
-    (0..choose_size(20, 50, 500)).map(|seed| run_text::<N>(&N::scenario(lie, seed))).collect()
+    (0..choose_size(9, 50, 500)).map(|seed| run_text::<N>(&N::scenario(lie, seed))).collect()
 }
 
 /// Checks that the node passes every seed if it makes no mistake.

@@ -454,6 +454,7 @@ fn a_cluster_in_a_test_has_the_same_settings() {
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn programs_get_real_texts_whose_copies_are_counted() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

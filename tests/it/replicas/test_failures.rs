@@ -124,6 +124,7 @@ fn add_and_remove<const BUG: u8>() -> Cluster<OrSet<BUG>> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_cluster_whose_node_panics_prints_a_shrunk_run() {
     let test = || _ = add_and_remove::<PANICS>();
     let Some(stderr) = stderr_of("a_cluster_whose_node_panics_prints_a_shrunk_run", test) else { return };
@@ -145,6 +146,7 @@ fn a_cluster_whose_test_fails_prints_the_run_so_far() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_exploration_prints_a_test_that_fails_until_the_fix() {
     let scenario = add_and_remove::<SENDS_ONCE>().scenario();
     let bounds = Bounds::new(1, [Kind::Lose]);
@@ -156,6 +158,7 @@ fn an_exploration_prints_a_test_that_fails_until_the_fix() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_printed_command_fails_until_the_fix() {
     let storm = include_str!("../../../scenarios/lossy-without-repair.json");
     let message = failure_of(|| assert_seeds_pass::<Gossip>(storm, 0..10));

@@ -16,7 +16,7 @@ use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
 use rumormill_core::internal::{ExplicitRecorder, Search, Shrunk};
 use serde_json::{Value as Json, json};
-use support::{Workspace, assert_says};
+use support::{Workspace, assert_says, choose_cases};
 
 use super::storm;
 use crate::liars::Liar;
@@ -107,9 +107,10 @@ fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
 fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_long() {
     let usual = lossy_flood();
     let chosen = Scenario { max_events: usual.max_events / 2, ..usual.clone() };
-    for (scenario, seconds, limit) in
-        [(&usual, 1, 5_000_000), (&chosen, 1, chosen.max_events), (&usual, 600, usual.max_events)]
-    {
+    for (scenario, seconds, limit) in choose_cases(
+        1,
+        [(&usual, 1, 5_000_000), (&chosen, 1, chosen.max_events), (&usual, 600, usual.max_events)],
+    ) {
         // A real flood would take too long, so a short run pretends to be one.
         let protocol = Watched::new(of::<Flood>());
         let mut summary = protocol.run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
@@ -145,7 +146,7 @@ fn wherever_the_search_stops_the_result_fails_and_needs_its_faults() {
     let flood = of::<Flood>();
     let failing = lossy_flood();
     assert_eq!(flood.run_without_digest(&without_faults(&failing)).verdict, Verdict::Pass);
-    for batches in [1, 3, 9, 27, usize::MAX] {
+    for batches in choose_cases(2, [1, 3, 9, 27, usize::MAX]) {
         let Shrunk { scenario, fingerprint, .. } = shrink(Search::new(flood), &failing, batches);
         assert_eq!(flood.run_without_digest(&scenario).fingerprint(&scenario), Some(fingerprint));
         assert_eq!(flood.run_without_digest(&without_faults(&scenario)).verdict, Verdict::Pass, "{batches}");
@@ -259,11 +260,14 @@ fn flood_with(keys: &Json) -> Scenario {
 #[test]
 fn single_messages_replace_rates_wherever_these_are_set() {
     let rates = json!({ "loss": 0.4, "duplicate": 0.4, "latency": { "exponential": { "mean": "5ms" } } });
-    for mut keys in [
-        json!({ "network": rates }),
-        json!({ "network": { "links": [rates] } }),
-        json!({ "faults": [{ "at": "0s", "fault": { "link": rates } }] }),
-    ] {
+    for mut keys in choose_cases(
+        1,
+        [
+            json!({ "network": rates }),
+            json!({ "network": { "links": [rates] } }),
+            json!({ "faults": [{ "at": "0s", "fault": { "link": rates } }] }),
+        ],
+    ) {
         for (figure, kind) in [("dropped_by_loss", "lose"), ("duplicates", "duplicate")] {
             keys["expect"] = json!({ figure: "<2" });
             let shrunk = shrink(Search::new(of::<Flood>()), &flood_with(&keys), usize::MAX).scenario;

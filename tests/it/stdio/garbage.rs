@@ -15,6 +15,7 @@ use rumormill::stdio::Stdio;
 use rumormill::time::{Span, Time};
 use rumormill::value::Value;
 use serde_json::value::RawValue;
+use support::choose_size;
 
 use super::{Object, Sent, gossip_without_repair, send_line};
 
@@ -581,7 +582,7 @@ fn probe(host: &mut Stdio, now: Time) -> Vec<(String, String)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(choose_size(40, 256, 256) as u32) })]
 
     #[test]
     fn garbage_does_not_affect_a_node(

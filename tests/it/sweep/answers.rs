@@ -1,6 +1,8 @@
 //! What readers of an experiment get: the answer first, distributions, exports, and the command that repeats
 //! it.
 
+use support::choose_cases;
+
 use super::{run, sweep, workspace};
 
 /// Returns the text between two marks.
@@ -26,16 +28,19 @@ fn the_terminal_begins_with_the_heading_of_the_page_and_fits_80_columns() {
         );
     }
 
-    for command in [
-        "run quickstart -v",
-        "run small.json --seed 1 -v",
-        "test -w lin-kv --time-limit 5 -v",
-        "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 -v",
-        "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 --vary protocol.gossip.fanout=1,4 -v",
-        "compare gossip:fanout=4,anti_entropy=1000000000000ns flood --nodes 5 --time-limit 2s -v",
-        "compare good bad",
-        "compare bad good --worse-than 1000",
-    ] {
+    for command in choose_cases(
+        2,
+        [
+            "run small.json --seed 1 -v",
+            "compare good bad",
+            "run quickstart -v",
+            "test -w lin-kv --time-limit 5 -v",
+            "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 -v",
+            "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 --vary protocol.gossip.fanout=1,4 -v",
+            "compare gossip:fanout=4,anti_entropy=1000000000000ns flood --nodes 5 --time-limit 2s -v",
+            "compare bad good --worse-than 1000",
+        ],
+    ) {
         let output = run(&workspace, &format!("{command} --html page.html"));
         let heading = words(&format!("<{}", between(&workspace.read("page.html"), "<h1", "</h1>")));
         assert!(

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use support::{Workspace, fixed_command, send_signal};
+use support::{Workspace, choose_cases, fixed_command, send_signal};
 
 use super::{run, sweep, workspace};
 
@@ -114,7 +114,7 @@ fn a_truncated_line_is_written_again() {
             .to_vec();
     found.extend([garbage(line), garbage(bytes.len()), [bytes.as_bytes(), b"more"].concat()]);
 
-    for part in found {
+    for part in choose_cases(4, found) {
         std::fs::rename(workspace.path("kept/runs.jsonl"), workspace.path("kept/runs.jsonl.part")).unwrap();
         workspace.write("kept/runs.jsonl.part", &part);
         let output = sweep(&workspace, words);

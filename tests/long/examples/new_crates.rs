@@ -62,12 +62,15 @@ impl SharedFolder {
         run_checked(self.cargo(name).arg("test"));
 
         let messages = run_checked(self.cargo(name).args(["build", "--message-format", "json"]));
-        let messages: Vec<Value> = messages.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+        let messages: Vec<Value> =
+            messages.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
         if let Some(warning) = messages.iter().find(|message| message["reason"] == "compiler-message") {
             panic!("the build of a new crate warns: {}", warning["message"]["rendered"]);
         }
         assert!(
-            messages.iter().any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true),
+            messages
+                .iter()
+                .any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true),
             "`cargo build` after `cargo test` builds the simulator again"
         );
 

@@ -55,7 +55,9 @@ fn record_caller() {
 
     // The harness names the thread of a test after it, unless it has only one thread.
     let thread = std::thread::current();
-    let test = thread.name().filter(|name| *name != "main").expect("a test chooses its size on its own thread");
-    let mut file = File::options().create(true).append(true).open(path).expect("the gate's file can be opened");
+    let test =
+        thread.name().filter(|name| *name != "main").expect("a test chooses its size on its own thread");
+    let mut file =
+        File::options().create(true).append(true).open(path).expect("the gate's file can be opened");
     file.write_all(format!("{test}\n").as_bytes()).expect("the gate's file can be written");
 }

@@ -22,7 +22,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(1_800);
 const INHERITED_VARIABLES: &str = "TMPDIR CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN GOROOT GOCACHE JAVA_HOME LLVM_PROFILE_FILE \
     DEVELOPER_DIR SDKROOT SYSTEMROOT TEMP TMP";
 
-/// Returns a command that runs in the root of the repository, with variables that do not depend on the user's.
+/// Returns a command that runs in the root of the repository, and does not depend on the user's variables.
 /// Tests start all programs this way, except cargo.
 ///
 /// `src/test_mode.rs` keeps the date and the speed of the machine out of its results.

@@ -395,6 +395,8 @@ impl PartialView {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_size;
+
     use super::*;
     use crate::cluster::{Cluster, ms, secs};
     use crate::protocol::plumtree::Config;
@@ -440,14 +442,15 @@ mod tests {
 
     #[test]
     fn the_overlay_repairs_itself_after_nine_of_ten_nodes_have_failed() {
-        let mut cluster = overlay(300, 2);
-        let mut nodes: Vec<u32> = (0..300).collect();
+        let count = choose_size(100, 300, 300) as u32;
+        let mut cluster = overlay(count, 2);
+        let mut nodes: Vec<u32> = (0..count).collect();
         crate::base::rng::Key::new(2, "victims").stream().shuffle(&mut nodes);
-        let (victims, live) = nodes.split_at(270);
+        let (victims, live) = nodes.split_at(nodes.len() * 9 / 10);
         for node in victims {
             cluster.crash(*node);
         }
         cluster.run_for(secs(20));
-        assert_eq!(largest_component(&cluster, live), 30);
+        assert_eq!(largest_component(&cluster, live), live.len());
     }
 }

@@ -1,5 +1,7 @@
 //! Checks that recordings agree with the judges.
 
+use test_size::choose_size;
+
 use super::spread::{Spread, at_instant};
 use super::*;
 use crate::base::time::Span;
@@ -42,7 +44,7 @@ fn time_to_all_agrees_with_the_judge() {
         (of::<Relay>(), "relay", "broadcast"),
         (of::<GCounter>(), "g-counter", "g-counter"),
     ] {
-        for seed in 0..2 {
+        for seed in 0..choose_size(1, 2, 2) {
             let (_, spread, figure) = record_run(protocol, &storm(name, workload, seed));
             let acknowledged =
                 || spread.values.iter().filter(|value| value.acknowledged.is_some() && !value.is_forgiven);

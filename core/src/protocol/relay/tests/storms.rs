@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
+use test_size::choose_size;
 
 use super::*;
 use crate::base::id::{ClientId, Members, NodeSet};
@@ -102,7 +103,7 @@ fn kinds() -> impl Strategy<Value = Vec<NemesisKind>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(32) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(choose_size(8, 32, 32) as u32) })]
 
     #[test]
     fn invariants_hold_in_any_storm_and_nodes_converge(

@@ -76,6 +76,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
 
 #[cfg(test)]
 mod tests {
+    use test_size::choose_cases;
+
     use super::*;
     use crate::base::rng::Reseed;
     use crate::base::time::Span;
@@ -129,7 +131,7 @@ mod tests {
 
     #[test]
     fn runs_that_continue_from_a_copy_are_the_same() {
-        for profile in ["ideal", "maelstrom"] {
+        for profile in choose_cases(1, ["ideal", "maelstrom"]) {
             assert_same_with_copies::<Gossip>("gossip", "broadcast", profile);
             assert_same_with_copies::<Flood>("flood", "broadcast", profile);
             assert_same_with_copies::<Relay>("relay", "broadcast", profile);

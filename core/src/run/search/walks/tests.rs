@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
+use test_size::choose_size;
 
 use super::*;
 use crate::node::{Call, Context, Durability, Invariants, Node};
@@ -143,7 +144,7 @@ fn the_scenario_of_a_walk_of_any_size_has_the_same_inputs() {
         json!({ "warmup": "300ms", "absent": ["n1"], "nodes": 4 }),
         json!({ "faults": [{ "at": "1s", "for": "1s", "fault": { "crash": ["n0"] } }] }),
     ] {
-        for seed in 0..16 {
+        for seed in 0..choose_size(4, 16, 16) {
             let (scenario, mut walked) = walk_once(&to_batch(seed, &changes, open, seed));
             late_kinds.extend(scenario.deviations.iter().map(Deviation::kind));
             of::<Pinger>().run(&scenario, None, None);

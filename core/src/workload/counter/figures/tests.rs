@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use test_size::few_or_many;
+
 use super::super::{Event, PnCounter, Slot};
 use super::*;
 use crate::base::figure::Unit;
@@ -9,7 +11,6 @@ use crate::base::rng::Key;
 use crate::base::value::{Value, ValueList};
 use crate::workload::EventCollector as _;
 use crate::workload::Workload;
-use crate::workload::case_count;
 use crate::workload::set_full::tests::{SetStory, story};
 use expect_test::expect;
 
@@ -99,7 +100,7 @@ fn a_rejected_add_has_no_effect() {
 fn the_judge_agrees_with_a_search_of_all_sums() {
     let mut valid = 0;
     let mut invalid = 0;
-    for seed in 0..case_count(3_000) {
+    for seed in 0..few_or_many(3_000, 30_000) {
         let stream = &mut Key::new(seed, "sums").stream();
         let mut story = String::new();
         let mut known = 0;

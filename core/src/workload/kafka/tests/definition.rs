@@ -1,9 +1,10 @@
 //! Compares the judge with a simple reference checker, on small random histories of correct and of faulty
 //! logs.
 
+use test_size::few_or_many;
+
 use super::*;
 use crate::base::rng::Stream;
-use crate::workload::case_count;
 
 type History = Vec<EntryOf<Kafka>>;
 
@@ -202,7 +203,7 @@ fn the_judge_agrees_with_the_reference_checker() {
     let members = Members::all(1);
     let mut valid = 0;
     let mut invalid = 0;
-    for seed in 0..case_count(5_000) {
+    for seed in 0..few_or_many(5_000, 50_000) {
         let history = random_history(&mut Key::new(seed, "logs").stream());
         let judged = Kafka::judge(&history, &(), &RunContext::new(&members));
         let is_correct = is_correct(&history);

@@ -1,6 +1,8 @@
 //! Tests of the search for a valid order: it agrees with a brute-force search, and handles histories that are
 //! too long for one.
 
+use test_size::choose_size;
+
 use super::super::counterexample::minimal_conflict;
 use super::super::excerpt::{excerpt, with_one_reader};
 use super::deadlines::with_deadlines;
@@ -82,7 +84,8 @@ fn mutated(mut ops: Vec<Op>, stream: &mut Stream) -> Vec<Op> {
 fn the_search_agrees_with_brute_force() {
     let mut invalid = 0;
     let mut valid = 0;
-    for seed in 0..10_000 {
+    let history_count = choose_size(1_000, 10_000, 10_000);
+    for seed in 0..history_count {
         let mut stream = Key::new(seed, "history").stream();
         let count = 1 + stream.below(7) as usize;
         let values = 2 + stream.below(3);
@@ -99,14 +102,18 @@ fn the_search_agrees_with_brute_force() {
         *if expected { &mut valid } else { &mut invalid } += 1;
     }
 
-    assert!(valid > 2_000 && invalid > 2_000, "{valid} with an order, {invalid} without");
+    assert!(
+        valid > history_count / 5 && invalid > history_count / 5,
+        "{valid} with an order, {invalid} without"
+    );
 }
 
 #[test]
 fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
     let mut with_deadline = 0;
     let mut refuted = 0;
-    for seed in 0..5_000 {
+    let history_count = choose_size(1_000, 5_000, 5_000);
+    for seed in 0..history_count {
         let mut stream = Key::new(seed, "excerpt").stream();
         let values = 2 + stream.below(6);
         let mut ops = mutated(random_history(&mut stream, 7, values, 30), &mut stream);
@@ -121,7 +128,7 @@ fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
 
         let pruned = search_pruned(&ops, 100_000, UniqueValues::find(&ops).as_ref());
         assert_eq!(matches!(pruned, Linearization::Valid(_)), expected, "{seed}: {ops:#?}");
-        with_deadline += usize::from(bounded != ops);
+        with_deadline += u64::from(bounded != ops);
         let mut ends: Vec<u64> = ops.iter().filter_map(|op| op.ended).collect();
         ends.sort_unstable();
 
@@ -130,12 +137,15 @@ fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
             for part in [with_one_reader(whole.clone(), seed as usize % 7), whole] {
                 let part: Vec<Op> = part.into_iter().map(|(_, op)| op).collect();
                 assert!(is_valid(&part) || !expected, "{seed}: {pair:?} of {ops:#?}");
-                refuted += usize::from(!is_valid(&part));
+                refuted += u64::from(!is_valid(&part));
             }
         }
     }
 
-    assert!(with_deadline > 50 && refuted > 200, "{with_deadline} with a deadline, {refuted} refuted");
+    assert!(
+        with_deadline > history_count / 100 && refuted > choose_size(20, 200, 200),
+        "{with_deadline} with a deadline, {refuted} refuted"
+    );
 }
 
 /// There is no valid order up to the end of the reported operation, but there is one up to the end before it.
@@ -216,7 +226,7 @@ fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed:
 fn long_histories_with_many_unknown_outcomes_are_decided() {
     for (count, concurrency, unknown) in [(10_000, 5, 0), (10_000, 10, 20), (1_000, 10, 200), (1_000, 20, 5)]
     {
-        for seed in 0..5 {
+        for seed in 0..choose_size(1, 5, 5) {
             let result = search(&long_history(count, concurrency, 5, unknown, seed), 1_000_000);
             let case = format!("{count} operations, {concurrency} at once, {unknown} unknown, seed {seed}");
             assert!(matches!(result, Linearization::Valid(_)), "{case}: {result:?}");
@@ -292,7 +302,8 @@ fn history_with_unique_values(stream: &mut Stream, count: u64) -> Vec<Op> {
 fn unique_values_get_the_verdict_and_the_misfit_of_the_search_without_a_step() {
     let mut valid = 0;
     let mut invalid = 0;
-    for seed in 0..5_000 {
+    let history_count = choose_size(1_000, 5_000, 5_000);
+    for seed in 0..history_count {
         let mut ops = history_with_unique_values(&mut Key::new(seed, "unique").stream(), 1 + seed % 10);
         match check(&ops, 0) {
             Linearization::Valid(value) => {
@@ -312,7 +323,10 @@ fn unique_values_get_the_verdict_and_the_misfit_of_the_search_without_a_step() {
         }
     }
 
-    assert!(valid > 1_000 && invalid > 1_000, "{valid} with an order, {invalid} without");
+    assert!(
+        valid > history_count / 5 && invalid > history_count / 5,
+        "{valid} with an order, {invalid} without"
+    );
 }
 
 #[test]

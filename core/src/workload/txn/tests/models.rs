@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use test_size::{choose_cases, few_or_many};
+
 use super::super::append::Lists;
 use super::super::config::Config;
 use super::super::kind::TxnOrdering::{self, Data, Process, Realtime};
@@ -16,7 +18,7 @@ use super::stores::{Guarantee, Size, history_of};
 use super::{History, judge_history, omissions};
 use crate::base::rng::Key;
 use crate::base::value::Value;
-use crate::workload::{Outcome, Verdict, case_count};
+use crate::workload::{Outcome, Verdict};
 
 /// Each model that needs committed reads and is fully checked, with its guarantee and the next weaker ones.
 const MODELS: [(Model, Guarantee, &[Guarantee]); 11] = [
@@ -110,10 +112,11 @@ fn can_complete<S: Store>(
 
 fn compare_all_models<S: Store>() {
     let size = Size { config: Config { key_count: 3, ..Config::default() }, txns: 7, lag: 2 };
-    for (model, guarantee, weaker) in MODELS {
+    for (model, guarantee, weaker) in choose_cases(2, MODELS) {
         let mut rejected = 0;
         for store in weaker.iter().chain([&guarantee]) {
-            for seed in 0..case_count(if *store == guarantee { 20 } else { 100 }) {
+            let count = if *store == guarantee { few_or_many(20, 200) } else { few_or_many(100, 1_000) };
+            for seed in 0..count {
                 let history = history_of::<S>(*store, &size, &mut Key::new(seed, "models").stream());
                 let is_valid = can_complete(&history, guarantee, &[], &[Serial::default()]);
                 let judged = judge_history(&config_of(model), &history);
@@ -234,7 +237,7 @@ fn is_serializable(history: &History<Registers>) -> bool {
 fn snapshot_isolation_fails_serializable_in_every_run_without_a_serial_order() {
     let size = Size { config: Config::default(), txns: 300, lag: 2 };
     let mut rejected = 0;
-    for seed in 0..case_count(20) {
+    for seed in 0..few_or_many(20, 200) {
         let history =
             history_of::<Registers>((Snapshot, Realtime), &size, &mut Key::new(seed, "skew").stream());
         let judged = judge_history(&config_of(Model::Serializable), &history);
@@ -250,7 +253,7 @@ fn snapshot_isolation_fails_serializable_in_every_run_without_a_serial_order() {
 #[test]
 fn long_histories_of_right_stores_pass_with_nothing_left_out() {
     for (model, guarantee, _) in MODELS {
-        for seed in 0..case_count(2) {
+        for seed in 0..few_or_many(2, 20) {
             let size = Size { config: Config::default(), txns: 400, lag: [3, 30][seed as usize % 2] };
             let mut stream = Key::new(seed, "right").stream();
             let registers =

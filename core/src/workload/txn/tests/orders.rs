@@ -1,6 +1,8 @@
 //! Compares the judge with a brute-force search on small random histories. The search tries every order of
 //! the transactions on a serial store. Half of the histories come from faulty stores.
 
+use test_size::choose_size;
+
 use super::super::append::Lists;
 use super::super::config::Config;
 use super::super::kind::TxnOrdering;
@@ -13,7 +15,7 @@ use super::{History, entry, judge_history};
 use crate::base::id::ClientId;
 use crate::base::rng::{Key, Stream};
 use crate::base::value::Value;
-use crate::workload::{Entry, HistoryIndex, Outcome, Verdict, case_count};
+use crate::workload::{Entry, HistoryIndex, Outcome, Verdict};
 
 /// Returns whether there is an order that gives the results of the history. Transactions that ended before
 /// another began come before it, if `ordering` is real time or both have the same client. Failed transactions
@@ -224,7 +226,8 @@ fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
     let ordering = model::required_ordering(&[model]);
     let config = Config { consistency_models: vec![model], ..Config::default() };
 
-    for seed in 0..case_count(3_000) {
+    let count = choose_size(300, 3_000, 30_000);
+    for seed in 0..count {
         let mut history = random_history::<S>(&mut Key::new(seed, name).stream(), mode);
         if ordering == TxnOrdering::Process {
             share_clients(&mut history);
@@ -240,7 +243,7 @@ fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
         }
     }
 
-    assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong, {model:?}");
+    assert!(valid > count / 3 && invalid > count / 6, "{valid} right, {invalid} wrong, {model:?}");
 }
 
 #[test]

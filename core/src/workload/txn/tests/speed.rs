@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use test_size::choose_cases;
+
 use super::super::append::Lists;
 use super::super::config::Config;
 use super::super::draw::TxnKeyPool;
@@ -62,7 +64,9 @@ fn long_history<S: Store>(mode: ReadMode) -> History<S> {
 
 #[test]
 fn long_histories_get_the_right_verdict_in_every_read_mode() {
-    for mode in [ReadMode::Fresh, ReadMode::Stale, ReadMode::Alternating, ReadMode::NodeLocal] {
+    for mode in
+        choose_cases(1, [ReadMode::Fresh, ReadMode::Stale, ReadMode::Alternating, ReadMode::NodeLocal])
+    {
         let expected = if mode == ReadMode::Fresh { Verdict::Pass } else { Verdict::Fail };
         let config = Config::default();
         assert_eq!(judge_history(&config, &long_history::<Lists>(mode)).strict, expected, "lists {mode:?}");

@@ -1,5 +1,7 @@
 //! Tests of whole runs, with a node whose invariants claim too much.
 
+use test_size::choose_cases;
+
 use super::*;
 use crate::base::id::NodeId;
 use crate::base::value::{Value, ValueSet};
@@ -141,7 +143,7 @@ fn a_run_for_some_figures_has_the_same_verdict_problems_and_figures() {
         let protocol = of::<crate::protocol::gossip::Gossip>();
         let scenario = read(protocol, "x", &text).unwrap();
         let full = protocol.run(&scenario, None, None);
-        for (figure, metric) in &full.metrics {
+        for (figure, metric) in choose_cases(3, &full.metrics) {
             let partial = protocol.run_for(&scenario, &[figure.name]);
             assert_eq!(partial.metric(figure.name), Some(*metric), "{}", figure.name);
             let describe = |summary: &Summary| {

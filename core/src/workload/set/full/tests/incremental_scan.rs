@@ -2,6 +2,7 @@
 //! read completely.
 
 use proptest::prelude::*;
+use test_size::choose_size;
 
 use super::*;
 use crate::base::value::ValueSet;
@@ -25,7 +26,7 @@ fn any_mutation() -> impl Strategy<Value = SetMutation> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: choose_size(20, 200, 200) as u32, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn incremental_and_full_scans_agree(
