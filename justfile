@@ -3,6 +3,10 @@
 # An edit then compiles several times faster, and the first build a fifth slower. Without just, set it in your shell.
 export CARGO_INCREMENTAL := "1"
 
+# build and install all that the gate needs, in the background
+build:
+    .ci/run build
+
 # the stages of the gate that run no test of the program
 check:
     .ci/run format source clippy features docs
@@ -25,7 +29,7 @@ thorough *NAMES:
 
 # update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
-    export UPDATE_EXPECT=1; cargo test -p gate; cargo test --lib; cargo test --profile long --test it -- --include-ignored; cargo test --profile long --test long -- --skip examples::; git diff --stat
+    export UPDATE_EXPECT=1; cargo test -p gate; cargo test --lib; cargo test --profile long --test it --test library -- --include-ignored; cargo test --profile long --test long -- --skip examples::; git diff --stat
 
 # run a scenario
 run SCENARIO:
