@@ -1,6 +1,6 @@
 //! The scenario file: strict parsing, edits with `--set`, the complete form, and random decisions.
 //!
-//! `misspelt.rs` tests the messages about misspelt words, `misfit.rs` those about other errors.
+//! `tests/library/misspelt.rs` tests the messages about misspelt words, `misfit.rs` those about other errors.
 
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -18,12 +18,10 @@ use support::{Workspace, root, run_named};
 
 mod edges_file;
 mod misfit;
-mod misspelt;
-mod nulls;
 mod round_trip_files;
 
-use misspelt::EVERYTHING;
-
+/// A scenario with every key of the format.
+const EVERYTHING: &str = include_str!("scenario/everything.json");
 const QUICKSTART: &str = include_str!("../../scenarios/quickstart.json");
 
 /// Parses a scenario with `--set` edits.

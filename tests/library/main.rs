@@ -23,6 +23,8 @@ mod graph_files;
 #[cfg(unix)]
 mod help_pages;
 mod manual;
+mod misspelt;
+mod nulls;
 mod registry;
 #[cfg(target_os = "linux")]
 mod released_surface;

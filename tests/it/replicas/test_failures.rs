@@ -100,7 +100,8 @@ fn stderr_of(name: &str, test: impl FnOnce()) -> Option<String> {
     }
     let name = format!("replicas::test_failures::{name}");
     let mut command = fixed_command(std::env::current_exe().unwrap());
-    let output = command.args(["--exact", &name, ALONE, "--nocapture"]).output().unwrap();
+    let output =
+        command.args(["--exact", &name, ALONE, "--nocapture", "--include-ignored"]).output().unwrap();
     Some(String::from_utf8(output.stderr).unwrap())
 }
 

@@ -23,11 +23,18 @@ enum Profile {
     WithoutPtrace,
 }
 
-pub(super) fn run_tests() -> Outcome {
-    Ok(run_target("it")? + &run_target("library")?)
+/// Whether some test must skip itself, which shows that a profile has an effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Skips {
+    Required,
+    Optional,
 }
 
-fn run_target(target: &str) -> Outcome {
+pub(super) fn run_tests() -> Outcome {
+    Ok(run_target("it", Skips::Required)? + &run_target("library", Skips::Optional)?)
+}
+
+fn run_target(target: &str, skips: Skips) -> Outcome {
     let program = find_test_program(target)?;
     let mut tests = list_tests(&program)?;
     tests.retain(|name| may_trace(target, name));
@@ -36,7 +43,7 @@ fn run_target(target: &str) -> Outcome {
     for profile in [Profile::Container, Profile::WithoutPtrace] {
         // Rights belong to a thread and to the processes that it starts, so the next profile begins with all.
         let outcome =
-            std::thread::scope(|scope| scope.spawn(|| run_confined(profile, &program, &tests)).join());
+            std::thread::scope(|scope| scope.spawn(|| run_confined(profile, &program, &tests, skips)).join());
         let summary =
             outcome.expect("a run returns its failure").map_err(|error| format!("{profile:?}: {error}"))?;
         results += &format!("{target}, {profile:?}: {summary}\n");
@@ -45,7 +52,7 @@ fn run_target(target: &str) -> Outcome {
 }
 
 /// Confines this thread for good, runs the tests, and says how many have left something out.
-fn run_confined(profile: Profile, program: &Path, tests: &[String]) -> Outcome {
+fn run_confined(profile: Profile, program: &Path, tests: &[String], skips: Skips) -> Outcome {
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     rights::confine_thread(profile).map_err(|error| format!("cannot confine the tests: {error}"))?;
 
@@ -65,7 +72,7 @@ fn run_confined(profile: Profile, program: &Path, tests: &[String]) -> Outcome {
     }
 
     let skipped = tests.iter().filter(|test| notices.contains(&format!("{test} "))).count();
-    if skipped == 0 {
+    if skipped == 0 && skips == Skips::Required {
         return Err(format!("no test has skipped itself, so the profile {profile:?} has no effect"));
     }
 

@@ -8,10 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use rumormill::protocol::{all, schema};
 use support::Workspace;
 
 /// A scenario with every key of the format.
-pub(super) const EVERYTHING: &str = include_str!("everything.json");
+const EVERYTHING: &str = include_str!("../it/scenario/everything.json");
 
 /// The protocol in `everything.json`. A file can have only one.
 const GOSSIP: &str = r#""gossip": { "fanout": 3, "anti_entropy": "1s" }"#;
@@ -152,7 +153,7 @@ const OTHERS: [&str; 19] = [
 #[test]
 #[ignore = "slow without the optimiser"]
 fn each_misspelt_word_is_reported_with_position_and_suggestion() {
-    let schema = read_schema();
+    let schema = schema(&all());
     let sites = sites(&schema);
     let unused: Vec<String> =
         all_words(&schema).into_iter().filter(|word| !sites.contains_key(word)).collect();
@@ -235,11 +236,6 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
             output.code, output.stderr
         )
     })
-}
-
-/// Returns the JSON Schema of scenarios. A test in `tests/library/` keeps its file up to date.
-pub(super) fn read_schema() -> Value {
-    serde_json::from_str(include_str!("../../../scenario.schema.json")).unwrap()
 }
 
 /// Returns the first use of each key and word of the schema.

@@ -1,22 +1,31 @@
 //! Null switches off every optional key: in files, with `--set` and with `--vary`.
 
+use rumormill::protocol::{all, schema};
+use rumormill::scenario::Scenario;
+use rumormill::scenario::document::Document;
 use serde_json::{Value, json};
-use support::{Workspace, built_in};
+use support::Workspace;
 
-use super::misspelt::{key_uses, read_schema};
-use super::{QUICKSTART, read_file};
+use super::misspelt::key_uses;
+
+const QUICKSTART: &str = include_str!("../../scenarios/quickstart.json");
 
 /// Returns a scenario with all defaults, or the error.
 fn in_full(text: &str, sets: &[&str]) -> Result<Value, String> {
-    let (scenario, document) = read_file(text, sets).map_err(|error| error.to_string())?;
-    let protocol = built_in(&scenario.protocol.name);
+    let mut document = Document::parse("s.json", text).map_err(|error| error.to_string())?;
+    for set in sets {
+        document.set(set).map_err(|error| error.to_string())?;
+    }
+
+    let scenario = Scenario::read(&document).map_err(|error| error.to_string())?;
+    let protocol = all().find(&scenario.protocol.name).unwrap().protocol;
     Ok(json!(protocol.in_full(&scenario, &document).map_err(|error| error.to_string())?))
 }
 
 #[test]
 #[ignore = "slow without the optimiser"]
 fn each_key_that_can_be_left_out_can_be_null() {
-    let schema = read_schema();
+    let schema = schema(&all());
     let mut count = 0;
     for (in_schema, text, path) in key_uses(&schema) {
         let pointer = format!("/{}", path.replace('.', "/"));
