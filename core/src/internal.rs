@@ -53,7 +53,7 @@ pub use crate::run::judging::summary::{
 pub use crate::run::judging::summary::{find_unmasked, has_judged, identify_failure, mask_summary};
 pub use crate::run::judging::warnings::{
     DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_differing_runs,
-    is_about_few_results, warn_of_differing_runs,
+    warn_of_differing_runs,
 };
 pub use crate::run::search::advice::list_advice;
 pub use crate::run::search::anchors::find_anchors;
@@ -74,8 +74,9 @@ pub use crate::run::search::quotes::RunQuotes;
 pub use crate::run::search::shrink::position::SearchPosition;
 pub use crate::run::search::shrink::rates::is_effect_of_network;
 pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
+pub use crate::run::search::tally::{CountedRun, CountedWarning, Tally};
 pub use crate::run::search::unknown_runs::{
-    UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge, is_lost_to_wipes,
+    UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge, is_lost_to_wipes, lacks_drawn_faults,
 };
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, OpenSettings, SMALL_BATCH_COUNT, Walks};
 pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};
@@ -142,17 +143,27 @@ pub mod plan {
     pub use crate::run::search::plan::omissions::Omission;
     pub use crate::run::search::plan::pace::{Cost, Pace, RequestLog, to_time_limit};
     pub use crate::run::search::plan::trials::{
-        CALM_LOADS, CALM_SECONDS, OutageRun, Redundancy, choose_outage, list_outage_runs,
+        CALM_LOADS, CALM_SECONDS, Calibration, Observation, Outage, Redundancy, Trial, TrialEnd, TrialRunner,
+        calibrate, choose_outage,
     };
     pub use crate::run::search::plan::{Case, FAILOVER_SHARE, Plan, Scenarios, run_scripts};
     pub use crate::run::search::walks::LateOmission;
 }
 
+/// The warnings of a run by their kind.
+pub mod warnings {
+    pub use crate::run::judging::warnings::groups::{
+        Addition, WarningGroup, group, list_counted, list_counted_in_search, list_relevant,
+    };
+}
+
 /// What `rumormill-hosts` needs.
 pub mod hosts {
+    pub use crate::run::testing::determinism::{Repetition, repeat_run};
+    pub use crate::run::testing::notes::print_note;
     #[cfg(any(test, feature = "proptest"))]
     pub use crate::run::testing::strategy::hosts::{
-        FailingRun, Retest, SearchEnd, retest, run_quietly, search,
+        FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };
     pub use crate::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
     pub use crate::workload::citation::cite_sources;

@@ -7,6 +7,7 @@ pub use crate::node::adapters::{
     UNTIL_WOKEN, forward_panic, locate_panic, without_starting_nodes,
 };
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
+pub use crate::node::exits::{ExitHandler, find_exit_handler, set_exit_handler};
 use crate::node::file_operation::FileOperation;
 pub use crate::node::invariants::checks::{
     check_changes, check_eventually, find_unfinished_invariant, note_outage, view_of,
@@ -41,7 +42,7 @@ pub mod files {
     #[cfg(feature = "fs")]
     pub use crate::node::fs::{
         calls::{Call, CallTiming},
-        faults::{DiskFaults, FailingSyncs, LackOfSpace},
+        faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
     };
 }
 

@@ -24,6 +24,7 @@ pub mod driver;
 mod durability;
 mod effect;
 mod error;
+pub(crate) mod exits;
 #[doc(hidden)]
 pub mod file_operation;
 pub(crate) mod file_support;

@@ -58,7 +58,7 @@ impl Hunt<'_> {
         mut empty: HuntResult,
         check_nodes: impl FnOnce() -> Result<(), Failure>,
     ) -> Result<EndedHunt, Failure> {
-        empty.tally.known = self.to_sorter().to_empty_tally();
+        empty.breakdown.known = self.to_sorter().to_empty_tally();
         let earlier = match self.folder {
             Some(folder) => stored_hunt::reopen(folder, &empty)?,
             None => Vec::new(),

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use rumormill_core::internal::plan::{RequestLog, Strategy};
+use rumormill_core::internal::warnings::{Addition, list_counted_in_search};
 use rumormill_core::internal::{
     AmbientKind, DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering,
-    UnknownCause, WarningTopic, is_about_differing_runs, is_about_few_results, lock_driver, move_requests,
+    UnknownCause, WarningTopic, is_about_differing_runs, lacks_drawn_faults, lock_driver, move_requests,
     warn_of_discarded_run, with_abandonment,
 };
 
@@ -196,26 +197,18 @@ impl MeasuredRun {
         }
 
         let mut outcome = to_outcome(scenario, summary);
-        outcome.excuse_drawn_faults(scenario, summary, drawn_count);
-        let has_own_faults = summary.faults.len() > scenario.faults.len() - drawn_count;
-        if has_own_faults && reach.fault_count() > 0 {
-            // The hunt has chosen these faults, and its report has the share of successes in all runs.
-            outcome.warnings.retain(|warning| !is_about_few_results(warning.kind));
-        }
-
-        reach.walks = planned.walk_count;
+        let is_walk = strategy == Strategy::Walks.name();
+        let addition = if is_walk { Addition::Walk } else { Addition::Faults(drawn_count) };
+        outcome.warnings = list_counted_in_search(scenario, summary, addition);
         outcome.forgiven.merge(planned.forgiven);
-        if strategy == Strategy::Walks.name() {
-            // A walk is meant to leave most of its few requests without a result.
-            outcome.warnings.retain(|warning| warning.kind.topic == WarningTopic::Nodes);
-        }
+        reach.walks = planned.walk_count;
 
         #[cfg(all(unix, feature = "cli"))]
         let spins = summary.problems.iter().any(crate::process::is_spin);
         #[cfg(not(all(unix, feature = "cli")))]
         let spins = false;
         let is_too_small = match outcome.verdict {
-            Verdict::Pass => scenario.nemesis.is_some() && summary.faults.len() == scenario.faults.len(),
+            Verdict::Pass => lacks_drawn_faults(scenario, summary),
             Verdict::Unknown => summary.problems.is_empty(),
             Verdict::Fail => false,
         };

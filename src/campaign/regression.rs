@@ -10,6 +10,7 @@ use std::time::Duration;
 use rumormill_core::internal::retest::{
     AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, RunCount, Trial, TrialVerdict, expect_pass, retest,
 };
+use rumormill_core::internal::warnings::list_relevant;
 use rumormill_core::internal::{ScenarioFile, SystemChoices, Timeline, WarningTopic, add_neighbours};
 
 use super::save::{save_failing_scenario, with_identity};
@@ -21,7 +22,6 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::packets::new_timeline;
 use crate::report::outcome::to_outcome;
-use crate::report::warnings::list_relevant;
 use crate::results::progress::{ProgressBar, ProgressOutput, now};
 use crate::results::tally::Tally;
 use crate::run::{Protocol, Summary};
@@ -144,7 +144,7 @@ fn try_neighbours(
         outcome.warnings.retain(|warning| {
             warning.kind.topic == WarningTopic::Nodes && !known_warnings.contains(&warning.kind)
         });
-        tally.add(&outcome);
+        tally.add(outcome.to_counted(None));
         served.extend(trial.summary.programs.served_types.iter().cloned());
 
         is_late = made >= MIN_RUNS_OF_SYSTEM && deadline.is_some_and(|deadline| now() >= deadline);

@@ -462,5 +462,5 @@ pub(super) fn add_cases(result: &HuntResult, suite: &mut Suite) {
         });
     }
 
-    suite.add_known(&result.tally.known);
+    suite.add_known(&result.breakdown.known);
 }

@@ -37,7 +37,7 @@ use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
 use crate::report::node_logs::{LogSettings, LoggedRuns};
-use crate::report::short::{Findings, describe_warning};
+use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::progress::{ProgressOutput, now};
@@ -154,8 +154,8 @@ impl FileResult {
         let Neighbours { verdict, run_count, unreached_count, tally, file, .. } = neighbours;
         self.neighbour_count = *run_count;
         if *verdict == TrialVerdict::Pass {
-            for warning in &tally.warnings {
-                self.warnings.push(format!("with other timing, {}", describe_warning(warning, tally)));
+            for warning in tally.describe_warnings("run") {
+                self.warnings.push(format!("with other timing, {warning}"));
             }
 
             if let Some(count) = unreached_count {

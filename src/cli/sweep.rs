@@ -23,7 +23,6 @@ use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
 use crate::report::outcome::to_outcome;
-use crate::report::short::describe_warning;
 use crate::report::terminal::{Terminal, join_facts};
 use crate::results::progress::now;
 use crate::results::tally::{RunOutcome, Tally};
@@ -388,7 +387,7 @@ fn run_remaining(
         BatchEnd::Stopped(StopReason::FailFast)
     } else {
         let on_result = |SweptRun { point_index, line, outcome, elapsed }| {
-            tally.add(&outcome);
+            tally.add(outcome.to_counted(None));
             folder.as_mut().map_or(Ok(()), |folder| folder.append(&line))?;
             summary.add(point_index, &line);
             cases.add(point_index, &line, elapsed);
@@ -398,8 +397,8 @@ fn run_remaining(
     };
 
     // Stored runs have only the number of their warnings, and the report is the same for stored and new runs.
-    for warning in &tally.warnings {
-        print_note(&format!("warning: {}", describe_warning(warning, &tally)));
+    for warning in tally.describe_warnings("run") {
+        print_note(&format!("warning: {warning}"));
     }
 
     match end {

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_core::internal::warnings::list_counted;
 use rumormill_core::internal::{
     FaultEffect, Forgivable, count_forgiven, fault_coverage, fault_effects, identify_failure,
     list_untried_paths, list_wrong_writes,
 };
 
 use super::failures::list_failed_servers;
-use super::{Overridden, Report, storm, warnings};
+use super::{Overridden, Report, storm};
 use crate::base::hash::IndexMap;
 use crate::results::reach::FaultGroup;
 use crate::results::tally::{Cause, KnownTally, RunOutcome};
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::sim::fault::NemesisKind;
 use crate::workload::Verdict;
 
 /// Returns the cause of a run that fails: its first problem, or else an expectation that it misses.
@@ -49,14 +49,6 @@ pub(crate) fn to_outcome(scenario: &Scenario, summary: &Summary) -> RunOutcome {
         Verdict::Unknown => Cause { message: report.explain_unknown(), ..find_cause(scenario, summary) },
     };
 
-    // If each seed draws its own kinds, some often do nothing.
-    // The tally says which have done nothing in all runs.
-    let mut kinds = scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds);
-    let mut warnings = warnings::list_relevant(summary);
-    if kinds.any(|kind| matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive)) {
-        warnings.retain(|warning| !warning.kind.is_about_drawn_kind);
-    }
-
     let mut fault_kinds = IndexMap::default();
     let mut fault_groups = BTreeSet::new();
     for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
@@ -76,7 +68,7 @@ pub(crate) fn to_outcome(scenario: &Scenario, summary: &Summary) -> RunOutcome {
         cause,
         further_causes: Vec::new(),
         known: KnownTally::default(),
-        warnings,
+        warnings: list_counted(scenario, summary),
         forgiven,
         fault_kinds,
         fault_groups,

@@ -33,7 +33,7 @@ pub(crate) use failure::{
 pub(crate) use history::HistoryReport;
 pub(crate) use hunt::{
     advise_on_rust_node, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle,
-    describe_progress, describe_warning, format_hunt,
+    describe_progress, format_hunt,
 };
 pub(crate) use seeds::SeedsReport;
 

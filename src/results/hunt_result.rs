@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use rumormill_core::internal::plan::Pace;
-use rumormill_core::internal::{AmbientKind, RunQuotes, UnknownCause, UnknownCount};
+use rumormill_core::internal::{AmbientKind, RunQuotes, UnknownCause};
 use serde::{Deserialize, Serialize};
 
 use super::reach::{FaultGroup, Reach};
 use super::stress::Stress;
-use super::tally::{CountedWarning, Tally};
+use super::tally::{Breakdown, CountedWarning, Tally};
 use crate::workload::Verdict;
 
 mod entries;
@@ -43,6 +43,8 @@ pub(crate) struct HuntResult {
     pub(crate) seeds: Vec<String>,
     #[serde(flatten)]
     pub(crate) tally: Tally,
+    #[serde(flatten)]
+    pub(crate) breakdown: Breakdown,
     /// How many runs belong to the calibration, and to no seed. They count only if something went wrong.
     #[serde(default)]
     pub(crate) calibration_runs: u64,
@@ -52,9 +54,6 @@ pub(crate) struct HuntResult {
     /// Number of runs with a verdict in which a fault took effect, and no known failure stopped the checks.
     #[serde(default)]
     pub(crate) judged_fault_runs: u64,
-    /// Number of runs without a verdict whose own faults have left the judge too little.
-    #[serde(default)]
-    pub(crate) unknown_by_faults: u64,
     /// A run that shows why the hunt has judged too little.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) unknown_run: Option<UnknownRun>,
@@ -327,10 +326,10 @@ impl HuntResult {
         self.shards.extend(other.shards);
         self.seeds.extend(other.seeds);
         self.tally.merge(other.tally);
+        self.breakdown.merge(other.breakdown);
         self.calibration_runs += other.calibration_runs;
         self.judged_stress_runs += other.judged_stress_runs;
         self.judged_fault_runs += other.judged_fault_runs;
-        self.unknown_by_faults += other.unknown_by_faults;
         self.unknown_run = self.unknown_run.take().or(other.unknown_run);
         self.system = self.system.take().or(other.system);
         self.scenario = self.scenario.take().or(other.scenario);
@@ -399,29 +398,24 @@ impl HuntResult {
             Some(Obstacle::EndlessComputation)
         } else if self.tally.runs == self.calibration_runs
             && self.tally.unknown == 0
-            && self.tally.known.unjudged_runs == 0
+            && self.breakdown.known.unjudged_runs == 0
         {
             Some(Obstacle::TooLittleTime)
-        } else if let Some(cause) = self.count_unknown().find_excess() {
+        } else if let Some(cause) = self.tally.count_unknown().find_excess() {
             Some(Obstacle::UnknownVerdicts(cause))
-        } else if (self.tally.known.unjudged_runs > 0 && self.judged_fault_runs == 0)
-            || self.tally.known.has_judged_too_little()
+        } else if (self.breakdown.known.unjudged_runs > 0 && self.judged_fault_runs == 0)
+            || self.breakdown.known.has_judged_too_little()
         {
             Some(Obstacle::OnlyKnownFailures)
         } else if self.judged_stress_runs == self.tally.runs {
             Some(Obstacle::OnlyStressRuns)
         } else if self.reached.fault_count() == 0 {
             Some(Obstacle::NoFault)
-        } else if self.unknown_by_faults > 0 && self.judged_fault_runs == 0 {
+        } else if self.tally.unknown_by_faults > 0 && self.judged_fault_runs == 0 {
             Some(Obstacle::NoJudgedFault)
         } else {
             self.reached.has_few_successes().then_some(Obstacle::FewSuccesses)
         }
-    }
-
-    pub(crate) fn count_unknown(&self) -> UnknownCount {
-        let others = self.tally.unknown.saturating_sub(self.unknown_by_faults);
-        UnknownCount { runs: self.tally.runs, by_faults: self.unknown_by_faults, others }
     }
 
     pub(crate) fn verdict(&self) -> Verdict {

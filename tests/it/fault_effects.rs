@@ -87,7 +87,7 @@ fn a_command_that_ends_before_the_first_fault_is_told_to_shorten_the_delay() {
     let output = run("test -w command --client true --nemesis kill --nemesis-interval 1 --seeds 0..2");
     assert!(output.code == 0 && first_line(&output).contains("no fault took effect"), "{output:?}");
     assert!(
-        output.contains("for example: the run ended at") && output.contains("delay (--nemesis-delay)"),
+        output.contains("for example: the run ended at") && output.contains("delay` (--nemesis-delay)"),
         "{output:?}"
     );
 }

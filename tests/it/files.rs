@@ -194,12 +194,13 @@ fn a_fault_that_has_given_no_error_excuses_no_panic() {
 
 #[test]
 #[should_panic(expected = "no such command")]
-fn an_error_excuses_no_panic_after_its_fault() {
+fn an_error_excuses_no_panic_long_after_its_fault() {
     let fault = to_fault(&json!({ "full_disk": { "nodes": ["n0"] } }));
     let mut cluster = start(None);
     cluster.begin(fault.clone());
     cluster.call(0, to_request("try-write a, reply")).unwrap();
     cluster.end(&fault);
+    cluster.run_for(ms(10_001));
     _ = cluster.call(0, to_request("explode"));
 }
 

@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::{choose_size, run_text};
 
+use crate::excuses::{assert_fails, assert_warns};
+
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 #[serde(default)]
 struct Config {
@@ -82,18 +84,6 @@ fn run(config: Json, seed: u64) -> Summary {
         "workload": { "echo": { "rate": 15, "time_limit": "20s" } },
     });
     run_text::<Server>(&scenario.to_string())
-}
-
-#[track_caller]
-fn assert_warns(summary: &Summary, words: &str) {
-    assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
-    assert!(summary.warnings.iter().any(|warning| warning.contains(words)), "{:?}", summary.warnings);
-}
-
-#[track_caller]
-fn assert_fails(summary: &Summary, words: &str) {
-    assert_eq!(summary.verdict, Verdict::Fail, "{:?}", summary.warnings);
-    assert!(summary.problems[0].text.contains(words), "{:?}", summary.problems);
 }
 
 #[test]

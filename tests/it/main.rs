@@ -35,6 +35,7 @@ mod disks;
 mod epidemic;
 mod evidence;
 mod examples;
+mod excuses;
 mod explore;
 #[cfg(unix)]
 mod fault_effects;

@@ -71,7 +71,7 @@ fn a_storm_without_effect_is_a_warning() {
     assert_eq!(
         warnings(rare),
         [
-            "the nemesis injected no faults: its interval is 3600s on average, but the load lasts only 5s. Shorten the interval (--nemesis-interval), or run longer"
+            "the nemesis injected no faults: its interval is 3600s on average, but the load lasts only 5s. Shorten `nemesis.interval` (--nemesis-interval), or run longer"
         ]
     );
 

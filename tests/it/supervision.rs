@@ -156,6 +156,18 @@ fn a_stack_overflow_in_a_test_names_its_seed() {
     assert_says(&output, 101, &["seed 5: n1 was handling its start", "overflowed its stack"]);
 }
 
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[test]
+fn an_exit_fails_a_command_and_a_test() {
+    let output = run_in_own_process(|| assert_seeds_pass::<Unruly>(&scenario("exit", "timer"), 5..9));
+    assert_says(&output, 101, &["seed 5: n1 was handling the timer", "`process::exit`"]);
+
+    let workspace = workspace("exit", "request");
+    for line in ["run s.json", "hunt s.json --seeds 0..4 --jobs 2"] {
+        assert_says(&run(&workspace, line), 1, &["exit · seed", "n1 was handling the request"]);
+    }
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn a_handler_that_waits_does_not_fail() {

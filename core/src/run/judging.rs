@@ -6,6 +6,7 @@
 
 pub(crate) mod fault_effects;
 pub(crate) mod figures;
+mod late_power_loss;
 pub(crate) mod patience;
 pub(crate) mod pipeline;
 pub(crate) mod progress;

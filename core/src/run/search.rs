@@ -1,8 +1,8 @@
 //! Many runs of one scenario: searches for a failure, for a smaller one, and for its cause.
 //! A search knows no node type. It runs scenarios through [`protocol`], and never judges one itself.
 //!
-//! Commands and tests share three answers: `plan` says what a seed runs, `finding` what is saved of a shrunk
-//! failure, and `retest` whether a saved failure is fixed.
+//! Commands and tests share four answers: `plan` says what a seed runs, `tally` what many runs have shown,
+//! `finding` what is saved of a shrunk failure, and `retest` whether a saved failure is fixed.
 
 pub(crate) mod advice;
 pub(crate) mod anchors;
@@ -19,6 +19,7 @@ pub(crate) mod quotes;
 pub(crate) mod retest;
 #[doc(hidden)]
 pub mod shrink;
+pub(crate) mod tally;
 pub(crate) mod unknown_runs;
 pub(crate) mod variation;
 pub(crate) mod walks;

@@ -5,7 +5,7 @@ pub(crate) mod assertions;
 pub mod cluster;
 pub(crate) mod determinism;
 mod durable;
-mod notes;
+pub(crate) mod notes;
 pub(crate) mod saved_failures;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;

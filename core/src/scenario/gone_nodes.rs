@@ -10,6 +10,7 @@ use super::Scenario;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
+use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory, FaultKind};
 use crate::sim::network::{Cut, LinkOverride, NodeBits, Override};
 use crate::workload::{FaultLog, FaultPeriod};
@@ -91,6 +92,15 @@ impl FaultLog for JudgedFaults<'_> {
 
     fn gone(&self) -> Vec<(NodeId, Time)> {
         [self.history.gone(), self.scenario.list_abandoned_nodes()].concat()
+    }
+
+    fn list_message_faults(&self) -> Vec<std::ops::Range<Time>> {
+        let to_period = |deviation: &Deviation| match *deviation {
+            Deviation::Lose(sent) => Some(sent.at..sent.at),
+            Deviation::Delay(late) | Deviation::Duplicate(late) => Some(late.at..late.until),
+            Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
+        };
+        self.scenario.deviations.iter().filter_map(to_period).collect()
     }
 }
 

@@ -584,6 +584,13 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         operations
     }
 
+    /// Lets judges take all operations so far for a part of the load, because other final ones will follow.
+    pub(super) fn extend_load(&mut self) {
+        for entry in &mut self.entries {
+            entry.phase = Phase::Storm;
+        }
+    }
+
     /// Returns all operations, in the order in which they began.
     pub fn history(&self) -> &[Entry<Q, A>] {
         &self.entries

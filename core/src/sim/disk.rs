@@ -52,7 +52,7 @@ pub struct DiskFault {
     pub sync: Option<Latency>,
     /// Whether syncs fail, as on a full disk.
     /// A node whose sync fails crashes, and restarts at the end of the fault. If it has synced a file,
-    /// it gets an error instead, and loses power at the end of the fault.
+    /// it gets an error instead, and loses power at the end of the fault or later.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub fails: bool,
 }
@@ -80,6 +80,8 @@ pub(super) struct Disks {
     /// A hash of the two calls on files between which a node has just stopped, if a walk should see that.
     pub(super) file_step: Option<u64>,
     pub(super) counters: DiskCounters,
+    /// How often nodes with files have stopped after an error.
+    exit_count: usize,
 }
 
 impl Disks {
@@ -94,6 +96,7 @@ impl Disks {
             full_disks: Vec::new(),
             file_step: None,
             counters,
+            exit_count: 0,
         }
     }
 

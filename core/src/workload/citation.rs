@@ -222,6 +222,10 @@ impl FaultLog for WithCitations<'_> {
         self.faults.gone()
     }
 
+    fn list_message_faults(&self) -> Vec<std::ops::Range<Time>> {
+        self.faults.list_message_faults()
+    }
+
     fn forgives_loss(&self, at: Time) -> bool {
         self.faults.forgives_loss(at)
     }

@@ -63,6 +63,12 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
         false
     }
 
+    /// Returns when single messages were lost or late. A screening does not know those of its walk.
+    #[doc(hidden)]
+    fn list_message_faults(&self) -> Vec<std::ops::Range<Time>> {
+        Vec::new()
+    }
+
     /// Returns where a judge's citations go, or `None` if the caller needs no evidence.
     #[doc(hidden)]
     fn citations(&self) -> Option<&CitationLog> {

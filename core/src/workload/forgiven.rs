@@ -23,10 +23,12 @@ crate::identifiers! {
         MissingAnswer = "missing_answers",
         /// A cluster has not served in the end, but lasting faults or overload may explain that.
         Outage = "outages",
-        /// A program has exited because of a fault, such as a full disk.
+        /// A node has exited because of a fault, such as a full disk.
         Exit = "exits",
         /// A run has failed because wipes have destroyed every copy of some data.
         TotalLoss = "total_losses",
+        /// A step of a simulated host has failed long after the last fault, while others have succeeded.
+        LateError = "late_errors",
     }
 }
 
@@ -46,6 +48,7 @@ impl Forgivable {
             Forgivable::Outage => ("outage", " that lasted to the end of its run"),
             Forgivable::Exit => ("exit", " because of a fault"),
             Forgivable::TotalLoss => ("run", " in which wipes destroyed every copy"),
+            Forgivable::LateError => ("unknown outcome", " long after the last fault"),
         };
         format_count(count, noun) + rest
     }
@@ -67,6 +70,11 @@ impl Forgiven {
         for (sum, count) in self.0.iter_mut().zip(other.0) {
             *sum += count;
         }
+    }
+
+    /// Returns how often something has occurred.
+    pub fn count(self, kind: Forgivable) -> u64 {
+        self.0[kind as usize]
     }
 
     /// Returns whether nothing was forgiven.

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
-use crate::workload::recovery::RecoveryPlan;
+use crate::workload::recovery::{RecoveryPlan, RequestType};
 use crate::workload::{
     ClientSession, EntryOf, Figure, Judged, Operation, Outcome, RunContext, RunFigures, Synopsis, Workload,
 };
@@ -54,7 +54,8 @@ impl Workload for Kafka {
         draw::draw(config, members, clients, key)
     }
 
-    /// Plans to send a new message to the key of the last send. Returns `None` if the history has no send.
+    /// Plans to send a new message to the key of the last send, and to commit and list offsets if the load
+    /// has. Returns `None` if the history has no send.
     fn recovery_plan(_: &KafkaConfig, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
         let mut last_key = None;
         let mut messages = Vec::new();
@@ -66,7 +67,10 @@ impl Workload for Kafka {
         }
 
         let key = last_key?.clone();
-        Some(RecoveryPlan::writing(messages.into_iter(), move |msg| Request::Send { key: key.clone(), msg }))
+        Some(RecoveryPlan {
+            further_types: list_offset_requests(history),
+            ..RecoveryPlan::writing(messages.into_iter(), move |msg| Request::Send { key: key.clone(), msg })
+        })
     }
 
     fn final_request() -> Option<Request> {
@@ -124,6 +128,31 @@ impl Workload for Kafka {
     fn judge(history: &[Entry], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         figures::judge(history, run_context)
     }
+}
+
+/// Returns the requests about committed offsets that a history has.
+/// The commit has the highest offsets so far, because a node may refuse to lower one.
+fn list_offset_requests(history: &[Entry]) -> Vec<RequestType<Request, Response>> {
+    let mut highest = Offsets::new();
+    let mut listing = None;
+    for entry in history {
+        match &entry.request {
+            Request::CommitOffsets { offsets } => {
+                for (key, &offset) in offsets {
+                    let known = highest.entry(key.clone()).or_insert(offset);
+                    *known = offset.max(*known);
+                }
+            }
+            Request::ListCommittedOffsets { .. } => listing = Some(&entry.request),
+            Request::Send { .. } | Request::Poll { .. } => {}
+        }
+    }
+
+    let mut requests: Vec<Request> = listing.into_iter().cloned().collect();
+    if !highest.is_empty() {
+        requests.push(Request::CommitOffsets { offsets: highest });
+    }
+    requests.into_iter().map(|request| RequestType::repeating(Kafka::function(&request), request)).collect()
 }
 
 /// An operation in the history.

@@ -9,9 +9,10 @@ use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::workload::load::Load;
-use crate::workload::recovery::RecoveryPlan;
+use crate::workload::recovery::{RecoveryPlan, RequestType, find_unused_number};
 use crate::workload::{
-    EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Workload,
+    EntryOf, FaultClass, Figure, Judged, Operation, Outcome, ReadOrWrite, RunContext, RunFigures, Synopsis,
+    Workload,
 };
 
 mod counterexample;
@@ -56,7 +57,7 @@ impl Workload for LinKv {
     }
 
     /// Plans to read every key, and to write a new value to the key of the last request and read it back.
-    /// Returns `None` if the history is empty.
+    /// A `cas` follows if the load had one. Returns `None` if the history is empty.
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
         let keys: IndexSet<&Value> = history.iter().map(|entry| entry.request.key()).collect();
         let written = history.iter().filter_map(|entry| match &entry.request {
@@ -65,9 +66,21 @@ impl Workload for LinKv {
         });
 
         let key = history.last()?.request.key().clone();
+        let has_cas = history.iter().any(|entry| matches!(entry.request, Request::Cas { .. }));
+        let mut further_types = Vec::new();
+        if has_cas && let Some(first_number) = find_unused_number(written.clone()) {
+            let key = key.clone();
+            further_types.push(RequestType {
+                name: "cas",
+                to_request: Box::new(move |history, attempt| to_cas(history, &key, first_number + attempt)),
+            });
+        }
+
         Some(RecoveryPlan {
             reads: keys.into_iter().map(|key| Request::Read { key: key.clone() }).collect(),
             read_back: Some(Request::Read { key: key.clone() }),
+            further_types,
+            needs_verdict: true,
             ..RecoveryPlan::writing(written, move |value| Request::Write { key: key.clone(), value })
         })
     }
@@ -112,4 +125,18 @@ impl Workload for LinKv {
     fn judge(history: &[EntryOf<LinKv>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         figures::judge(history, run_context)
     }
+}
+
+/// Returns a `cas` from the last acknowledged value of a key, so that it probably has to write.
+fn to_cas(history: &[EntryOf<LinKv>], key: &Value, number: i64) -> Request {
+    let successes = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+    let last_value = successes.rev().find_map(|entry| match &entry.request {
+        Request::Write { value, .. } | Request::Cas { to: value, .. } if entry.request.key() == key => {
+            Some(value)
+        }
+        Request::Write { .. } | Request::Cas { .. } | Request::Read { .. } => None,
+    });
+
+    let to = Value::from(number);
+    Request::Cas { key: key.clone(), from: last_value.unwrap_or(&to).clone(), to }
 }

@@ -5,7 +5,7 @@
 
 use super::lin_kv::LinKv;
 use super::load::Load;
-use super::recovery::RecoveryPlan;
+use super::recovery::{RecoveryPlan, RequestType, list_latest_requests};
 use super::{
     EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Workload,
 };
@@ -54,7 +54,8 @@ impl<M: Model> Workload for Linearizable<M> {
     }
 
     /// Plans some reads and, if the history has an update, a new update.
-    /// The first of the reads also serves to read that update back.
+    /// The first of the reads also serves to read that update back. Each type of request follows, unless it
+    /// is the only one that reads, or the only one that updates.
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<M::Request, M::Response>> {
         let mut plan = RecoveryPlan {
             reads: recovery_reads::<M>(history),
@@ -71,6 +72,15 @@ impl<M: Model> Workload for Linearizable<M> {
                 drawn.unwrap_or_else(|| known.clone())
             }));
             plan.read_back = plan.reads.first().cloned();
+        }
+
+        let latest = list_latest_requests::<Self>(history);
+        let all: Vec<_> = latest.values().copied().cloned().chain(draw_sample::<M>(0)).collect();
+        for (name, request) in latest {
+            let is_rival = |other| M::is_read(other) == M::is_read(request) && Self::function(other) != name;
+            if all.iter().any(is_rival) {
+                plan.further_types.push(to_request_type::<M>(name, request.clone()));
+            }
         }
         Some(plan)
     }
@@ -119,6 +129,16 @@ fn recovery_reads<M: Model>(history: &[EntryOf<Linearizable<M>>]) -> Vec<M::Requ
         }
     }
     reads
+}
+
+/// Returns a type for which each attempt draws a request, or else repeats the `known` one.
+fn to_request_type<M: Model>(name: &'static str, known: M::Request) -> RequestType<M::Request, M::Response> {
+    let has_type = move |request: &M::Request| Linearizable::<M>::function(request) == name;
+    let draw = move |attempt: i64| draw_sample::<M>(attempt as u64).find(has_type);
+    RequestType {
+        name,
+        to_request: Box::new(move |_, attempt| draw(attempt).unwrap_or_else(|| known.clone())),
+    }
 }
 
 /// Draws requests that depend only on `number`.

@@ -2,12 +2,14 @@
 //!
 //! This module does not know when they are sent, to which nodes, or how often.
 
-use super::{Citation, Entry, EntryOf, Problem, Workload};
+use super::{Citation, Entry, EntryOf, Outcome, Phase, Problem, Reason, Workload};
 use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::time::Time;
 use crate::base::value::Value;
 
-/// Maximum number of types of requests that are repeated.
-const MAX_DUPLICATES: usize = 8;
+/// Maximum number of types of requests that are checked one by one.
+const MAX_TYPES: usize = 32;
 
 /// The requests that check a cluster after a run.
 /// The default has none, so only the readiness of servers is checked.
@@ -21,8 +23,10 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) write: Option<Box<dyn Fn(i64) -> Q>>,
     /// The request that reads what `write` has written.
     pub(crate) read_back: Option<Q>,
-    /// Requests of the load, for a workload that can make no others. A node must answer one of them.
-    pub(crate) duplicates: Vec<Q>,
+    /// The types of requests that the load has sent, and that the reads and the write may not include.
+    pub(crate) further_types: Vec<RequestType<Q, A>>,
+    /// Whether those repeat requests of the load, which a correct node need not survive.
+    pub(crate) has_duplicates: bool,
     /// Whether all nodes of a correct cluster may refuse these requests, so that only silence is a failure.
     pub(crate) may_be_refused: bool,
     /// Only for a judge that accepts stale reads.
@@ -35,8 +39,33 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) is_judged_by_events: bool,
 }
 
-/// Returns a problem if no final read of the history shows a write that was acknowledged before.
-pub(crate) type LossFinder<Q, A> = fn(&[Entry<Q, A>]) -> Option<(Problem, Citation)>;
+/// Returns a write that was sent from this time on and acknowledged, if no final read of the history shows it.
+pub(crate) type LossFinder<Q, A> = fn(&[Entry<Q, A>], Time) -> Option<LostWrite>;
+
+/// Returns the request that follows a history. The number is new in each attempt, as for a write.
+type RequestMaker<Q, A> = Box<dyn Fn(&[Entry<Q, A>], i64) -> Q>;
+
+/// An acknowledged write that no node shows.
+pub(crate) struct LostWrite {
+    /// The node that has acknowledged it.
+    pub(crate) node: NodeId,
+    pub(crate) problem: Problem,
+    pub(crate) citation: Citation,
+}
+
+/// A type of request that a cluster must serve in the end, if a new one does.
+pub(crate) struct RequestType<Q, A> {
+    /// As [`Workload::function`] returns it.
+    pub(crate) name: &'static str,
+    pub(crate) to_request: RequestMaker<Q, A>,
+}
+
+impl<Q: Clone + 'static, A> RequestType<Q, A> {
+    /// Returns a type for which each attempt sends this request.
+    pub(super) fn repeating(name: &'static str, request: Q) -> RequestType<Q, A> {
+        RequestType { name, to_request: Box::new(move |_, _| request.clone()) }
+    }
+}
 
 impl<Q, A> Default for RecoveryPlan<Q, A> {
     fn default() -> RecoveryPlan<Q, A> {
@@ -44,7 +73,8 @@ impl<Q, A> Default for RecoveryPlan<Q, A> {
             reads: Vec::new(),
             write: None,
             read_back: None,
-            duplicates: Vec::new(),
+            further_types: Vec::new(),
+            has_duplicates: false,
             may_be_refused: false,
             find_lost_write: None,
             needs_verdict: false,
@@ -71,30 +101,68 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
         written: impl Iterator<Item = &'a Value>,
         to_request: impl Fn(Value) -> Q + 'static,
     ) -> RecoveryPlan<Q, A> {
-        let Some(highest) = written.map(to_leading_number).max() else { return RecoveryPlan::default() };
-        let write = move |attempt| to_request(Value::from(i64::from(highest) + 1 + attempt));
+        let Some(first) = find_unused_number(written) else { return RecoveryPlan::default() };
+        let write = move |attempt| to_request(Value::from(first + attempt));
         RecoveryPlan { write: Some(Box::new(write)), ..RecoveryPlan::default() }
     }
 }
 
-/// Plans to repeat the last request of each type, beginning with the reads. A node may ignore older ones.
-/// Returns `None` if a final request has shown which nodes are alive, or if nodes may have left on request.
-pub(super) fn plan_duplicates<W: Workload + ?Sized>(
+/// Returns the latest request of each type.
+pub(super) fn list_latest_requests<W: Workload + ?Sized>(
     history: &[EntryOf<W>],
-) -> Option<RecoveryPlan<W::Request, W::Response>> {
-    if W::final_request().is_some() || history.iter().any(|entry| W::is_about_its_node(&entry.request)) {
-        return None;
-    }
-
+) -> IndexMap<&'static str, &W::Request> {
     let mut by_type = IndexMap::default();
     for entry in history.iter().rev() {
         by_type.entry(W::function(&entry.request)).or_insert(&entry.request);
     }
+    by_type.truncate(MAX_TYPES);
+    by_type
+}
 
-    let mut duplicates: Vec<_> = by_type.into_values().cloned().collect();
-    duplicates.truncate(MAX_DUPLICATES);
-    duplicates.sort_by_key(|request| !W::is_read(request));
-    Some(RecoveryPlan { duplicates, may_be_refused: true, ..RecoveryPlan::default() })
+/// Plans to repeat the last request of each type, beginning with the reads. A node may ignore older ones.
+/// Returns `None` if there is none to repeat. A request to leave is not repeated.
+///
+/// A final request shows which nodes are alive. A duplicate is then risked only for a type whose last request
+/// some node has left unanswered.
+pub(super) fn plan_duplicates<W: Workload + ?Sized>(
+    history: &[EntryOf<W>],
+) -> Option<RecoveryPlan<W::Request, W::Response>> {
+    let mut latest = list_latest_requests::<W>(history);
+    latest.retain(|_, request| !W::is_about_its_node(request));
+    if let Some(final_request) = W::final_request() {
+        let unanswered = list_unanswered_types::<W>(history);
+        latest.retain(|name, _| *name != W::function(&final_request) && unanswered.contains(name));
+    }
+    if latest.is_empty() {
+        return None;
+    }
+
+    latest.sort_by_cached_key(|_, request| !W::is_read(request));
+
+    let to_type = |(name, request): (_, &W::Request)| RequestType::repeating(name, request.clone());
+    Some(RecoveryPlan {
+        further_types: latest.into_iter().map(to_type).collect(),
+        has_duplicates: true,
+        may_be_refused: true,
+        ..RecoveryPlan::default()
+    })
+}
+
+/// Returns the types of the load of which some node has not answered the last request that it got.
+fn list_unanswered_types<W: Workload + ?Sized>(history: &[EntryOf<W>]) -> Vec<&'static str> {
+    let mut last_outcomes = IndexMap::default();
+    for entry in history.iter().filter(|entry| entry.phase == Phase::Storm) {
+        last_outcomes.insert((entry.node, W::function(&entry.request)), &entry.outcome);
+    }
+
+    last_outcomes
+        .retain(|_, outcome| !matches!(outcome, Outcome::Ok(_) | Outcome::Fail(Reason::Rejected(_))));
+    last_outcomes.into_keys().map(|(_, name)| name).collect()
+}
+
+/// Returns a number above all these values, or `None` if there are none.
+pub(super) fn find_unused_number<'a>(written: impl Iterator<Item = &'a Value>) -> Option<i64> {
+    Some(i64::from(written.map(to_leading_number).max()?) + 1)
 }
 
 /// Returns the number with which a value begins, or 0 if there is none that fits into a `u32`.

@@ -7,8 +7,6 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use rumormill_core::internal::UnknownCause;
-
 use super::unserved::UnservedRuns;
 use super::{Hunt, MeasuredRun};
 use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
@@ -179,10 +177,10 @@ impl<'a> Journal<'a> {
 }
 
 fn add_run(result: &mut HuntResult, run: &MeasuredRun) {
-    result.tally.add(&run.outcome);
+    result.tally.add(run.outcome.to_counted(run.unknown_cause));
+    result.breakdown.add(&run.outcome);
     result.reached.add(&run.reach);
     result.spins |= run.spins;
-    result.unknown_by_faults += u64::from(run.unknown_cause == Some(UnknownCause::Faults));
     *result.strategies.entry(run.strategy.to_owned()).or_default() += 1;
     result.idle_strategies.retain(|name| name != run.strategy && name != run.dealt_strategy);
     let is_judged = run.outcome.verdict != Verdict::Unknown && run.outcome.known.unjudged_runs == 0;

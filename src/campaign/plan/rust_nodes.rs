@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
+use rumormill_core::internal::OpenSettings;
 use rumormill_core::internal::plan::{Case, MAX_SIZE_KEY, Omission, Plan, Scenarios, Strategy};
-use rumormill_core::internal::{LastingOutage, OpenSettings, WarningKind};
 
-use crate::base::id::abbreviate_nodes;
 use crate::campaign::save::has_key;
 use crate::campaign::settings::NodeKind;
 use crate::campaign::settings::kinds;
@@ -14,10 +13,8 @@ use crate::campaign::strategy_parts::PlannedRun;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::strategy::{Refusal, require};
 use crate::results::hunt_result::NotTried;
-use crate::results::tally::WarningGroup;
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
-use crate::workload::Verdict;
 
 /// The kinds that can take a node or its links away for minutes.
 const OUTAGE_KINDS: [NemesisKind; 4] =
@@ -104,6 +101,7 @@ pub(super) fn list_untried(planner: &Planner<'_>, plan: &Plan) -> Vec<NotTried> 
 }
 
 pub(super) fn to_run(protocol: &dyn Protocol, case: Case) -> PlannedRun {
+    let remedy = "write \"tolerates\": 1 in the scenario, or add --set tolerates=1";
     PlannedRun {
         strategy: case.strategy.name(),
         scripts: case.scripts,
@@ -111,23 +109,7 @@ pub(super) fn to_run(protocol: &dyn Protocol, case: Case) -> PlannedRun {
         walk_count: case.walk_count,
         forgiven: case.forgiven,
         failing_walk: case.failing_walk.map(Arc::new),
-        warning: case.unclaimed_outage.and_then(|outage| try_outage(protocol, &outage)),
+        warning: case.unclaimed_outage.and_then(|outage| outage.warn_unless_survived(protocol, remedy)),
         ..PlannedRun::new(case.scenario, NodeKind::Rust)
     }
-}
-
-/// Runs an outage that the cluster does not claim to survive, and returns a warning if it does not.
-fn try_outage(protocol: &dyn Protocol, outage: &LastingOutage) -> Option<WarningGroup> {
-    let summary = protocol.run_for(&outage.scenario, &[]);
-    if summary.verdict != Verdict::Fail {
-        return None;
-    }
-
-    let text = format!(
-        "the cluster does not work without one of its nodes: with {} gone forever, the result was `{}`. To make \
-         that a failure, write \"tolerates\": 1 in the scenario, or add --set tolerates=1. With 0 it is not tried",
-        abbreviate_nodes(&outage.nodes),
-        summary.problems.first()?.title()
-    );
-    Some(WarningGroup { kind: WarningKind::of(&Strategy::LastingOutages.name()), text })
 }

@@ -67,8 +67,8 @@ pub(super) fn test(
         stop_rows: &covered.to_rows(),
     };
 
-    suite.add_known(&results.tally.known);
-    if results.tally.has_judged_too_little() {
+    suite.add_known(&results.breakdown.known);
+    if results.has_judged_too_little() {
         suite.add(Case {
             message: NOTHING_TO_JUDGE.to_owned(),
             ..Case::new("test".to_owned(), Outcome::Unknown)
@@ -244,7 +244,7 @@ pub(super) fn format_summary(
         String::new()
     } else if terminal.is_verbose() {
         format_in_full(subject, report, saved_path)
-            + &format_rows(terminal, &[&report.results.tally.known.to_rows(), report.stop_rows].concat())
+            + &format_rows(terminal, &[&report.results.breakdown.known.to_rows(), report.stop_rows].concat())
     } else {
         report.pass_text(terminal, elapsed)
     }
@@ -285,18 +285,18 @@ pub(super) fn check_complete(
 
 /// Returns the result of all seeds in a sentence.
 fn format_conclusion(SeedsReport { results, requested_runs, .. }: SeedsReport<'_>) -> String {
-    let SeedResults { tally, stats, .. } = results;
+    let SeedResults { breakdown, stats, .. } = results;
     let SeedStats { runs, failures, .. } = stats;
     match &stats.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
         None if *runs < requested_runs => {
             format!("The test is not complete: {runs} of {requested_runs} runs were made.")
         }
-        None if tally.has_judged_too_little() => format!("This proves nothing: {NOTHING_TO_JUDGE}."),
-        None if tally.known.runs > 0 && stats.unknown == 0 => {
-            format!("No run had a new failure, and {}.", tally.known.describe_count())
+        None if results.has_judged_too_little() => format!("This proves nothing: {NOTHING_TO_JUDGE}."),
+        None if breakdown.known.runs > 0 && stats.unknown == 0 => {
+            format!("No run had a new failure, and {}.", breakdown.known.describe_count())
         }
-        None if tally.has_only_idle_faults() && stats.unknown == 0 => {
+        None if results.has_only_idle_faults() && stats.unknown == 0 => {
             format!("No run failed, but {NO_FAULT_TOOK_EFFECT}.")
         }
         None => stats.verdicts().describe_no_failure(),
@@ -396,10 +396,10 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
         return format!("{json:#}\n");
     }
 
-    let tally = &report.results.tally;
+    let breakdown = &report.results.breakdown;
     let to_finding = |(identity, failure): (&String, &CountedFailure)| json!({ "kind": failure.title, "identity": identity, "runs": failure.runs, "seed": failure.first_seed });
     extend_json(
         &format!("{json:#}"),
-        &findings::to_json(tally.failures.iter().map(to_finding).collect(), &tally.known),
+        &findings::to_json(breakdown.failures.iter().map(to_finding).collect(), &breakdown.known),
     )
 }

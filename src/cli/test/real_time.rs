@@ -34,6 +34,7 @@ use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::exit_code;
 use crate::results::progress::now;
+use crate::results::tally::VerdictCount;
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::fault::{FaultKind, NemesisKind};
@@ -341,7 +342,7 @@ impl RealTimeTest<'_> {
             many_seeds::format_ending(self.args, self.terminal, report, &covered, &FollowUp::new(None));
         print(out, &(text + &ending))?;
         many_seeds::check_complete(&results.stats, requested_runs)
-            .map(|()| exit_code(results.tally.verdicts().verdict()))
+            .map(|()| exit_code(VerdictCount::of(&results.tally).verdict()))
     }
 
     /// Returns the short report of a run that does not pass.

@@ -35,6 +35,10 @@ impl<W: Workload> EndedCluster<W::Request, W::Response> for TypedCluster<'_, W> 
         self.cluster.await_nodes()
     }
 
+    fn run_until(&mut self, end: Time) -> Option<()> {
+        self.cluster.run_until(end)
+    }
+
     fn late_answers_of(&self, node: NodeId) -> LateAnswers {
         self.cluster.late_answers_of(node)
     }

@@ -62,6 +62,17 @@ struct EndedRunner<'r, 'a> {
     result: io::Result<()>,
 }
 
+impl EndedRunner<'_, '_> {
+    /// Runs until the runner's end, and until all operations have ended. Returns `None` if it stops earlier.
+    fn run_to_end(&mut self) -> Option<()> {
+        self.result = self.runner.run_event_loop(self.interrupt);
+        let is_stopped = self.result.is_err()
+            || self.interrupt.load(Ordering::Relaxed)
+            || !self.runner.violations.problems().is_empty();
+        if is_stopped { None } else { Some(()) }
+    }
+}
+
 impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
     fn now(&self) -> Time {
         self.runner.now()
@@ -78,6 +89,11 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
     fn await_nodes(&mut self) -> Option<Vec<NodeId>> {
         self.result = self.runner.apply_fault_transitions(self.now());
         self.result.is_ok().then(Vec::new)
+    }
+
+    fn run_until(&mut self, end: Time) -> Option<()> {
+        self.runner.end = end;
+        self.run_to_end()
     }
 
     fn late_answers_of(&self, node: NodeId) -> LateAnswers {
@@ -113,14 +129,7 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
         }
 
         runner.timeout = timeout;
-        self.result = runner.run_event_loop(self.interrupt);
-        if self.result.is_err()
-            || self.interrupt.load(Ordering::Relaxed)
-            || !runner.violations.problems().is_empty()
-        {
-            return None;
-        }
-
-        Some(operations.into_iter().map(|operation| runner.clients.entry(operation).clone()).collect())
+        self.run_to_end()?;
+        Some(operations.into_iter().map(|operation| self.runner.clients.entry(operation).clone()).collect())
     }
 }

@@ -238,7 +238,7 @@ impl Report<'_> {
             Verdict::Pass | Verdict::Unknown => String::new(),
         };
 
-        let known = seeds.map_or_else(String::new, |seeds| seeds.results.tally.known.describe_count());
+        let known = seeds.map_or_else(String::new, |seeds| seeds.results.breakdown.known.describe_count());
         let heading = join_facts([count, name, known, describe_subject(self.scenario), seed]);
         let sentence = self.describe_crashes().unwrap_or_else(|| self.describe_first_problem());
         screen.verdict_with_sentence(verdict, &remark, &heading, "");
@@ -283,7 +283,7 @@ impl Report<'_> {
         screen.add_rows(self.damaged_files_row());
         screen.add_rows(system::to_rows(self.scenario, self.summary));
         screen.add_rows(network::failure_rows(self.scenario, &[&sentence, diagram]));
-        screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.results.tally.known.to_rows()));
+        screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.results.breakdown.known.to_rows()));
         screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.stop_rows).cloned());
         screen.add_rows(findings.remarks.iter().chain(&findings.commands).cloned());
 

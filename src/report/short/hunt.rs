@@ -19,7 +19,7 @@ use crate::results::hunt_result::{
 };
 use crate::results::reach::{FaultGroup, Reach};
 use crate::results::step_coverage::TaskCoverage;
-use crate::results::tally::{CountedWarning, Tally};
+use crate::results::tally::Tally;
 use crate::workload::Verdict;
 
 /// Maximum number of tasks whose steps are shown.
@@ -36,7 +36,7 @@ pub(crate) fn format_hunt(
 ) -> String {
     let mut screen = Screen::new(terminal);
     let runs = describe_runs(result);
-    let known = &result.tally.known;
+    let known = &result.breakdown.known;
     let new = if known.runs > 0 { "new " } else { "" };
     let outcome = match result.list_entries().count() {
         0 => format!("no {new}failure in {runs}"),
@@ -217,7 +217,7 @@ pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
         Obstacle::MissingShards => "shards are missing",
         Obstacle::EndlessComputation => "a server computed without end, so it polls or hangs",
         Obstacle::TooLittleTime => "the time was over before the first seed had been run",
-        Obstacle::UnknownVerdicts(cause) => &result.count_unknown().describe_excess(cause),
+        Obstacle::UnknownVerdicts(cause) => &result.tally.count_unknown().describe_excess(cause),
         Obstacle::NoJudgedFault => "no run with a fault had a verdict",
         Obstacle::OnlyKnownFailures => NOTHING_TO_JUDGE,
         Obstacle::OnlyStressRuns => "only stress runs had a verdict, and they have no faults",
@@ -227,15 +227,9 @@ pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
     Some(text.to_owned())
 }
 
-/// Returns a warning of a tally, with the number of runs that have it.
-pub(crate) fn describe_warning(warning: &CountedWarning, tally: &Tally) -> String {
-    warning.format_after(&format!("in {} of {}", warning.runs, format_count(tally.runs, "run")))
-}
-
 fn list_warnings(result: &HuntResult) -> Vec<Row> {
-    let tally = &result.tally;
     let mut rows: Vec<_> =
-        tally.warnings.iter().map(|warning| Row::warning(&describe_warning(warning, tally))).collect();
+        result.tally.describe_warnings("run").iter().map(|text| Row::warning(text)).collect();
     if result.missing_shards > 0 {
         rows.push(Row::warning(&format!("this lacks {}", format_count(result.missing_shards, "shard"))));
     }
@@ -282,7 +276,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
     let reached = join_facts(served.into_iter().chain(recoveries).chain(changes).chain(seen));
 
     let idle =
-        join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
+        join_facts(result.breakdown.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
     let mut rows: Vec<_> = (!faults.is_empty()).then(|| Row::text("tried", &tried)).into_iter().collect();
     if reach.walks > 0 {
         let walks = format_count(reach.walks, "short run");
@@ -316,7 +310,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
 /// Says how many runs have no verdict, and why the first has none.
 fn describe_unknown_runs(result: &HuntResult) -> Option<String> {
     let Tally { unknown, first_unknown, .. } = &result.tally;
-    let cause = match result.unknown_by_faults {
+    let cause = match result.tally.unknown_by_faults {
         0 => String::new(),
         count if count == *unknown => " because of faults".to_owned(),
         count => format!(", {count} of them because of faults"),

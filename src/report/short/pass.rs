@@ -66,7 +66,7 @@ impl Report<'_> {
             _ => " Everything in `expect` holds.",
         };
         let sentence = self.describe_pass() + bounds;
-        let warnings = warnings::to_lines(warnings::by_importance(self.summary));
+        let warnings = warnings::to_lines(warnings::list_relevant(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());
         let rows =
             notes.chain(network::short_rows(self.scenario)).chain(self.figure_rows()).chain([hint]).collect();

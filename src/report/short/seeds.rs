@@ -16,7 +16,7 @@ use crate::report::system;
 use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::results::column::{Column, Quantiles};
 use crate::results::seed_stats::{FAULT_EVENTS, SeedStats, format_excluded_rate};
-use crate::results::tally::{CountedFailure, SeedResults};
+use crate::results::tally::{CountedFailure, SeedResults, VerdictCount};
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
 
@@ -54,7 +54,7 @@ impl SeedResults {
     /// Returns "" if there were no faults.
     pub(crate) fn describe_faults(&self) -> String {
         let mut counts: Vec<(&str, u64)> =
-            self.tally.fault_kinds.iter().map(|(name, count)| (name.as_str(), *count)).collect();
+            self.breakdown.fault_kinds.iter().map(|(name, count)| (name.as_str(), *count)).collect();
         for ((_, figure), count) in FAULT_EVENTS.iter().zip(self.stats.acted) {
             let effect = NETWORK_EFFECTS.iter().find(|(name, _)| name == figure && count > 0);
             counts.extend(effect.map(|(_, name)| (*name, count)));
@@ -71,8 +71,8 @@ impl SeedResults {
             });
         }
 
-        if self.tally.idle_runs > 0 && !self.tally.has_only_idle_faults() {
-            facts.push(format!("none took effect {}", self.in_seeds(self.tally.idle_runs)));
+        if self.breakdown.idle_runs > 0 && !self.has_only_idle_faults() {
+            facts.push(format!("none took effect {}", self.in_seeds(self.breakdown.idle_runs)));
         }
         join_facts(facts)
     }
@@ -98,8 +98,8 @@ pub(crate) struct SeedsReport<'a> {
 
 impl SeedsReport<'_> {
     pub(crate) fn verdict(&self) -> Verdict {
-        match self.results.tally.verdicts().verdict_of(self.requested_runs) {
-            Verdict::Pass if self.results.tally.has_judged_too_little() => Verdict::Unknown,
+        match VerdictCount::of(&self.results.tally).verdict_of(self.requested_runs) {
+            Verdict::Pass if self.results.has_judged_too_little() => Verdict::Unknown,
             verdict => verdict,
         }
     }
@@ -110,22 +110,22 @@ impl SeedsReport<'_> {
         let requested_runs = self.requested_runs;
         let count = format!("{} of {}", stats.runs, format_count(requested_runs, "seed"));
         let count = if stats.runs < requested_runs { format!("only {count} were run") } else { count };
-        let caveat = if self.results.tally.has_only_idle_faults() { NO_FAULT_TOOK_EFFECT } else { "" };
+        let caveat = if self.results.has_only_idle_faults() { NO_FAULT_TOOK_EFFECT } else { "" };
         let heading = join_facts([
             caveat.to_owned(),
             count,
-            self.results.tally.known.describe_count(),
+            self.results.breakdown.known.describe_count(),
             describe_subject(self.scenario),
             describe_cost(terminal, elapsed),
         ]);
 
         let (verdict, sentence) = if stats.runs < requested_runs {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
-        } else if self.results.tally.has_judged_too_little() {
+        } else if self.results.has_judged_too_little() {
             (Verdict::Unknown, format!("This proves nothing: {NOTHING_TO_JUDGE}."))
-        } else if self.results.tally.known.runs > 0 {
+        } else if self.results.breakdown.known.runs > 0 {
             (Verdict::Pass, "No seed had a new failure.".to_owned())
-        } else if self.results.tally.has_only_idle_faults() {
+        } else if self.results.has_only_idle_faults() {
             (Verdict::Pass, "No seed failed, but that says nothing about faults.".to_owned())
         } else {
             let rate = format_excluded_rate(stats.runs, 1);
@@ -154,7 +154,7 @@ impl SeedsReport<'_> {
         rows.extend(forgiven_row(self.results.tally.forgiven));
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
-        let untried = describe_untried_paths(self.results.tally.untried_paths.iter().copied());
+        let untried = describe_untried_paths(self.results.breakdown.untried_paths.iter().copied());
         rows.extend(untried.map(|text| Row::text("not tried", &text)));
         rows.extend(
             self.columns
@@ -164,7 +164,7 @@ impl SeedsReport<'_> {
         );
 
         rows.push(Row::text("more", "add --verbose for all figures"));
-        let known = &self.results.tally.known;
+        let known = &self.results.breakdown.known;
         let requested = [
             &known.to_rows(),
             self.stop_rows,
@@ -208,7 +208,7 @@ impl SeedsReport<'_> {
         let first_seed = self.results.failing_seeds.first();
         let is_shown =
             |failure: &&CountedFailure| failure.runs == 1 && Some(&failure.first_seed) == first_seed;
-        let others = self.results.tally.failures.values().skip(1).filter(|failure| !is_shown(failure));
+        let others = self.results.breakdown.failures.values().skip(1).filter(|failure| !is_shown(failure));
         let mut facts: Vec<_> =
             others.map(|kind| describe(&kind.title, kind.runs, kind.first_seed)).collect();
         facts.extend(

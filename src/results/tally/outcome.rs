@@ -2,17 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{
-    FaultCoverage, FaultEffect, Forgiven, WarningKind, WrongWrites, fault_effects,
-};
+use rumormill_core::internal::{CountedRun, FaultCoverage, Forgiven, UnknownCause, WrongWrites};
 
-use super::KnownTally;
+use super::{KnownTally, WarningGroup};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::results::reach::FaultGroup;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::sim::fault::Fault;
 use crate::workload::Verdict;
 
 /// The verdict, the warnings and the faults of a run.
@@ -55,26 +50,15 @@ pub(crate) struct Cause {
     pub(crate) message: String,
 }
 
-/// The warnings of a run that are of one kind.
-#[derive(Clone, Debug)]
-pub(crate) struct WarningGroup {
-    pub(crate) kind: WarningKind,
-    /// The first warning, and how many more there are.
-    pub(crate) text: String,
-}
-
 impl RunOutcome {
-    /// Treats the last faults of the scenario's list like those of a swarm: the tally says if their kind has
-    /// done nothing in all runs.
-    pub(crate) fn excuse_drawn_faults(&mut self, scenario: &Scenario, summary: &Summary, drawn_count: usize) {
-        let to_warning = |(fault, effect): (&Fault, _)| match effect {
-            FaultEffect::None(cause) => Some(WarningKind::of_idle_fault(fault.fault.name(), cause)),
-            FaultEffect::TookEffect => None,
-        };
-        let kinds: Vec<_> =
-            scenario.faults.iter().zip(fault_effects(summary, scenario)).map(to_warning).collect();
-        let (written, drawn) = kinds.split_at((scenario.faults.len() - drawn_count).min(kinds.len()));
-        self.warnings
-            .retain(|warning| written.contains(&Some(warning.kind)) || !drawn.contains(&Some(warning.kind)));
+    /// Returns what a tally counts. Only a hunt looks for the cause of an unknown verdict.
+    pub(crate) fn to_counted(&self, unknown_cause: Option<UnknownCause>) -> CountedRun<'_> {
+        CountedRun {
+            verdict: self.verdict,
+            unknown_cause: unknown_cause.unwrap_or(UnknownCause::Other),
+            unknown_text: &self.cause.message,
+            warnings: &self.warnings,
+            forgiven: self.forgiven,
+        }
     }
 }

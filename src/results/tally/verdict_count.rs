@@ -4,6 +4,7 @@
 //! Every command that runs many seeds, or reads their results, concludes from this count.
 //! A run with an unknown verdict is no failure.
 
+use super::Tally;
 use crate::results::seed_stats::{Rate, format_excluded_rate};
 use crate::workload::Verdict;
 
@@ -16,6 +17,10 @@ pub(crate) struct VerdictCount {
 }
 
 impl VerdictCount {
+    pub(crate) fn of(tally: &Tally) -> VerdictCount {
+        VerdictCount { runs: tally.runs, failures: tally.failed_runs, unknown: tally.unknown }
+    }
+
     /// Returns the number of runs that passed or failed.
     pub(crate) fn known(self) -> u64 {
         self.runs - self.unknown

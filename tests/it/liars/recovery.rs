@@ -57,6 +57,10 @@ impl Node for Leader {
                 self.disk.1.insert(key, value);
                 ctx.reply(call, Response::WriteOk);
             }
+            (Request::Cas { from, to, .. }, Some(value)) if value == from && self.lie != REJECTS_WRITES => {
+                self.disk.1.insert(key, to);
+                ctx.reply(call, Response::CasOk);
+            }
             (Request::Write { .. } | Request::Cas { .. }, _) => {
                 ctx.reject(call, ErrorCode::TemporarilyUnavailable, "")
             }

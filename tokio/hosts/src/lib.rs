@@ -61,4 +61,5 @@ pub use test::Test;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::simulation::probes::{digest_runs, find_problem, run_calmly};
+    pub use crate::simulation::search::check;
 }

@@ -112,8 +112,8 @@ impl<S> Role<'_, S> {
 impl<S: 'static> Role<'_, S> {
     /// Adds something that these hosts do again and again, at times that the search chooses.
     ///
-    /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) in a run with
-    /// faults. After the faults, every step that has begun must return, and each must succeed once more.
+    /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) that follows a
+    /// fault. After the faults, every step that has begun must return, and each must succeed once more.
     ///
     /// # Panics
     /// If the name is taken, or is not one word.

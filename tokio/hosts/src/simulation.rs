@@ -5,9 +5,11 @@
 //! | `search`, `saved`, `scenarios`, `probes` | the order of a test's runs, and its messages |
 //! | `machine`, `process`, `ending`, `exit`, `run` | the node, and the tasks that call the test's closures |
 //! | `workload`, `judge`, `packet`, `variant` | requests, verdicts, and the form of messages |
+//! | `causes`, `unknowns` | whether something explains an unknown outcome |
 //! | `libc_functions`, `current`, `kernel` | the way from a call of the C library to the sockets of its host |
-//! | `session`, `tally`, `refusal` | what all runs of a test share |
+//! | `session`, `step_counts`, `refusal` | what all runs of a test share |
 
+mod causes;
 mod current;
 mod ending;
 mod exit;
@@ -26,6 +28,7 @@ mod saved;
 mod scenarios;
 pub(crate) mod search;
 mod session;
-mod tally;
+mod step_counts;
+mod unknowns;
 mod variant;
 mod workload;

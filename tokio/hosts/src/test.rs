@@ -66,7 +66,7 @@ impl Test {
 
     /// Retests the saved failures, makes a few runs without faults, and then searches on all cores until the
     /// budget is used up, or somewhat longer if that was enough for only a few runs. A pass prints what was
-    /// tried and left out.
+    /// tried and left out, and the warnings of its runs.
     ///
     /// # Panics
     /// - If a run fails. It is shrunk and saved, and the message has its diagram.
@@ -79,8 +79,9 @@ impl Test {
         panic!("rumormill-hosts needs {}", env!("MISSING"));
 
         #[cfg(can_simulate)]
-        if let Err(message) = crate::simulation::search::check(self, budget) {
-            panic!("{message}");
+        match crate::simulation::search::check(self, budget) {
+            Ok(note) => rumormill_core::internal::hosts::print_note(&note),
+            Err(message) => panic!("{message}"),
         }
     }
 

@@ -1,9 +1,11 @@
-//! Supervises the handlers of nodes in Rust, so that an endless loop or a stack overflow names its run.
+//! Supervises the handlers of nodes in Rust, so that an endless loop, a stack overflow or an exit names its
+//! run.
 //!
 //! Runs register here, and a [`watchdog`] thread looks at them. Nothing can stop a handler, so the watchdog
 //! reports it and ends the process. No information flows back into a run.
 
 use std::io;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Barrier, Mutex};
 use std::thread::{Builder, Thread};
 
@@ -19,6 +21,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::handler_status::HandlerStatus;
 
 mod aborts;
+mod exits;
 mod input;
 pub(crate) mod report;
 mod thread_usage;
@@ -39,6 +42,8 @@ struct SupervisedRun {
     /// `None` if a test controls the cluster.
     recipe: Mutex<Option<Recipe>>,
     delay: Mutex<watchdog::Delay>,
+    /// Whether its thread has called `process::exit`.
+    has_exited: AtomicBool,
 }
 
 /// Runs a scenario again, with an observer.
@@ -91,8 +96,10 @@ impl Supervision {
             seed,
             recipe: Mutex::new(recipe),
             delay: Mutex::default(),
+            has_exited: AtomicBool::new(false),
         });
 
+        exits::watch(&run.thread);
         record_panics_in(&run.status);
         lock(&RUNS).push(Arc::clone(&run));
         Supervision(run)

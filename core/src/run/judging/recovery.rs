@@ -12,7 +12,7 @@ use super::Summary;
 use super::progress::Progress;
 use super::summary::Finding;
 use super::warnings::WarningKind;
-use crate::base::id::{Members, NodeId, abbreviate_nodes};
+use crate::base::id::{Members, NodeId};
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
@@ -24,7 +24,7 @@ use crate::sim::{Digest, Observer, Setup};
 use crate::workload::forgiven::{Forgivable, Forgiven};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::remarks::Remark;
-use crate::workload::{Citation, Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
+use crate::workload::{Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
 mod control;
 mod course;
@@ -37,7 +37,7 @@ mod simulated;
 
 use course::Course;
 use each_node::{EachNode, Spared};
-use erased::{CheckedCluster, Outline, PlanShape, PlannedRequest, Probe, Reply, TypedCluster};
+use erased::{CheckedCluster, Outline, PlanShape, Probe, Reply, TypedCluster};
 pub use held_events::HeldEvents;
 use rounds::{CheckError, Rounds};
 use service::{LostWrites, Service};
@@ -77,10 +77,8 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
     /// Returns those that are not ready.
     fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
 
-    /// Lets virtual time pass. A cluster in real time cannot.
-    fn run_until(&mut self, _end: Time) -> Option<()> {
-        None
-    }
+    /// Lets time pass.
+    fn run_until(&mut self, end: Time) -> Option<()>;
 
     /// Returns the digest of all events so far. A cluster in real time has none.
     fn digest(&self) -> Option<Digest> {
@@ -218,7 +216,7 @@ impl PastFaults {
         }
         let settle = format_span(scenario.settle);
         let more = format_span(RECOVERY_TIME);
-        format!("Nodes have {settle} and another {more} to recover; --settle extends that")
+        format!("Nodes have {settle} and another {more} to recover; `settle` extends that")
     }
 
     fn is_wiped(&self, node: NodeId) -> bool {
@@ -400,14 +398,17 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
 
     let course = Course::new(scenario, past, history);
     let mut spared = Spared::default();
-    let setback = follow_plan(&course, &mut Rounds::new(scenario, past, cluster), &mut spared).err();
+    let mut rounds = Rounds::new(scenario, past, cluster);
+    let setback = follow_plan(&course, &mut rounds, &mut spared).err();
+    let backlog = describe_backlog(&rounds);
 
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
-    let mut recovery = Recovery { has_duplicates: shape.duplicate_count > 0, ..Recovery::default() };
-    let mut warning = spared.describe(&course);
+    let mut recovery = Recovery { has_duplicates: shape.has_duplicates, ..Recovery::default() };
+    let mut warning = backlog.or_else(|| spared.describe(&course));
     recovery.forgiven.add(Forgivable::MissingAnswer, spared.count());
-    if matches!(setback, Some(CheckError::Failed(..) | CheckError::Inconclusive(_))) {
+    if matches!(setback, Some(CheckError::Failed(..) | CheckError::Inconclusive(_) | CheckError::Overloaded))
+    {
         recovery.forgiven.add(Forgivable::Outage, 1);
     }
 
@@ -434,10 +435,12 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
         }
         Some(CheckError::Stopped) => {
             warning = Some("not checked: the recovery, which takes too many events".to_owned());
+            recovery.forgiven.add(Forgivable::Outage, 1);
         }
         Some(CheckError::Inconclusive(text)) if course.find_last_server().is_some() => warning = Some(text),
         // The report says already that nothing was served.
         Some(CheckError::Inconclusive(_)) => {}
+        Some(CheckError::Overloaded) => {}
         None if recovery.undecided.is_some() => {}
         None => {
             recovery.has_succeeded =
@@ -464,28 +467,43 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
     }
 }
 
+/// Returns the warning about the nodes that had a backlog at a deadline, if there are any.
+fn describe_backlog(rounds: &Rounds<'_>) -> Option<String> {
+    let (opening, node) = match (rounds.overloaded.first(), rounds.backlogged.first()) {
+        (Some(node), _) => ("not checked: whether the cluster serves in the end, because", node),
+        (None, node) => ("long after the load,", node?),
+    };
+    Some(format!(
+        "{opening} {node} still answers requests after their timeout. Lower the rate, or raise `settle`"
+    ))
+}
+
 /// Waits for the nodes, requires the cluster to serve, and then each node to answer.
+/// If a correct cluster may not serve either, its nodes must still answer.
 fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared) -> Result<(), CheckError> {
     let Course { scenario, past, .. } = course;
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
     let control_from = rounds.cluster.now() + scenario.timeout;
 
-    // It is not worth minutes to wait for a write that has never succeeded, although nothing was in its way.
-    let mut shape = rounds.cluster.shape();
-    if shape.has_write && past.is_in_real_time && !past.has_faults() {
-        let best = rounds.cluster.best_reply_of_run(PlannedRequest::Write);
-        shape.has_write = best.is_none_or(|reply| reply == Reply::Service);
+    // It is not worth minutes to wait for a request that has never succeeded, although nothing was in its way.
+    let shape = rounds.cluster.shape();
+    let mut probes = shape.list_probes();
+    if past.is_in_real_time && !past.has_faults() && !shape.has_duplicates {
+        probes.retain(|probe| {
+            let best = rounds.cluster.best_reply_of_run(probe.to_request());
+            *probe == Probe::Read || best.is_none_or(|reply| reply == Reply::Service)
+        });
     }
+
+    let mut excuse = None;
     if !shape.may_be_refused {
-        require_service(course, rounds, shape, &unready)?;
+        excuse = require_service(course, rounds, &mut probes, &unready)?;
     }
 
     // The probes of a system send each type of request to each node, but the judge does not see them.
-    let mut probes = vec![Probe::Read];
-    if !past.has_client_programs {
-        probes.extend([Probe::Write, Probe::Duplicate]);
+    if past.has_client_programs {
+        probes.retain(|probe| *probe == Probe::Read);
     }
-    probes.retain(|probe| !shape.list_requests(*probe).is_empty());
 
     // A control may share files with the nodes, so a healthy cluster gets all its requests first.
     for &probe in &probes {
@@ -494,46 +512,51 @@ fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared
     for &probe in &probes {
         EachNode::new(course, rounds, probe).require_answers(spared, control_from)?;
     }
-    Ok(())
+    excuse.map_or(Ok(()), Err)
 }
 
-/// Reads, writes, and reads back, as far as the plan has these requests.
+/// Requires some node to serve each probe. Returns the first reason for which one that none serves is no
+/// failure. A probe that a new cluster does not serve either is removed.
 fn require_service(
     course: &Course<'_>,
     rounds: &mut Rounds<'_>,
-    shape: PlanShape,
+    probes: &mut Vec<Probe>,
     unready: &[NodeId],
-) -> Result<(), CheckError> {
+) -> Result<Option<CheckError>, CheckError> {
     let Course { scenario, past, .. } = course;
+    let shape = rounds.cluster.shape();
     let mut service = Service::new(course, rounds);
 
     // A store that accepts stale reads need not copy a write before it acknowledges it.
-    let may_lose_writes =
-        !past.wipes.is_empty() || !scenario.list_gone_nodes().is_empty() || past.excuses_outage(scenario);
-    service.read(&shape.list_reads(), if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
-    // This follows the reads, because a server that has served one of them counts as ready.
-    if !unready.is_empty() {
-        require_ready(unready, &service.rounds().cluster.list_outlines())?;
+    let last_wipe = past.wipes.iter().map(|(_, at)| *at).max().unwrap_or(Time::ZERO);
+    let may_lose_any = !scenario.list_gone_nodes().is_empty() || past.excuses_outage(scenario);
+    let lost_writes = if may_lose_any { LostWrites::Ignore } else { LostWrites::FailSince(last_wipe) };
+
+    if !probes.contains(&Probe::Read) {
+        service.require_ready(unready)?;
     }
 
-    if shape.has_write {
-        service.write()?;
-        if shape.has_read_back {
-            service.read(&[PlannedRequest::ReadBack], LostWrites::Ignore)?;
+    let mut excuse = None;
+    for probe in probes.clone() {
+        let result = match probe {
+            Probe::Read => service.read(&shape.list_reads(), lost_writes),
+            Probe::Write => service.write(),
+            Probe::Further(_) => service.ask_in_turn(probe.to_request(), ProblemKind::Silent),
+        };
+        match result {
+            Ok(()) => {}
+            Err(CheckError::Overloaded) => return Ok(Some(CheckError::Overloaded)),
+            Err(reason @ CheckError::Inconclusive(_)) => {
+                probes.retain(|other| *other != probe);
+                excuse.get_or_insert(reason);
+            }
+            Err(error @ (CheckError::Failed(..) | CheckError::Stopped)) => return Err(error),
+        }
+
+        // This follows the reads, because a server that has served one of them counts as ready.
+        if probe == Probe::Read {
+            service.require_ready(unready)?;
         }
     }
-    Ok(())
-}
-
-/// Fails if a server that is not ready has not served a final request either.
-fn require_ready(unready: &[NodeId], history: &[Outline]) -> Result<(), CheckError> {
-    let has_served = |node: NodeId| {
-        history
-            .iter()
-            .any(|entry| entry.node == node && entry.phase == Phase::Final && entry.reply == Reply::Service)
-    };
-    let dead: Vec<NodeId> = unready.iter().copied().filter(|node| !has_served(*node)).collect();
-    let Some(&first) = dead.first() else { return Ok(()) };
-    let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&dead));
-    Err(CheckError::Failed(Problem::new(ProblemKind::Silent, text), Box::new(Citation::of_silence(first))))
+    Ok(excuse)
 }

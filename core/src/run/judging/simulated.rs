@@ -5,8 +5,10 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use rumormill_node::internal::AmbientKind;
+use rumormill_node::internal::files::has_files;
 
 use super::Summary;
+use super::late_power_loss::LatePowerLoss;
 use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
 use super::patience::{Backlog, Limit};
@@ -35,6 +37,7 @@ use crate::sim::aimed_faults::aimed_hits;
 use crate::sim::network::RandomLoss;
 use crate::sim::reactive::{ListedFaults, list_faults};
 use crate::sim::{Observer, SerializationCheck, Setup};
+use crate::workload::forgiven::Forgivable;
 use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
 /// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop
@@ -201,7 +204,11 @@ impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
     fn settle(&mut self) {
         let SimulatedCluster { sim, scenario, load, .. } = self;
         let mut extender = LoadExtender::<N>::attach(scenario, load, sim);
-        self.ending = run_to_end(sim, scenario.max_events, None, &mut |sim| extender.go_on(sim));
+        let mut power_loss = LatePowerLoss::default();
+        self.ending = run_to_end(sim, scenario.max_events, None, &mut |sim| {
+            extender.go_on(sim) || (const { has_files::<N>() } && power_loss.go_on::<N>(scenario, load, sim))
+        });
+        self.plan.settled = power_loss.settled.unwrap_or(self.plan.settled);
         self.load_limit = extender.limit;
         self.missed_count = self.sim.missed_deviations().len();
         self.serialization_check = self.sim.serialization_check();
@@ -246,6 +253,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         let RunPlan { fault_count, storm_end, settled, .. } = self.plan;
         summary.set_disk_counters(sim.disk_counters());
         summary.set_rare_paths(sim.rare_paths());
+        summary.evidence_table.forgiven.add(Forgivable::Exit, sim.count_exits());
         if let Some(problem) = problem {
             let evidence = stop_evidence(sim, &problem);
             summary.fail_by_stop(problem, evidence);

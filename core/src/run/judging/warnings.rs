@@ -31,6 +31,8 @@ use crate::sim::network::Latency;
 use crate::workload::Verdict;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
+pub(crate) mod groups;
+
 /// What follows the name of the key or the option that gives a date to a node which cannot see it.
 pub const DATE_WITHOUT_EFFECT: &str = "has no effect, because the node does not set `AMBIENT`, and so has no \
     virtual date. Set it to `rumormill_ambient::VIRTUAL`, or remove the date";
@@ -78,7 +80,7 @@ impl WarningKind {
 }
 
 /// Returns whether this is the kind of the warning that few operations had a result.
-pub fn is_about_few_results(kind: WarningKind) -> bool {
+fn is_about_few_results(kind: WarningKind) -> bool {
     kind == Warning::FewResults { invoked: 0, answered: 0, noun: "", dropped: 0 }.kind()
 }
 
@@ -123,11 +125,11 @@ impl NemesisTiming {
     /// Returns what the user can change so that the nemesis injects faults before the load ends.
     fn advice(self) -> &'static str {
         if self.delay.is_zero() {
-            "Shorten the interval (--nemesis-interval), or run longer"
+            "Shorten `nemesis.interval` (--nemesis-interval), or run longer"
         } else if self.delay >= self.available {
-            "Shorten the delay (--nemesis-delay), or run longer"
+            "Shorten `nemesis.delay` (--nemesis-delay), or run longer"
         } else {
-            "Shorten --nemesis-delay or --nemesis-interval, or run longer"
+            "Shorten `nemesis.delay` or `nemesis.interval` (--nemesis-delay, --nemesis-interval), or run longer"
         }
     }
 }

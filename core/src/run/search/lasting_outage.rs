@@ -5,14 +5,17 @@
 
 use std::ops::Range;
 
+use super::plan::mix::Strategy;
 use super::protocol::Protocol;
 use super::shrink::solvable::is_connected;
 use super::shrink::times::storm_end;
 use super::shrink::with_total_topology;
-use crate::base::id::{NodeId, NodeSet};
+use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
+use crate::run::judging::warnings::WarningKind;
+use crate::run::judging::warnings::groups::WarningGroup;
 use crate::scenario::Scenario;
 use crate::scenario::groups::nodes_without_clients;
 use crate::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
@@ -20,7 +23,7 @@ use crate::sim::reactive::busiest::BusiestFinder;
 use crate::sim::reactive::steering::Steering;
 use crate::sim::script::scale;
 use crate::sim::{Observer, TraceEvent};
-use crate::workload::convergence;
+use crate::workload::{Verdict, convergence};
 
 /// The shares of the load between which an outage begins. The cluster has served by then, and must go on.
 const PERIOD_SHARES: [f64; 2] = [0.25, 0.85];
@@ -66,6 +69,23 @@ impl LastingOutage {
     /// Returns whether [`draw`](LastingOutage::draw) can add an outage to a scenario.
     pub fn is_possible(protocol: &dyn Protocol, scenario: &Scenario) -> bool {
         Candidates::find(protocol, scenario).is_some()
+    }
+
+    /// Runs an outage that the cluster does not claim to survive, and returns a warning if it does not.
+    /// `remedy` says how the user sets `tolerates` to 1.
+    pub fn warn_unless_survived(&self, protocol: &dyn Protocol, remedy: &str) -> Option<WarningGroup> {
+        let summary = protocol.run_for(&self.scenario, &[]);
+        if summary.verdict != Verdict::Fail {
+            return None;
+        }
+
+        let text = format!(
+            "the cluster does not work without one of its nodes: with {} gone forever, the result was `{}`. To \
+             make that a failure, {remedy}. With 0 it is not tried",
+            abbreviate_nodes(&self.nodes),
+            summary.problems.first()?.title()
+        );
+        Some(WarningGroup { kind: WarningKind::of(&Strategy::LastingOutages.name()), text })
     }
 
     /// Adds an outage to a scenario, which takes a run of it to find the leader.

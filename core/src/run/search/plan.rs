@@ -11,6 +11,7 @@ use super::walks::{ChosenWalk, FailingWalk, OpenSettings, Walks};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
+use crate::run::judging::warnings::groups::Addition;
 use crate::scenario::Scenario;
 use crate::scenario::system::to_driver;
 use crate::scenario::variation::with_random_rare_paths;
@@ -26,11 +27,13 @@ pub(crate) mod loads;
 pub(crate) mod mix;
 pub(crate) mod omissions;
 pub(crate) mod pace;
+mod scenario_trials;
 pub(crate) mod trials;
 
 use deal::Turn;
 use loads::find_time_limit;
 use mix::{Mix, Strategy};
+use scenario_trials::ScenarioTrials;
 
 /// The share of the load in which failovers happen.
 pub const FAILOVER_SHARE: f64 = 0.88;
@@ -40,6 +43,8 @@ pub struct Plan {
     protocol: &'static dyn Protocol,
     scenarios: Scenarios,
     mix: Mix,
+    /// The runs that have measured the nodes, if the search must count them.
+    pub(crate) counted_trials: Vec<(Scenario, Summary)>,
 }
 
 /// The scenarios from which a plan draws. They have a value for each open setting.
@@ -89,16 +94,25 @@ impl Case {
     }
 }
 
+impl Strategy {
+    /// Returns what a case of this strategy has added to its scenario, if it has drawn so many listed faults.
+    pub(crate) fn to_addition(self, drawn_count: usize) -> Addition {
+        if self == Strategy::Walks { Addition::Walk } else { Addition::Faults(drawn_count) }
+    }
+}
+
 impl Plan {
     /// Measures the pace of the nodes, and chooses the open settings of a scenario by it.
     pub fn new(protocol: &'static dyn Protocol, scenario: &Scenario, open: OpenSettings) -> Plan {
-        Plan::from_scenarios(protocol, loads::choose(protocol, scenario, open))
+        let mut trials = ScenarioTrials { protocol, given: scenario, open, counted: Vec::new() };
+        let scenarios = loads::choose(&mut trials);
+        Plan { counted_trials: trials.counted, ..Plan::from_scenarios(protocol, scenarios) }
     }
 
     /// Returns the plan for a caller that has measured the pace itself.
     pub fn from_scenarios(protocol: &'static dyn Protocol, mut scenarios: Scenarios) -> Plan {
         loads::vary_sizes(&mut scenarios);
-        Plan { protocol, mix: Mix::new(protocol, &scenarios), scenarios }
+        Plan { protocol, mix: Mix::new(protocol, &scenarios), scenarios, counted_trials: Vec::new() }
     }
 
     /// Returns why no seed has a strategy, or `None` if some have it.

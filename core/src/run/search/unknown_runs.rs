@@ -61,6 +61,13 @@ pub(crate) fn is_too_small(summary: &Summary) -> bool {
     summary.verdict == Verdict::Unknown && summary.problems.is_empty()
 }
 
+/// Returns whether a run has passed before its nemesis had time for a fault.
+pub fn lacks_drawn_faults(scenario: &Scenario, summary: &Summary) -> bool {
+    summary.verdict == Verdict::Pass
+        && scenario.nemesis.is_some()
+        && summary.faults.len() == scenario.faults.len()
+}
+
 /// Returns whether a run has failed only because wipes destroyed data that no protocol could have kept.
 /// A search that has drawn these wipes must not blame the nodes. The scenario must list its faults.
 pub fn is_lost_to_wipes(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {

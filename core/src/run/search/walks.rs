@@ -23,7 +23,7 @@ use crate::sim::fault::{Fault, NemesisKind};
 use crate::sim::late_messages::{Lateness, MessagePlace};
 use crate::sim::script::scale;
 use crate::workload::Verdict;
-use crate::workload::forgiven::Forgiven;
+use crate::workload::forgiven::{Forgivable, Forgiven};
 
 pub(crate) mod cluster;
 mod habits;
@@ -120,6 +120,8 @@ pub struct Screening {
     /// The nodes that have not answered a read while another one has served. `None` if no node has served.
     silent_count: Option<usize>,
     has_read_wall_clock: bool,
+    /// Whether a node has kept running after a failed sync. Only a whole run has the power loss after that.
+    awaits_power_loss: bool,
 }
 
 /// How well a walk that does not fail stands for its batch, from worst to best.
@@ -128,6 +130,8 @@ enum Rank {
     Unknown,
     PassesWithoutFaults,
     PassesWithFaults,
+    /// Its whole run will test or report something that its screening cannot.
+    NeedsWholeRun,
 }
 
 /// The walk that stands for a batch: the first that fails, or else the last of the best rank.
@@ -243,7 +247,9 @@ impl Walks {
             walks.habits.learn(&screening);
             walks.habits.uses_files |= walk.last_file_user.is_some();
 
-            let rank = walk.rank(verdict);
+            let needs_whole_run =
+                screening.awaits_power_loss || forgiven_in_walk.count(Forgivable::LateError) > 0;
+            let rank = if needs_whole_run { Rank::NeedsWholeRun } else { walk.rank(verdict) };
             if rank >= best_rank {
                 best = walk;
                 best_rank = rank;

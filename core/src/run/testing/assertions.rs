@@ -7,14 +7,19 @@ use rumormill_node::internal::AmbientKind;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
+use super::notes::{describe_caveats, print_note, reword_for_test};
 use super::test_failure::{describe_failure, describe_unknown, describe_verdict, type_in_code};
+use crate::base::text::printable;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
-use crate::run::judging::summary::is_failure;
+use crate::run::judging::summary::{count_forgiven, is_failure};
+use crate::run::judging::warnings::groups::list_counted;
 use crate::run::search::explicit::explicit;
 use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::search::shrink::search::shrink_in_test;
+use crate::run::search::tally::{CountedRun, Tally};
+use crate::run::search::unknown_runs::UnknownCause;
 use crate::scenario::Scenario;
 use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::{Verdict, Workload};
@@ -51,8 +56,8 @@ pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Ran
 /// Runs the scenario with each seed. The error is the message with which the test fails.
 ///
 /// That happens at the first seed that fails, if the nodes are not deterministic, or if there are no seeds or
-/// most have no verdict. Otherwise this prints how many seeds had no verdict or a warning.
-#[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
+/// most have no verdict. Otherwise this prints the seeds without a verdict, the warnings, and what was
+/// forgiven, if there are any.
 fn check_seeds(
     protocol: &dyn Protocol,
     ambient: AmbientKind,
@@ -66,36 +71,49 @@ fn check_seeds(
 
     let _quiet = QuietThread::begin();
     scenario.seed = seeds.start;
-    check_scenario(protocol, ambient, &scenario)?;
-    let mut unknown = SeedCount::default();
-    let mut warned = SeedCount::default();
-    for seed in seeds.clone() {
+    let other_bytes = check_scenario(protocol, ambient, &scenario)?;
+    let mut tally = Tally::default();
+    let mut first_unknown_seed = None;
+    for seed in seeds {
         scenario.seed = seed;
         let summary = protocol.run_without_digest(&scenario);
         if is_failure(&scenario, &summary) {
             check_scenario(protocol, ambient, &scenario)?;
             return Err(describe_seed(protocol, node_type, &scenario, summary));
-        } else if summary.verdict == Verdict::Unknown {
-            unknown.add(seed, || describe_verdict(&scenario, &summary));
-        } else if let Some(warning) = summary.warnings.first() {
-            warned.add(seed, || warning.clone());
         }
+        if summary.verdict == Verdict::Unknown {
+            first_unknown_seed.get_or_insert(seed);
+        }
+
+        let mut warnings = list_counted(&scenario, &summary);
+        reword_for_test(&mut warnings);
+        tally.add(CountedRun {
+            verdict: summary.verdict,
+            unknown_cause: UnknownCause::Other,
+            unknown_text: &describe_verdict(&scenario, &summary),
+            warnings: &warnings,
+            forgiven: count_forgiven(&summary),
+        });
     }
 
-    let total = seeds.end - seeds.start;
-    if unknown.count > total / 2 {
-        scenario.seed = unknown.first_seed;
-        let first = describe_unknown(protocol, &explicit(protocol, &scenario));
-        let SeedCount { count, first_seed, .. } = unknown;
-        return Err(format!(
-            "{count} of {total} seeds have no verdict. The first is seed {first_seed}:\n{first}"
-        ));
+    let mut others = Vec::from_iter(other_bytes);
+    if let (Some(seed), Some(reason)) = (first_unknown_seed, &tally.first_unknown) {
+        let count =
+            format!("{} of {} seeds have no verdict. The first is seed {seed}:", tally.unknown, tally.runs);
+        if tally.unknown > tally.runs / 2 {
+            scenario.seed = seed;
+            return Err(format!(
+                "{count}
+{}",
+                describe_unknown(protocol, &explicit(protocol, &scenario))
+            ));
+        }
+        others.push(format!("{count} {reason}"));
     }
 
-    for (SeedCount { count, first_seed, first }, what) in [(unknown, "no verdict"), (warned, "a warning")] {
-        if count > 0 {
-            eprintln!("{count} of {total} seeds have {what}. The first is seed {first_seed}:\n{first}");
-        }
+    let caveats = describe_caveats(&tally, "seed", &others);
+    if !caveats.is_empty() {
+        print_note(&format!("`{}` passed{caveats}", printable(&scenario.name)));
     }
     Ok(())
 }
@@ -111,22 +129,4 @@ fn describe_seed(protocol: &dyn Protocol, node_type: &str, scenario: &Scenario, 
     describe_failure(protocol, node_type, &original, &smallest, &summary)
         .with_row("found", &found)
         .to_string()
-}
-
-/// The number of seeds with some result, and a text about the first of them.
-#[derive(Default)]
-struct SeedCount {
-    count: u64,
-    first_seed: u64,
-    first: String,
-}
-
-impl SeedCount {
-    fn add(&mut self, seed: u64, describe: impl FnOnce() -> String) {
-        if self.count == 0 {
-            self.first_seed = seed;
-            self.first = describe();
-        }
-        self.count += 1;
-    }
 }

@@ -3,29 +3,71 @@
 use rumormill_node::internal::AmbientKind;
 
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::role_names::show_role_names;
 use crate::scenario::Scenario;
+use crate::sim::Observer;
 use crate::sim::observer::WithoutLogs;
-use crate::sim::{MultiObserver, Observer};
 use crate::watch::transcript::{Transcript, Window};
+
+mod stream_bytes;
+
+use stream_bytes::StreamBytes;
 
 /// Maximum number of reruns in search of the first diverging event.
 const MAX_REPETITIONS: usize = 5;
 
-/// Runs a scenario twice. The error describes how the runs differ.
+/// How the second run of a scenario compares with the first.
+#[derive(Debug)]
+pub enum Repetition {
+    /// They have the same events and the same bytes.
+    Same,
+    /// Their digests differ.
+    OtherEvents,
+    /// Only the bytes of streams or datagrams differ, which no digest has. This is the warning about that.
+    OtherBytes(String),
+}
+
+/// Runs a scenario twice, and returns the summary of the first run.
+pub fn repeat_run(protocol: &dyn Protocol, scenario: &Scenario) -> (Summary, Repetition) {
+    let _quiet = QuietThread::begin();
+    let _names = show_role_names(protocol, scenario);
+
+    // Without an observer, a warm-up returns a run because it equals the one before, and so hides rare ones.
+    let mut first_bytes = StreamBytes::default();
+    let mut second_bytes = StreamBytes::default();
+    let first = protocol.run(scenario, None, Some(&mut first_bytes));
+    if first.digest != protocol.run(scenario, None, Some(&mut second_bytes)).digest {
+        return (first, Repetition::OtherEvents);
+    }
+
+    let Some(difference) = first_bytes.describe_difference(&second_bytes) else {
+        return (first, Repetition::Same);
+    };
+    let warning = format!(
+        "two runs with one seed send other bytes: {difference}. Look for a static or a thread-local that changes, \
+         because statics survive a restart here, so that a lost state goes unnoticed. Random keys of their own, \
+         as in TLS, are harmless"
+    );
+    (first, Repetition::OtherBytes(warning))
+}
+
+/// Runs a scenario twice, and returns a warning if only their bytes differ. The error describes how their
+/// events do.
 pub(crate) fn check_scenario(
     protocol: &dyn Protocol,
     ambient: AmbientKind,
     scenario: &Scenario,
-) -> Result<(), String> {
-    let _quiet = QuietThread::begin();
-    // Without an observer, a warm-up returns a run because it equals the one before, and so hides rare ones.
-    let first = protocol.run(scenario, None, Some(&mut MultiObserver(Vec::new()))).digest;
-    let second = protocol.run(scenario, None, Some(&mut MultiObserver(Vec::new()))).digest;
-    if first == second {
-        return Ok(());
+) -> Result<Option<String>, String> {
+    match repeat_run(protocol, scenario) {
+        (_, Repetition::Same) => Ok(None),
+        (_, Repetition::OtherBytes(warning)) => Ok(Some(warning)),
+        (_, Repetition::OtherEvents) => {
+            let _quiet = QuietThread::begin();
+            Err(describe_difference(ambient, &|observer| _ = protocol.run(scenario, None, Some(observer))))
+        }
     }
-    Err(describe_difference(ambient, &|observer| _ = protocol.run(scenario, None, Some(observer))))
 }
 
 /// Returns the message for a run whose digest has changed. Repeats the run to find an event that differs.

@@ -58,6 +58,7 @@ use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::run::judging::summary::is_failure;
+use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::explicit::{explicit, explicit_schedule};
 use crate::run::search::plan::loads::find_open_settings;
 use crate::run::search::plan::{Plan, mix};
@@ -77,7 +78,7 @@ mod verdicts;
 mod without_walks;
 
 pub use assertions::Budget;
-use verdicts::{JudgedCase, StormVerdict, Tally};
+use verdicts::{Cases, JudgedCase, StormVerdict};
 use without_walks::draw_without_walks;
 
 /// The folder for storms that only a property of the user fails. It is hidden, because a retest does not know
@@ -97,7 +98,9 @@ pub struct Storms {
     survives: &'static [FaultClass],
     /// Only a test with walks has a plan, and counts its cases.
     plan: OnceLock<Plan>,
-    tally: Mutex<Tally>,
+    cases: Mutex<Cases>,
+    /// Returns the run without faults that belongs to the case of a seed. Only tests of hosts have those.
+    draw_calm: Option<fn(&Scenario, u64) -> Scenario>,
 }
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
@@ -120,7 +123,8 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
         is_first_storm: AtomicBool::new(true),
         notes_omissions: true,
         plan: OnceLock::new(),
-        tally: Mutex::default(),
+        cases: Mutex::default(),
+        draw_calm: None,
     }
 }
 
@@ -138,7 +142,8 @@ impl Storms {
     /// only the kinds of faults of the scenario's nemesis. With the kind "long-outage", some last for
     /// minutes. If the scenario leaves out the interval, the time limit or the rate, a few first runs measure
     /// what suits the nodes. Bounds in `expect` do not apply, because they describe the scenario's own run.
-    /// If the scenario rules out something that often finds bugs, the first case says so on stderr.
+    /// If the scenario rules out something that often finds bugs, the first case says so on stderr. The
+    /// warnings of the runs follow there when the test ends.
     ///
     /// As in a hunt, a few storms without a verdict do not matter: the case draws another one. The test gets
     /// such a storm only if there are too many of them for a pass.
@@ -273,6 +278,10 @@ impl Strategy for Storms {
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let _quiet = QuietThread::begin();
         let is_first = self.is_first_storm.swap(false, Ordering::Relaxed);
+        if is_first && self.notes_omissions {
+            lock(&self.cases).unreported_name = Some(printable(&self.template.scenario.name));
+        }
+
         let tree = if self.has_walks {
             let small = if is_first { self.begin_search() } else { None };
             self.to_tree(small.unwrap_or_else(|| self.draw_with_verdict(runner)))
@@ -300,10 +309,36 @@ impl Storms {
     }
 
     fn run_seed(&self, seed: u64) -> JudgedCase {
-        JudgedCase::run(self.template.protocol, self.plan(), &self.template.scenario, seed)
+        let Storm { protocol, ref scenario, .. } = self.template;
+        let mut case = JudgedCase::run(protocol, self.plan(), scenario, seed);
+        if let Some(draw_calm) = self.draw_calm
+            && case.verdict != StormVerdict::Fails
+        {
+            case.absorb(self.run_once(draw_calm(scenario, seed)));
+        }
+        case
     }
 
-    /// Runs the small cases with which a hunt begins, and returns the first that fails.
+    fn run_once(&self, scenario: Scenario) -> JudgedCase {
+        let _quiet = QuietThread::begin();
+        let summary = self.template.protocol.run_for(&scenario, &[]);
+        JudgedCase::new(self.template.protocol, scenario, &summary, Addition::Faults(0))
+    }
+
+    /// Counts the runs that have measured the nodes, if they matter, and returns the first that has failed.
+    fn count_trials(&self) -> Option<JudgedCase> {
+        for (scenario, summary) in &self.plan().counted_trials {
+            let mut case =
+                JudgedCase::new(self.template.protocol, scenario.clone(), summary, Addition::Faults(0));
+            lock(&self.cases).add(&mut case);
+            if case.ends_test() {
+                return Some(case);
+            }
+        }
+        None
+    }
+
+    /// Makes the small cases and the trials with which a hunt begins, and returns the first that fails.
     ///
     /// One usual case of slow nodes can take minutes. These seeds are the same in each test, so a failure
     /// returns whichever saved seed comes first.
@@ -315,10 +350,9 @@ impl Storms {
             print_note(&format!("the property test of `{name}` does not try {omissions}"));
         }
 
-        if self.plan().explain_absence(mix::Strategy::Walks).is_some() {
-            return None;
-        }
-        (0..SMALL_BATCH_COUNT).map(|seed| self.run_seed(seed)).find(JudgedCase::ends_test)
+        let has_walks = self.plan().explain_absence(mix::Strategy::Walks).is_none();
+        let seeds = if has_walks { 0..SMALL_BATCH_COUNT } else { 0..0 };
+        seeds.map(|seed| self.run_seed(seed)).find(JudgedCase::ends_test).or_else(|| self.count_trials())
     }
 
     /// Draws cases until one ends the test, or until one has passed and the test may pass. Returns that one.
@@ -326,7 +360,7 @@ impl Storms {
         let mut passing = None;
         loop {
             let mut case = self.run_seed(runner.rng().random());
-            lock(&self.tally).add(&mut case);
+            lock(&self.cases).add(&mut case);
             if case.ends_test() {
                 return case;
             }
@@ -334,7 +368,7 @@ impl Storms {
             if case.verdict == StormVerdict::Passes {
                 passing.get_or_insert(case);
             }
-            if lock(&self.tally).may_pass()
+            if lock(&self.cases).may_pass()
                 && let Some(case) = passing
             {
                 return case;
@@ -356,7 +390,9 @@ impl Storms {
 
     fn assert_deterministic(&self, scenario: &Scenario) {
         if self.checks_determinism {
-            or_panic(check_scenario(self.template.protocol, self.template.ambient, scenario));
+            let warning = or_panic(check_scenario(self.template.protocol, self.template.ambient, scenario));
+            let other_bytes = &mut lock(&self.cases).other_bytes;
+            *other_bytes = other_bytes.take().or(warning);
         }
     }
 

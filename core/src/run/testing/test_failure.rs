@@ -114,7 +114,7 @@ pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Ti
 }
 
 /// Runs the scenario again, and returns the diagram of the part in `focus`, with its events.
-fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> (String, Timeline) {
+pub(super) fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> (String, Timeline) {
     let _quiet = QuietThread::begin();
     let _names = show_role_names(protocol, scenario);
     let mut timeline = Timeline::focused(focus);

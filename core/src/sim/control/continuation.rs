@@ -119,6 +119,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.schedule_operations(operations);
     }
 
+    /// Advances the clock to the end of the run, and makes all operations so far a part of the load.
+    pub(crate) fn extend_load(&mut self) {
+        self.now = self.end();
+        self.clients.extend_load();
+    }
+
     fn schedule_operations(&mut self, operations: Range<usize>) {
         for operation in operations {
             let at = self.clients.schedule()[operation].at;

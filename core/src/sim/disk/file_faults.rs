@@ -1,25 +1,28 @@
 //! Gives the handlers of nodes with files the errors of failing and full disks, and restarts those nodes.
 //!
-//! Stopping is a correct response to such an error. So a panic that follows one during the fault is an exit,
-//! and no failure of the run.
+//! Stopping is a correct response to such an error. So a panic that follows one, until shortly after its
+//! fault, is an exit, and no failure of the run.
 
 use std::any::Any;
 use std::panic::resume_unwind;
 
-use rumormill_node::internal::files::{CallTiming, DiskFaults, FailingSyncs, FileDisk, LackOfSpace, Scope};
+use rumormill_node::internal::files::{
+    CallTiming, DiskFaults, FailingSyncs, FileDisk, LackOfSpace, Scope, postpones_power_loss,
+};
 
 use super::DataLoss;
 use super::file_calls::HeldHandler;
 use crate::base::byte_size::ByteSize;
 use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, Outbox};
 use crate::sim::Sim;
 use crate::sim::host::NodeState;
 use crate::sim::network::FaultIndex;
 use crate::workload::EventCollector;
 
-/// Number of handlers in which the tasks of an async node may pass an error on, even if its fault has ended.
-const GRACE_HANDLERS: u32 = 8;
+/// Time after the end of a fault in which a node may still stop because of its error. It cannot know that end.
+const MAX_EXIT_DELAY: Span = Span::from_secs(10);
 
 /// The files of a node, and what faults have done to them.
 pub(in crate::sim) struct NodeFiles {
@@ -30,13 +33,25 @@ pub(in crate::sim) struct NodeFiles {
     failed_by: Option<FaultIndex>,
     /// The fault during which the node has exited. It starts again at its end.
     stopped_by: Option<FaultIndex>,
-    /// How many of the [`GRACE_HANDLERS`] after the last error are left.
-    grace_count: u32,
+    /// Whether a sync of this incarnation has failed, and the power loss after that is still to come.
+    awaits_power_loss: bool,
+    /// The fault that has caused the last error, until it ends.
+    hit_by: Option<FaultIndex>,
+    /// The time after which the errors of faults that have ended excuse no panic.
+    excused_until: Time,
 }
 
 impl NodeFiles {
     pub(in crate::sim) fn new(disk: FileDisk) -> NodeFiles {
-        NodeFiles { disk, space: None, failed_by: None, stopped_by: None, grace_count: 0 }
+        NodeFiles {
+            disk,
+            space: None,
+            failed_by: None,
+            stopped_by: None,
+            awaits_power_loss: false,
+            hit_by: None,
+            excused_until: Time::ZERO,
+        }
     }
 }
 
@@ -68,9 +83,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Some(LackOfSpace { free_bytes, refuses_appends: full.refuses_appends, has_hit: false });
         }
 
-        if files.grace_count > 0 {
-            files.grace_count -= 1;
-        } else if faults.syncs.is_none() && faults.space.is_none() {
+        if files.hit_by.is_none() && self.now > files.excused_until {
             files.disk.forget_errors();
         }
 
@@ -86,12 +99,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let DiskFaults { syncs, space } = files.disk.replace_faults(DiskFaults::default());
         if syncs.is_some_and(|syncs| syncs.has_hit) {
             files.failed_by = self.disks.find_failure(id);
+            files.hit_by = files.failed_by;
             self.faults.untouched.touch(|index| Some(index) == files.failed_by);
         }
         if let (Some(space), Some((fault, free_bytes))) = (space, &mut files.space) {
             *free_bytes = space.free_bytes;
-            if const { Self::HAS_STREAMS } && space.has_hit {
-                files.grace_count = GRACE_HANDLERS;
+            if space.has_hit {
+                files.hit_by = Some(*fault);
             }
             self.faults.untouched.touch(|index| space.has_hit && index == *fault);
         }
@@ -100,6 +114,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Kills a node whose panic is excused. It starts again when its disk works.
     /// As under a real host, the calls of its last handler count, and its effects do not.
     pub(in crate::sim) fn exit_node(&mut self, id: NodeId, reason: &str, mut outbox: Box<Outbox<N>>) {
+        self.disks.exit_count += 1;
         self.leave_files(id);
         while let Some(call) = self.file_disk(id).queued_calls().front() {
             let is_blocking = call.timing() == CallTiming::BlockingSync;
@@ -138,13 +153,38 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(in crate::sim) fn restart_after_file_errors(&mut self, fault: FaultIndex) {
         for id in (0..self.env.members.id_count()).map(NodeId) {
             let Some(files) = self.hosts.files_mut(id) else { continue };
+            if files.hit_by.take_if(|index| *index == fault).is_some() {
+                files.excused_until = self.now + MAX_EXIT_DELAY;
+            }
+
             if files.stopped_by.take_if(|index| *index == fault).is_some() {
                 self.restart_node(id);
-            } else if files.failed_by == Some(fault) {
-                self.take_down(id, DataLoss::SomeUnsynced);
-                self.restart_node(id);
+            } else if files.failed_by.take_if(|index| *index == fault).is_some() {
+                let word = self.disks.key(id, self.now).stream().next_word();
+                if self.rare_paths.as_ref().is_some_and(|paths| postpones_power_loss(paths, self.now, word)) {
+                    files.awaits_power_loss = true;
+                } else {
+                    self.interrupt_power(id);
+                }
             }
         }
+    }
+
+    /// Returns the nodes that have kept running after a failed sync.
+    pub(crate) fn list_postponed_power_losses(&self) -> Vec<NodeId> {
+        let awaits = |id: &NodeId| self.hosts.files(*id).is_some_and(|files| files.awaits_power_loss);
+        self.env.members.iter().filter(awaits).collect()
+    }
+
+    /// Lets a node lose power, and starts it at once.
+    pub(crate) fn interrupt_power(&mut self, id: NodeId) {
+        self.take_down(id, DataLoss::SomeUnsynced);
+        self.restart_node(id);
+    }
+
+    /// Returns how often nodes have stopped after errors of their disks.
+    pub(crate) fn count_exits(&self) -> usize {
+        self.disks.exit_count
     }
 
     /// Undoes the count of a `take_down` that belongs to no fault of the node.
@@ -157,6 +197,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn take_files_down(&mut self, id: NodeId, loss: DataLoss) -> Option<String> {
         let files = self.hosts.files_mut(id)?;
         files.failed_by = None;
+        files.awaits_power_loss = false;
         files.disk.take_down(loss, &mut self.disks.key(id, self.now).stream())
     }
 }

@@ -170,6 +170,10 @@ impl HandlerStatus {
         }
     }
 
+    pub(crate) fn is_running(&self) -> bool {
+        matches!(self.state.load(Relaxed), RUNNING | POLLED)
+    }
+
     /// Returns the node and the input of a handler that is running or has panicked.
     pub(crate) fn describe_unfinished(&self) -> Option<(NodeId, &'static str)> {
         if self.state.load(Relaxed) == RETURNED {

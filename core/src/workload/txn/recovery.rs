@@ -6,9 +6,10 @@ use super::kind::TxnOrdering;
 use super::step::{Step, Store};
 use super::{Request, Response, model};
 use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::recovery::RecoveryPlan;
+use crate::workload::recovery::{LostWrite, RecoveryPlan};
 use crate::workload::{Citation, Entry, Outcome, Phase, Problem};
 
 type TxnEntry<S> = Entry<Request<S>, Response<S>>;
@@ -56,10 +57,10 @@ fn writes_of<S: Store>(entry: &TxnEntry<S>) -> impl Iterator<Item = (&Value, &Va
     })
 }
 
-/// Returns a problem and its citation for the first lost write, if there is one.
+/// Returns the first lost write among those that were sent from `since` on.
 /// A write is lost if it was acknowledged before the final phase, its key was read in the final phase, and
 /// none of these reads shows a content that can follow the write.
-fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citation)> {
+fn find_lost_write<S: Store>(history: &[TxnEntry<S>], since: Time) -> Option<LostWrite> {
     let mut final_reads: IndexMap<&Value, Vec<_>> = IndexMap::default();
     for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
         let Outcome::Ok(Response::TxnOk { txn }) = &entry.outcome else { continue };
@@ -70,7 +71,7 @@ fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citati
         }
     }
 
-    for entry in history {
+    for entry in history.iter().filter(|entry| entry.invoked.at >= since) {
         if entry.phase != Phase::Storm || !matches!(entry.outcome, Outcome::Ok(_)) {
             continue;
         }
@@ -86,7 +87,8 @@ fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citati
                     S::WROTE
                 );
                 let citation = Citation::of(last_read.invoked).with(entry.invoked).about_key(key.clone());
-                return Some((Problem::new(ProblemKind::NeverShown, text), citation));
+                let problem = Problem::new(ProblemKind::NeverShown, text);
+                return Some(LostWrite { node: entry.node, problem, citation });
             }
         }
     }

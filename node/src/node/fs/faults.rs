@@ -14,6 +14,14 @@ use crate::node::volume::{Image, PAGE, to_pages};
 /// the first one to fail.
 const SPARED_SYNC: &str = "sync despite a failing disk";
 
+/// The rare path on which a node keeps its power when the fault ends that has failed its sync.
+const LATE_POWER_LOSS: &str = "late power loss";
+
+/// Returns whether a node whose sync has failed keeps running for now. `word` is a random one for this node.
+pub fn postpones_power_loss(paths: &RarePathSwitch, now: Time, word: u64) -> bool {
+    paths.decide(LATE_POWER_LOSS, now, &mut || word)
+}
+
 /// The faults of a disk during one handler.
 #[derive(Default)]
 pub struct DiskFaults {

@@ -78,7 +78,8 @@ impl SegmentBody {
         Some(Segment::new(Packet { kind, from, to, seq, ack, flow, data: self.into_data()? }))
     }
 
-    fn into_data(self) -> Option<Vec<u8>> {
+    /// Returns the bytes that it carries, or `None` if their encoding is invalid.
+    pub fn into_data(self) -> Option<Vec<u8>> {
         match self.base64 {
             Some(base64) => STANDARD.decode(base64).ok(),
             None => Some(self.text.unwrap_or_default().into_bytes()),

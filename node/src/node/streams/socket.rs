@@ -25,12 +25,19 @@ pub struct Disturbance {
     rng: Stream,
     /// Minimum length of a shortened write, in bytes.
     pub whole_write_bytes: usize,
+    /// Whether a write has taken the rare path on which later ones must wait.
+    pub has_filled_buffer: bool,
 }
 
 impl Disturbance {
     pub fn new<N: Node>(ctx: &mut Context<'_, N>) -> Disturbance {
         let rng = Key::new(ctx.rng().next_word(), "streams").stream();
-        Disturbance { context: DetachedContext::new(ctx), rng, whole_write_bytes: 1 }
+        Disturbance {
+            context: DetachedContext::new(ctx),
+            rng,
+            whole_write_bytes: 1,
+            has_filled_buffer: false,
+        }
     }
 
     /// Returns `length`, or sometimes a smaller number that is not 0.
@@ -192,6 +199,7 @@ impl SocketCall<'_> {
             let min_length = length.min(disturbance.whole_write_bytes);
             if disturbance.context.rare_path("small buffers") {
                 socket.full_since = Some(connection.count_timeouts());
+                disturbance.has_filled_buffer = true;
                 length = disturbance.draw_length(length).max(min_length);
             } else {
                 length = disturbance.shorten(length).max(min_length);

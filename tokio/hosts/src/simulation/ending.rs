@@ -40,9 +40,9 @@ pub(super) async fn end_run(process: Rc<Process>) {
 
     // A success proves no recovery if it makes a host fail. So the steps are repeated after a restart, and
     // then for as long as new processes fail early.
-    let restart_count = run.tally.borrow().restart_count;
+    let restart_count = run.counts.borrow().restart_count;
     take_each_step(&process).await;
-    let mut must_repeat = run.tally.borrow().restart_count > restart_count;
+    let mut must_repeat = run.counts.borrow().restart_count > restart_count;
     while must_repeat {
         let early_exit_count = run.early_exit_count.get();
         take_each_step(&process).await;

@@ -1,7 +1,8 @@
-//! The verdict on one run: no closure has failed, the registers are linearizable, every host has ended its
-//! run, and some step has succeeded.
+//! The verdict on one run: no closure has failed, the registers are linearizable, unknown outcomes have a
+//! cause, every host has ended its run, and some step has succeeded.
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::{Forgivable, forgive};
 use rumormill_core::prelude::*;
 use rumormill_core::text::truncate_chars;
 use rumormill_core::workload::Verdict;
@@ -9,17 +10,19 @@ use rumormill_core::workload::Verdict;
 use super::refusal::Hint;
 use super::registers::judge_registers;
 use super::session::Session;
-use super::workload::{Event, Events, Failure, FailureKind, History, Response, find_success};
+use super::unknowns::Unknowns;
+use super::workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
 
 pub(super) fn judge(
-    session: &Session,
+    settings: &Settings,
     history: &History,
     events: &Events,
     context: &RunContext<'_>,
 ) -> Judged<()> {
+    let session = &Session::find(&settings.test);
     let registers = judge_registers(history, events, context);
     let mut problems = Vec::new();
     problems.extend(find_failure(history, events, context));
@@ -27,6 +30,9 @@ pub(super) fn judge(
         problems.extend_from_slice(&registers.problems);
         lock(&session.first_failure).get_or_insert(registers.problems[0].text.clone());
         note_readers(session, history);
+    }
+    if problems.is_empty() {
+        problems.extend(judge_unknowns(settings, history, events, context));
     }
     if problems.is_empty() {
         problems.extend(find_unfinished_host(history, context));
@@ -62,6 +68,27 @@ fn find_failure(history: &History, events: &Events, context: &RunContext<'_>) ->
     })
 }
 
+/// Returns the problem of an unknown outcome without a cause, and counts those that are late.
+fn judge_unknowns(
+    settings: &Settings,
+    history: &History,
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Option<Problem> {
+    let unknowns = Unknowns::new(history, events, context);
+    let mut late = unknowns.list_late();
+    forgive(context, Forgivable::LateError, late.len());
+    if !settings.forbids_late_errors {
+        late.clear();
+    }
+
+    let (node, unknown, kind) = unknowns.find_uncaused().or(late.first().copied())?;
+    let failure = Failure { kind, ..unknown.failure.clone() };
+    let end = unknown.period.end;
+    let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
+    Some(context.cite(to_problem(node, &failure), || citation))
+}
+
 /// Returns the problem of a host that has not ended its run. More time may remove it.
 fn find_unfinished_host(history: &History, context: &RunContext<'_>) -> Option<Problem> {
     let unfinished = history
@@ -94,6 +121,14 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
             )
         }
         FailureKind::CalmError => format!("{subject} failed at {place}, in a run without faults: {error}"),
+        FailureKind::Uncaused => format!(
+            "{subject} failed at {place}, before any fault: {error}. If a right system may do that, let the step retry"
+        ),
+        FailureKind::Late => {
+            format!(
+                "{subject} failed at {place}, long after the last fault, while other steps succeeded: {error}"
+            )
+        }
         FailureKind::Exit => {
             format!(
                 "{subject} failed at {place}: {error}. If a supervisor would restart it, add `.restart()`"

@@ -78,7 +78,7 @@ impl Program {
         let session = Arc::clone(&machine.run.session);
         let kernel = Kernel::new(ctx.me(), session, machine.stack.clone(), ctx.rng().next_word());
         let kernel = Arc::new(Mutex::new(kernel));
-        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me()));
+        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me(), ctx.host_time()));
 
         let of_thread = Arc::clone(&kernel);
         let hooks = SocketHooks {
@@ -170,7 +170,9 @@ impl Machine {
         pin_calls(ctx, Some(0));
         self.run.now.set(ctx.host_time());
         program.run(ctx, spawn);
-        self.stack.lock().disturbance = None;
+        if self.stack.lock().disturbance.take().is_some_and(|disturbance| disturbance.has_filled_buffer) {
+            self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
+        }
         self.flush(ctx);
 
         if self.has_ended(ctx.me()) {
@@ -211,9 +213,10 @@ impl Machine {
         let exit = Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref());
         self.run.early_exit_count.update(|count| count + u64::from(exit.is_early));
         self.last_exit = Some(exit);
+        self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
 
         if program.process.role().restarts {
-            self.run.tally.borrow_mut().restart_count += 1;
+            self.run.counts.borrow_mut().restart_count += 1;
             ctx.set_timer(Timer::Restart, RESTART_DELAY);
         }
 

@@ -8,7 +8,7 @@ use rumormill_core::run::of;
 
 use super::machine::Machine;
 use super::scenarios;
-use super::search::{add_hints, search_runs};
+use super::search::{add_hints, new_search, search_runs};
 use super::session::Session;
 use crate::{Budget, Test};
 
@@ -32,7 +32,9 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
 pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
     let session = Session::open(test);
     run_quietly(|| {
-        let SearchEnd::Fail(run) = search_runs(&session, budget, session.test.seed.unwrap_or(0)) else {
+        let SearchEnd::Fail(run) =
+            search_runs(&session, &new_search(&session), budget, session.test.seed.unwrap_or(0))
+        else {
             return None;
         };
         Some(of::<Machine>().run_for(&run.scenario, &[]).problems.first()?.text.clone())

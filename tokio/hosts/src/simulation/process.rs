@@ -15,11 +15,12 @@ use rumormill_node::time::Time;
 use rumormill_tokio::internal::HostRuntime;
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
+use super::causes::is_by_chance;
 use super::judge::to_problem;
 use super::packet::Packet;
 use super::run::Run;
 use super::workload::{
-    Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Reading, Request, Response, Success,
+    Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Reading, Request, Response, Success, Unknown,
 };
 use crate::role::{Action, RoleKind, RolePlan, State};
 use crate::{Error, Result, Step};
@@ -54,12 +55,14 @@ pub(super) struct Process {
     open_steps: RefCell<Vec<Request>>,
     /// The last two instants at which requests have arrived.
     request_times: Cell<(Time, Time)>,
+    /// When its last step has ended, or else when it has started.
+    idle_since: Cell<Time>,
     /// What keeps this host from ending its run, apart from an open step.
     pub(super) obstacle: RefCell<Option<Failure>>,
 }
 
 impl Process {
-    pub(super) fn new(run: Rc<Run>, me: NodeId) -> Process {
+    pub(super) fn new(run: Rc<Run>, me: NodeId, now: Time) -> Process {
         Process {
             run,
             me,
@@ -70,6 +73,7 @@ impl Process {
             connect_count: Cell::new(0),
             open_steps: RefCell::default(),
             request_times: Cell::new((Time::ZERO, Time::ZERO)),
+            idle_since: Cell::new(now),
             obstacle: RefCell::default(),
         }
     }
@@ -179,7 +183,7 @@ impl Process {
         let began = self.run.take_position();
         let process = Rc::clone(self);
         let announce_write = move |key: &str| {
-            process.run.tally.borrow_mut().write_count += 1;
+            process.run.counts.borrow_mut().write_count += 1;
             process.push(Effect::Emit(Event::Writes { key: key.to_owned(), value: id, began: Some(began) }));
         };
 
@@ -206,7 +210,7 @@ impl Process {
         self.role().reconnects && result.as_ref().is_err_and(|error| error.is_unknown)
     }
 
-    /// Fails the run, unless a fault may explain an unknown outcome.
+    /// Fails the run, unless the outcome is unknown. The judge looks for the cause of that.
     pub(super) fn judge_error(&self, action: &str, id: Option<u64>, error: &Error) {
         let kind = match (error.is_unknown, self.run.is_calm) {
             (true, false) => return,
@@ -247,26 +251,43 @@ impl Process {
     pub(super) async fn serve(self: Rc<Self>, request: Request, call: Call) {
         let Request { step: name, id } = request;
         let deadline = self.note_request() + REQUEST_TIMEOUT;
+        let began = self.run.now.get();
+        let idle_time = began.since(self.idle_since.get());
+        self.run.causes.borrow_mut().note_step(began);
         let result = self.perform(self.find_step(name).expect("the step was admitted"), id).await;
 
+        let ended = self.run.now.get();
+        self.idle_since.set(ended);
         self.open_steps.borrow_mut().retain(|open| open.id != id);
         self.run.open_step_count.update(|count| count - 1);
 
-        let mut tally = self.run.tally.borrow_mut();
+        let mut counts = self.run.counts.borrow_mut();
         let response = match result {
             Ok(success) => {
-                tally.counts_of(self.role().name, name).successes += 1;
-                tally.read_count += success.read.len() as u64;
-                tally.hit_count += success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
-                if self.run.now.get() >= deadline {
+                counts.counts_of(self.role().name, name).successes += 1;
+                counts.read_count += success.read.len() as u64;
+                counts.hit_count +=
+                    success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
+                if ended >= deadline {
                     self.announce_success(&success);
                 }
                 Response::Ok(success)
             }
             Err(error) => {
-                tally.counts_of(self.role().name, name).unknowns += 1;
+                counts.counts_of(self.role().name, name).unknowns += 1;
                 self.judge_error(name, Some(id), &error);
-                Response::Failed { error: error.text }
+                let unknown = Unknown {
+                    failure: Failure { id: Some(id), ..Failure::new(FailureKind::Uncaused, name, &error) },
+                    period: began..ended,
+                    disturbed_at: self.run.causes.borrow().disturbed_at,
+                    is_by_chance: is_by_chance(ended.since(began), idle_time, self.run.latency),
+                };
+
+                let mut unknown = error.is_unknown.then(|| Box::new(unknown));
+                if let Some(unknown) = unknown.take_if(|_| ended >= deadline) {
+                    self.push(Effect::Emit(Event::GivesUp(*unknown)));
+                }
+                Response::Failed { error: error.text, unknown }
             }
         };
         self.push(Effect::Reply(call, response));

@@ -13,8 +13,9 @@ use rumormill_node::internal::files::count_calls;
 use rumormill_node::time::Time;
 use serde::{Deserialize, Serialize};
 
+use super::causes::{Causes, Latency};
 use super::session::{Outline, Session};
-use super::tally::Tally;
+use super::step_counts::StepCounts;
 use crate::Sim;
 
 const CHANGING_TEST: &str =
@@ -24,8 +25,10 @@ const CHANGING_TEST: &str =
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Config {
     pub(super) test: String,
-    /// Whether the run has no faults, so that an unknown outcome fails it.
+    /// Whether it is one of the first runs, in which nothing excuses an unknown outcome.
     pub(super) is_calm: bool,
+    #[serde(default)]
+    pub(super) latency: Latency,
     /// The faults that the test allowed. Only a retest reads them.
     pub(super) network_faults: Vec<String>,
     #[serde(skip)]
@@ -71,7 +74,9 @@ pub(super) struct Run {
     pub(super) session: Arc<Session>,
     pub(super) sim: Sim,
     pub(super) is_calm: bool,
-    pub(super) tally: RefCell<Tally>,
+    pub(super) latency: Latency,
+    pub(super) counts: RefCell<StepCounts>,
+    pub(super) causes: RefCell<Causes>,
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
     /// The steps of all hosts that have not returned.
     pub(super) open_step_count: Cell<usize>,
@@ -105,7 +110,9 @@ impl Run {
             session,
             sim,
             is_calm: config.is_calm,
-            tally: RefCell::default(),
+            latency: config.latency,
+            counts: RefCell::default(),
+            causes: RefCell::default(),
             used_ids: RefCell::default(),
             open_step_count: Cell::new(0),
             early_exit_count: Cell::new(0),
@@ -141,6 +148,6 @@ impl Run {
 
 impl Drop for Run {
     fn drop(&mut self) {
-        lock(&self.session.tally).add_run(self.tally.get_mut());
+        lock(&self.session.counts).add_run(self.counts.get_mut());
     }
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Instant;
 
-use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, retest, to_host_folder};
+use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
 use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
 use rumormill_core::run::of;
 use rumormill_node::time::Span;
@@ -11,15 +11,17 @@ use serde_json::{Value, json};
 
 use super::machine::Machine;
 use super::scenarios::PROTOCOL;
-use super::search::print_note;
 use super::session::{Outline, Session};
-use crate::Budget;
 use crate::role::END_OF_RUN;
+use crate::{Budget, NetworkFault};
 
 /// The runs with other timing that each file gets at least, and for each case of the test's budget.
 /// With a budget of seconds, all files together get that time.
 const MIN_RUNS: u64 = 20;
 const RUNS_PER_CASE: u64 = 10;
+
+/// Maximum length of a fault that is no long outage.
+const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 
 /// Returns the number of failures that are fixed. The error is the message for the first one that is not.
 pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, String> {
@@ -85,9 +87,10 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
         return Some("the test has a longer warmup now".to_owned());
     }
 
-    for kind in file["protocol"][PROTOCOL]["network_faults"].as_array()? {
-        if !outline.faults.iter().any(|fault| kind == fault.as_kind()) {
-            return Some(format!("the test no longer allows the fault {kind}"));
+    let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
+    for fault in NetworkFault::ALL.into_iter().filter(|fault| !outline.faults.contains(fault)) {
+        if allowed_then.contains(&json!(fault.as_kind())) && has_fault(file, fault) {
+            return Some(format!("the test no longer allows its fault `NetworkFault::{fault:?}`"));
         }
     }
 
@@ -99,4 +102,27 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
         }
     }
     None
+}
+
+/// Returns whether a saved run has a fault of this kind.
+fn has_fault(file: &Value, kind: NetworkFault) -> bool {
+    let list = |key: &str| file[key].as_array().into_iter().flatten();
+    let has_deviation = |name: &str| list("deviations").any(|deviation| !deviation[name].is_null());
+    let has = |pointer: &str| list("faults").any(|fault| fault["fault"].pointer(pointer).is_some());
+    let has_path = |name: &str| !file["protocol"][PROTOCOL]["@rare_paths"][name].is_null();
+    let is_long = |fault: &Value| {
+        serde_json::from_value(fault["for"].clone()).is_ok_and(|length: Span| length > LONGEST_SHORT_OUTAGE)
+    };
+
+    match kind {
+        NetworkFault::Partition => has("/partition") || has("/cut") || has("/hold"),
+        NetworkFault::LongOutage => list("faults").any(is_long),
+        NetworkFault::Flaky => {
+            has("/link/loss") || has("/link/duplicate") || has_deviation("lose") || has_deviation("duplicate")
+        }
+        NetworkFault::Slow => has("/link/latency") || has_deviation("delay"),
+        NetworkFault::Reset => has("/reset"),
+        NetworkFault::Split => has("/split") || has_path("small buffers") || has_path("split segments"),
+        NetworkFault::SilentDrop => has("/silent_drop"),
+    }
 }

@@ -11,6 +11,7 @@ use rumormill_core::scenario::Scenario;
 use rumormill_node::time::Span;
 use serde_json::{Value, json};
 
+use super::causes::Latency;
 use super::machine::Machine;
 use super::run::{Config, RunSlot};
 use super::session::Session;
@@ -25,9 +26,12 @@ const PACES: [u64; 4] = [1_000, 100, 300, 3_000];
 const INTERVALS_PER_RUN: u64 = 20;
 const STEPS_PER_INTERVAL: f64 = 6.0;
 
-/// The steps per second in runs without faults, and their number in each run.
+/// The steps per second in the first runs, which have no faults, and their number in each run.
 const CALM_RATES: [u64; 4] = [20, 100, 400, 100];
 const CALM_STEPS: u64 = 40;
+
+/// The loads of the later runs without faults, as steps per second and seconds. None of them is a flood.
+const LONG_CALM_LOADS: [(f64, u64); 4] = [(10.0, 10), (10.0, 30), (10.0, 30), (4.0, 100)];
 
 /// The number of events at which a run fails. Long waits end at an eighth of it.
 const MAX_EVENTS: u64 = 2_000_000;
@@ -38,6 +42,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
     let config = Config {
         test: test.name.clone(),
         is_calm: false,
+        latency: Latency::Unbounded,
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
@@ -58,16 +63,36 @@ fn to_scenario(json: &Value) -> Scenario {
     read(of::<Machine>(), "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Returns a run without faults.
+/// Returns one of the first runs.
 pub(super) fn to_calm(session: &Session, seed: u64) -> Scenario {
     let rate = CALM_RATES[seed as usize % CALM_RATES.len()];
     let mut json = to_json(session, rate as f64, Span::from_millis(1_000 * CALM_STEPS / rate));
     json["protocol"][PROTOCOL]["is_calm"] = json!(true);
+    with_calm_paths(json, seed)
+}
 
+/// Returns the long run without faults that belongs to a case. Its latency is bounded, so that even the
+/// shortest timeout needs a cause.
+pub(super) fn to_long_calm(usual: &Scenario, seed: u64) -> Scenario {
+    let (rate, seconds) = LONG_CALM_LOADS[seed as usize % LONG_CALM_LOADS.len()];
+    let mut json = to_json(&Session::find(&usual.name), rate, Span::from_secs(seconds));
+    json["protocol"][PROTOCOL]["latency"] = json!(Latency::Bounded);
+    json["network"]["latency"] = json!({ "uniform": { "min": "100us", "max": "6ms" } });
+    with_calm_paths(json, seed)
+}
+
+fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
     // The path "small buffers" is left out, because it slows a connection down as a fault does.
     let chance = if seed.is_multiple_of(2) { 0.0 } else { 0.25 };
     json["protocol"][PROTOCOL]["@rare_paths"] = json!({ "slow tasks": chance, "split segments": chance });
     Scenario { seed, ..to_scenario(&json) }
+}
+
+/// Returns the same run, which fails at an unknown outcome long after the last fault.
+pub(super) fn forbid_late_errors(scenario: &Scenario) -> Scenario {
+    let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    json["workload"][HOST_WORKLOAD]["forbids_late_errors"] = json!(true);
+    to_scenario(&json)
 }
 
 /// Returns a run with random faults at the first pace.

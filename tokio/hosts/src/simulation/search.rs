@@ -1,16 +1,16 @@
 //! The stages of a test: saved failures, runs without faults, the core's search, and the rules for a pass.
 
 use std::hash::{BuildHasher as _, RandomState};
-use std::io::Write as _;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::hosts::{FailingRun, SearchEnd, run_quietly, search};
+use rumormill_core::internal::hosts::{
+    FailingRun, HostSearch, Repetition, SearchEnd, print_note, repeat_run, run_quietly,
+};
 use rumormill_core::internal::{IS_OPTIMISED, find_differing_event, show_role_names};
 use rumormill_core::run::of;
 use rumormill_core::scenario::Scenario;
-use rumormill_core::sim::MultiObserver;
 use rumormill_core::strategy::storms;
 use rumormill_core::text::{format_count, printable};
 use rumormill_core::workload::Verdict;
@@ -36,42 +36,45 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Maximum real time for which a failure is shrunk.
 const SHRINK_TIME: Duration = Duration::from_secs(15);
+/// The same for the run of a warning.
+const WARNING_SHRINK_TIME: Duration = Duration::from_secs(3);
 
 const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
     with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), a clock or random numbers within \
     `spawn_blocking`, or a memory address\n";
 
-/// Runs a test. The error is the message with which it fails.
-pub(crate) fn check(test: Test, budget: Budget) -> Result<(), String> {
+/// Runs a test, and returns the note of its pass.
+///
+/// # Errors
+/// The message with which it fails.
+pub fn check(test: Test, budget: Budget) -> Result<String, String> {
     let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
     let session = Session::open(test);
+    let search = new_search(&session);
     let result = std::thread::scope(|scope| {
         let (_running, ended) = mpsc::channel();
-        scope.spawn(|| report_progress(&session, ended));
-        run_quietly(|| check_stages(&session, budget, seed))
+        scope.spawn(|| report_progress(&session, &search, ended));
+        run_quietly(|| check_stages(&session, &search, budget, seed))
     });
     let result = match session.refusal.get() {
         Some(refusal) => Err(refusal.clone()),
         None => result.map_err(|message| add_hints(&session, message)),
     };
 
-    print_note(
-        &result.map_err(|message| format!("{message}  search  `.seed({seed})` makes the same runs\n"))?,
-    );
-    Ok(())
+    result.map_err(|message| format!("{message}  search  `.seed({seed})` makes the same runs\n"))
 }
 
 /// Prints a line now and then, because a single run of busy hosts can take far longer than the budget.
-fn report_progress(session: &Session, ended: mpsc::Receiver<()>) {
+fn report_progress(session: &Session, search: &HostSearch, ended: mpsc::Receiver<()>) {
     while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-        let runs = format_count(lock(&session.tally).run_count, "run");
+        let runs = format_count(search.count_runs(), "run");
         let advice = if IS_OPTIMISED { "" } else { "; `cargo test --release` is much faster" };
         print_note(&format!("`{}` is still running, after {runs}{advice}", session.test.name));
     }
 }
 
 /// Returns the note of a pass, or the message of a failure.
-fn check_stages(session: &Session, budget: Budget, seed: u64) -> Result<String, String> {
+fn check_stages(session: &Session, search: &HostSearch, budget: Budget, seed: u64) -> Result<String, String> {
     if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
         return Err(describe_lack("it has no budget. Write one such as `Budget::Seconds(10)`"));
     }
@@ -85,63 +88,69 @@ fn check_stages(session: &Session, budget: Budget, seed: u64) -> Result<String, 
         lock(&session.first_failure).take();
     }
 
-    match search_runs(session, budget, seed) {
+    match search_runs(session, search, budget, seed) {
         SearchEnd::Pass => {}
         SearchEnd::Fail(run) => return Err(describe_failure(session, &run)),
-        SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, &scenario)),
+        SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, search, &scenario)),
     }
 
-    if let Some(lack) = lock(&session.tally).find_lack() {
+    if let Some(lack) = lock(&session.counts).find_lack() {
         return Err(describe_lack(&lack));
     }
-    if lock(&session.tally).has_unchecked_registers() {
+    if lock(&session.counts).has_unchecked_registers() {
         return Err(describe_lack(
             "no read of a register has found a value. Let one step call `begin_write`, and another \
              `record_read` with the same key",
         ));
     }
 
-    let note = describe_pass(session, seed, fixed_count);
-    check_repetition(session, &scenarios::to_stormy(session, seed))?;
+    let note = describe_pass(session, search, seed, fixed_count);
+    let mut warnings = Vec::from_iter(check_repetition(session, &scenarios::to_stormy(session, seed))?);
     if lock(&session.first_failure).is_some() {
         return Err(describe_lost_failure(session));
     }
-    Ok(note)
+
+    warnings.extend(warn_of_low_coverage(search));
+    Ok(note + &search.describe_caveats(&warnings) + &warn_of_late_error(search).unwrap_or_default())
 }
 
-pub(super) fn search_runs(session: &Session, budget: Budget, seed: u64) -> SearchEnd {
+pub(super) fn new_search(session: &Session) -> HostSearch {
+    let plan = scenarios::to_plan(session);
+    HostSearch::new(storms::<Machine>(&plan.usual.to_concise_json()), plan, scenarios::to_long_calm)
+}
+
+pub(super) fn search_runs(session: &Session, search: &HostSearch, budget: Budget, seed: u64) -> SearchEnd {
     let cycle = Key::new(seed, "hosts").stream().next_word() as u32;
     for number in 0..CALM_RUN_COUNT {
-        let scenario = scenarios::to_calm(session, u64::from(cycle) * CALM_RUN_COUNT + number);
-        if of::<Machine>().run_for(&scenario, &[]).verdict == Verdict::Fail {
-            return SearchEnd::Fail(Box::new(FailingRun { scenario, walk: None }));
+        if let Some(run) =
+            search.try_run(scenarios::to_calm(session, u64::from(cycle) * CALM_RUN_COUNT + number))
+        {
+            return SearchEnd::Fail(Box::new(run));
         }
     }
 
-    lock(&session.tally).forget_steps();
-    let end = search_cycle(session, budget, cycle);
-    let is_too_short = matches!(budget, Budget::Seconds(_)) && lock(&session.tally).run_count < MIN_RUNS;
+    lock(&session.counts).forget_steps();
+    let end = search.run(budget, cycle);
+    let is_too_short = matches!(budget, Budget::Seconds(_)) && search.count_runs() < MIN_RUNS;
     if matches!(end, SearchEnd::Pass) && is_too_short {
-        return search_cycle(session, Budget::Cases(FURTHER_CASES), cycle.wrapping_add(1));
+        return search.run(Budget::Cases(FURTHER_CASES), cycle.wrapping_add(1));
     }
     end
 }
 
-fn search_cycle(session: &Session, budget: Budget, cycle: u32) -> SearchEnd {
-    let plan = scenarios::to_plan(session);
-    search(storms::<Machine>(&plan.usual.to_concise_json()), plan, budget, Some(cycle))
-}
-
-/// Fails unless a run passes or has no verdict, and is the same when it is repeated.
-fn check_repetition(session: &Session, scenario: &Scenario) -> Result<(), String> {
+/// Fails unless a run passes or has no verdict, and has the same events when it is repeated.
+/// Returns a warning if it has other bytes.
+fn check_repetition(session: &Session, scenario: &Scenario) -> Result<Option<String>, String> {
     let protocol = of::<Machine>();
-    // Without an observer, a run is repeated until two are equal.
-    let first = protocol.run(scenario, None, Some(&mut MultiObserver(Vec::new())));
+    let (first, repetition) = repeat_run(protocol, scenario);
     if first.verdict == Verdict::Fail {
         return Err(describe_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
     }
-    if session.test.allows_unrepeatable_runs || first.digest == protocol.run(scenario, None, None).digest {
-        return Ok(());
+    match repetition {
+        _ if session.test.allows_unrepeatable_runs => return Ok(None),
+        Repetition::Same => return Ok(None),
+        Repetition::OtherBytes(warning) => return Ok(Some(warning)),
+        Repetition::OtherEvents => {}
     }
 
     let _names = show_role_names(protocol, scenario);
@@ -180,23 +189,28 @@ fn describe_lost_failure(session: &Session) -> String {
     )
 }
 
-fn describe_unknown(session: &Session, scenario: &Scenario) -> String {
+fn describe_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) -> String {
     let problems = of::<Machine>().run_for(scenario, &[]).problems;
     let reason = if problems.is_empty() {
         "in too many runs no step has succeeded. Make the steps shorter, or allow fewer faults"
     } else {
         "in too many runs the judge of registers has given up. Use fewer clients, or more keys"
     };
-    describe_lack(reason) + &format!("  tried   {}\n", lock(&session.tally).describe())
+    describe_lack(reason) + &format!("  tried   {}\n", describe_runs(session, search))
 }
 
 fn describe_lack(reason: &str) -> String {
     format!("UNKNOWN  This test proves nothing: {reason}.\n")
 }
 
-fn describe_pass(session: &Session, seed: u64, fixed_count: u64) -> String {
-    let Session { test, outline, tally, .. } = session;
-    let mut text = format!("`{}` with the seed {seed} passed {}", test.name, lock(tally).describe());
+/// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
+fn describe_runs(session: &Session, search: &HostSearch) -> String {
+    format_count(search.count_runs(), "run") + &lock(&session.counts).describe()
+}
+
+fn describe_pass(session: &Session, search: &HostSearch, seed: u64, fixed_count: u64) -> String {
+    let Session { test, outline, .. } = session;
+    let mut text = format!("`{}` with the seed {seed} passed {}", test.name, describe_runs(session, search));
     if fixed_count > 0 {
         text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
     }
@@ -214,14 +228,27 @@ fn describe_pass(session: &Session, seed: u64, fixed_count: u64) -> String {
     if !untried.is_empty() {
         text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
     }
-
-    if lock(tally).run_count < ENOUGH_RUNS {
-        let advice = if IS_OPTIMISED { "" } else { ", or use `cargo test --release`" };
-        text += &format!(
-            "\nwarning: low coverage: fewer than {ENOUGH_RUNS} runs often miss a bug. Raise the budget{advice}"
-        );
-    }
     text
+}
+
+fn warn_of_low_coverage(search: &HostSearch) -> Option<String> {
+    let advice = if IS_OPTIMISED { "" } else { ", or use `cargo test --release`" };
+    (search.count_runs() < ENOUGH_RUNS).then(|| {
+        format!("low coverage: fewer than {ENOUGH_RUNS} runs often miss a bug. Raise the budget{advice}")
+    })
+}
+
+/// Returns the lines with a run in which a step has failed long after the last fault, if there was one.
+fn warn_of_late_error(search: &HostSearch) -> Option<String> {
+    let run = FailingRun { scenario: scenarios::forbid_late_errors(&search.find_late_error()?), walk: None };
+    let deadline = Instant::now() + WARNING_SHRINK_TIME;
+    let text = run.illustrate(of::<Machine>(), &|| Instant::now() < deadline)?;
+    Some(format!(
+        "
+warning: {text}
+  cause   look for a lost wake-up, or a broken connection that stays in a pool. A \
+         long timeout for a request that a fault has lost is harmless"
+    ))
 }
 
 pub(super) fn add_hints(session: &Session, mut message: String) -> String {
@@ -233,9 +260,4 @@ pub(super) fn add_hints(session: &Session, mut message: String) -> String {
         message += &format!("  note    {}\n", hint.describe());
     }
     message
-}
-
-/// Prints a line on stderr. The test harness would hide the output of `eprintln!` if the test passes.
-pub(super) fn print_note(text: &str) {
-    _ = std::io::stderr().write_all(format!("note: {text}\n").as_bytes());
 }

@@ -12,7 +12,7 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::scenario::Date;
 
 use super::refusal::Hint;
-use super::tally::Tally;
+use super::step_counts::StepCounts;
 use crate::sim::HostPlan;
 use crate::{Fault, NetworkFault, Sim, Test};
 
@@ -26,7 +26,7 @@ pub(super) struct Session {
     pub(super) test: Test,
     pub(super) outline: Outline,
     pub(super) start_date: Date,
-    pub(super) tally: Mutex<Tally>,
+    pub(super) counts: Mutex<StepCounts>,
     /// The message for the first thing that could not be simulated.
     pub(super) refusal: OnceLock<String>,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
@@ -91,7 +91,7 @@ impl Session {
             outline: Outline::of(&test.to_sim()),
             start_date: test.start_date.unwrap_or(today),
             test,
-            tally: Mutex::default(),
+            counts: Mutex::default(),
             refusal: OnceLock::new(),
             first_failure: Mutex::default(),
             hints: Mutex::default(),

@@ -3,8 +3,10 @@
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
+use std::ops::Range;
 use std::panic::Location;
 
+use rumormill_core::internal::RecoveryPlan;
 use rumormill_core::internal::hosts::HOST_WORKLOAD;
 use rumormill_core::prelude::*;
 use rumormill_core::workload::HistoryIndex;
@@ -61,13 +63,16 @@ impl<'de> Deserialize<'de> for Request {
     }
 }
 
-#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Response {
     Ok(Success),
     /// The step may have had its effect. If that fails the run, an event says so.
     Failed {
         error: String,
+        /// `Some` for an unknown outcome, unless an event has it.
+        #[serde(skip)]
+        unknown: Option<Box<Unknown>>,
     },
     /// The step has not begun, because its host was busy or had no process.
     Skipped,
@@ -76,6 +81,19 @@ pub(super) enum Response {
     NotYet(Failure),
     /// The host waits for another one.
     Waiting,
+}
+
+/// As for [`Success`], the hash has only what is written as JSON.
+impl Hash for Response {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        std::mem::discriminant(self).hash(hasher);
+        match self {
+            Response::Ok(success) => success.hash(hasher),
+            Response::Failed { error, .. } => error.hash(hasher),
+            Response::NotYet(failure) => failure.hash(hasher),
+            Response::Skipped | Response::Waiting => {}
+        }
+    }
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -90,6 +108,27 @@ pub(super) enum Event {
     /// A step that has used registers has succeeded, and no client waits for its response.
     Succeeds(Success),
     Fails(Failure),
+    /// A step has an unknown outcome, and no client waits for its response.
+    GivesUp(Unknown),
+}
+
+/// An unknown outcome of a step, with what its host knows about its [causes](super::causes).
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(super) struct Unknown {
+    pub(super) failure: Failure,
+    #[serde(skip)]
+    pub(super) period: Range<Time>,
+    #[serde(skip)]
+    pub(super) disturbed_at: Option<Time>,
+    #[serde(skip)]
+    pub(super) is_by_chance: bool,
+}
+
+impl Hash for Unknown {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.failure.hash(hasher);
+    }
 }
 
 /// What the judge of registers must know of a step that has succeeded. Diagrams show only its reads.
@@ -160,6 +199,10 @@ pub(super) enum FailureKind {
     Error,
     /// An error or an unknown outcome in a run without faults.
     CalmError,
+    /// An unknown outcome that no fault has preceded.
+    Uncaused,
+    /// An unknown outcome long after the last fault. It fails only the run that illustrates its warning.
+    Late,
     Exit,
     /// The steps or checks of a host wait for its `main`.
     NoState,
@@ -184,7 +227,9 @@ impl Failure {
 pub(super) struct Settings {
     #[serde(flatten)]
     load: Load,
-    test: String,
+    pub(super) test: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) forbids_late_errors: bool,
 }
 
 impl AsRef<Load> for Settings {
@@ -238,6 +283,11 @@ impl Workload for Steps {
         Some(FINAL_REQUEST)
     }
 
+    /// The [end of a run](super::ending) takes its place.
+    fn recovery_plan(_: &Settings, _: &History) -> Option<RecoveryPlan<Request, Response>> {
+        None
+    }
+
     fn is_read(request: &Request) -> bool {
         request.step == END_OF_RUN
     }
@@ -261,7 +311,7 @@ impl Workload for Steps {
                 });
                 texts.collect::<Vec<_>>().join(", ")
             }
-            Response::Failed { error } => error.clone(),
+            Response::Failed { error, .. } => error.clone(),
             Response::Skipped => "skipped".to_owned(),
             Response::NotYet(failure) if failure.error.is_empty() => {
                 format!("`{}` still waits", failure.action)
@@ -285,6 +335,6 @@ impl Workload for Steps {
         events: &Self::Witness,
         context: &RunContext<'_>,
     ) -> Judged<()> {
-        judge::judge(&Session::find(&settings.test), history, events, context)
+        judge::judge(settings, history, events, context)
     }
 }

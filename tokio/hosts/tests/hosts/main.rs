@@ -2,6 +2,7 @@
 
 #![cfg(can_simulate)]
 
+mod excuses;
 mod files;
 mod refusals;
 mod reports;

@@ -42,6 +42,17 @@ fn a_saved_failure_does_not_bring_back_a_fault_that_the_test_has_ruled_out() {
 }
 
 #[test]
+fn ruling_out_a_fault_keeps_the_saved_failures_that_lack_it() {
+    let message = check(new_test("kept-file", |sim| _ = add_store(sim, Bug::NeverReconnects)), 30);
+    assert_says(message.as_deref(), &["keeps failing at"]);
+
+    let test = Test::new("kept-file", |sim| {
+        add_store(sim.without_faults([NetworkFault::Slow, NetworkFault::LongOutage]), Bug::NeverReconnects);
+    });
+    assert_says(check(test, 1).as_deref(), &["file    ", "host-failures/kept-file/run_"]);
+}
+
+#[test]
 fn a_seed_has_one_digest_on_any_number_of_threads() {
     let test = Test::new("digests", |sim| _ = add_store(sim, Bug::None).with_faults([Fault::Kill]));
     let digests = digest_runs(test.clone(), 0..3, 1);

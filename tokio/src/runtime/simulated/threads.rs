@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread;
 
 use rumormill_node::internal::{BlockingThread, forward_panic};
+use rumormill_node::internal::{find_exit_handler, set_exit_handler};
 use tokio::runtime::Builder;
 
 use super::SocketHooks;
@@ -96,8 +97,11 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
 
     let owner = Arc::clone(shared);
     let enter_files = share_files();
+    let exit_handler = find_exit_handler();
+    builder.on_thread_stop(|| set_exit_handler(None));
     builder.on_thread_start(move || {
         enter_files();
+        set_exit_handler(exit_handler.clone());
         OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
         if let Ok(folder) = Path::new("/proc/thread-self").canonicalize() {
             _ = owner.thread.0.set(folder);

@@ -39,6 +39,9 @@ pub(super) enum Symptom {
     Memory,
     StackOverflow,
     Abort,
+    Exit,
+    /// An invariant, a judge or a destructor has called `process::exit`.
+    ExitAfterHandler,
     /// This is no failure: the handler may print to a pager.
     Waits,
 }
@@ -51,6 +54,7 @@ impl Symptom {
             }
             Symptom::StackOverflow => "stack overflow",
             Symptom::Abort => "abort",
+            Symptom::Exit | Symptom::ExitAfterHandler => "exit",
         }
     }
 
@@ -75,6 +79,13 @@ impl Symptom {
             ),
             Symptom::StackOverflow => "overflowed its stack. Look for an endless recursion".to_owned(),
             Symptom::Abort => "aborted the process. It may have run out of stack or memory".to_owned(),
+            Symptom::Exit => {
+                "called `process::exit`, which ends all nodes. Let the node refuse requests instead"
+                    .to_owned()
+            }
+            Symptom::ExitAfterHandler => {
+                "then an invariant, a judge or a destructor called `process::exit`".to_owned()
+            }
             Symptom::Waits => {
                 "is still waiting. Look for a lock, a sleep, or output that nothing reads".to_owned()
             }
@@ -96,6 +107,7 @@ impl Symptom {
 
         text += match self {
             Symptom::Abort => "Then the process aborted, as it does if a destructor panics during a panic.",
+            Symptom::Exit | Symptom::ExitAfterHandler => "Then `process::exit` was called.",
             Symptom::StackOverflow => "Then the handler or a destructor overflowed the stack.",
             Symptom::CpuTime(_) | Symptom::RealTime(_) | Symptom::Memory | Symptom::Waits => {
                 "Then the handler or a destructor did not return."
@@ -105,7 +117,7 @@ impl Symptom {
     }
 }
 
-/// A handler that loops, aborts or has overflowed its stack.
+/// A handler that loops, aborts, exits or has overflowed its stack.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct StuckHandler {

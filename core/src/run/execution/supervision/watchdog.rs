@@ -3,6 +3,7 @@
 //! It counts the CPU time of the handler's thread, and its waits by a [`WaitClock`]. So a busy machine, a
 //! debugger or a full pipe fails no node.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
@@ -33,6 +34,8 @@ const GROWTH_FACTOR: u32 = 10;
 
 /// Number of polls after which an abort is taken to have come from outside the handlers.
 const ABORT_POLLS: u32 = 6;
+
+static IS_RUNNING: AtomicBool = AtomicBool::new(false);
 
 /// How long the present call of a handler has lasted. Polls stand for real time, because they stop together
 /// with the process.
@@ -116,10 +119,15 @@ pub(super) fn start() {
     });
 }
 
+pub(super) fn is_running() -> bool {
+    IS_RUNNING.load(Ordering::Relaxed)
+}
+
 fn spawn_threads(limit: Duration) -> std::io::Result<()> {
     const STACK_BYTES: usize = 1 << 20;
     let repeater = Repeater::spawn()?;
     let watchdog = spawn_and_wait(STACK_BYTES, Box::new(move || watch(limit, &repeater)))?;
+    IS_RUNNING.store(true, Ordering::Relaxed);
     aborts::hold_back(watchdog)
 }
 
@@ -172,10 +180,16 @@ struct StuckCall {
     symptom: Symptom,
 }
 
-/// Looks at each run once, and returns the calls that have lasted too long or abort.
+/// Looks at each run once, and returns the calls that have lasted too long, abort or exit.
 fn poll_runs(limit: Duration) -> Vec<StuckCall> {
     let mut stuck = Vec::new();
     for run in lock(&RUNS).iter() {
+        if run.has_exited.load(Ordering::Relaxed) {
+            let symptom = if run.status.is_running() { Symptom::Exit } else { Symptom::ExitAfterHandler };
+            stuck.push(StuckCall { run: Arc::clone(run), call: run.status.latest_call(), symptom });
+            continue;
+        }
+
         let mut delay = lock(&run.delay);
         // `poll` marks the running call, and returns true only if that call was already marked. An abort
         // cannot wait for the next round, so an extra poll marks its call now.

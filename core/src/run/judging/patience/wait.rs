@@ -115,7 +115,11 @@ impl Wait<'_> {
                 } else {
                     "to demand that sooner, set `settle`"
                 };
-                let text = format!("the nodes were right only after a wait: they needed {needed}; {remark}");
+                let text = if self.scenario.is_of_hosts() {
+                    format!("the hosts were slow to recover: their last steps and checks succeeded {needed}")
+                } else {
+                    format!("the nodes were right only after a wait: they needed {needed}; {remark}")
+                };
                 add_warnings(summary, [(text, WarningKind::of(&"late"))]);
             }
             // What was missing at first has come, but something else has not.

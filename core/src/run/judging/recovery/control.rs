@@ -14,13 +14,20 @@ use crate::base::time::{Span, Time};
 const MAX_NODES: usize = 32;
 /// Length of the first round. It is short, so that the cluster is still new when it serves.
 const FIRST_ROUND: Span = Span::from_millis(100);
+/// How often a duplicate is repeated, to find out whether it fills a queue or uses up a lock.
+const DUPLICATE_COUNT: usize = 64;
 
 /// What a new cluster does with one kind of request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Control {
-    /// It could not be started, or a node has failed.
+    /// It could not be started.
+    Unavailable,
+    /// A node has failed.
     Stopped,
-    Unserved,
+    /// No node answers.
+    Silent,
+    /// Some nodes refuse, and none serves.
+    Refused,
     Served(Followers),
 }
 
@@ -44,11 +51,12 @@ pub(super) fn run_control(
     let mut nodes: Vec<NodeId> = distinct.into_iter().take(MAX_NODES).collect();
     nodes.sort_unstable();
 
-    let mut control = None;
+    let mut control = Control::Unavailable;
     cluster.with_new_cluster(&mut |cluster| {
-        control = NewCluster { course, cluster, probe, timeout: FIRST_ROUND }.measure(&nodes);
+        let measured = NewCluster { course, cluster, probe, timeout: FIRST_ROUND }.measure(&nodes);
+        control = measured.unwrap_or(Control::Stopped);
     });
-    control.unwrap_or(Control::Stopped)
+    control
 }
 
 /// The cluster of a control. A method returns `None` if it cannot run on.
@@ -64,8 +72,10 @@ impl NewCluster<'_> {
         self.cluster.await_nodes()?;
         let mut replies = self.await_service(nodes)?;
         replies.sort_by(|_, one, _, other| other.cmp(one));
-        if replies[0] != Reply::Service {
-            return Some(Control::Unserved);
+        match replies[0] {
+            Reply::Silence => return Some(Control::Silent),
+            Reply::Refusal => return Some(Control::Refused),
+            Reply::Service => {}
         }
 
         // Followers may need longer than the leader, or may not have heard of it yet.
@@ -79,9 +89,13 @@ impl NewCluster<'_> {
             replies.sort_by(|_, one, _, other| other.cmp(one));
         }
 
-        // A node may serve a request, and yet ignore its duplicate.
-        if self.probe == Probe::Duplicate || replies.values().any(|reply| *reply != Reply::Service) {
-            replies = self.confirm(&replies.into_keys().collect::<Vec<_>>())?;
+        let has_duplicates = self.cluster.shape().has_duplicates;
+        if has_duplicates || replies.values().any(|reply| *reply != Reply::Service) {
+            let ranked: Vec<NodeId> = replies.into_keys().collect();
+            replies = self.confirm(&ranked)?;
+            if has_duplicates && self.may_block(ranked[0])? {
+                return Some(Control::Silent);
+            }
         }
 
         // The nodes that were not asked may be followers if any other one is.
@@ -139,20 +153,31 @@ impl NewCluster<'_> {
         Some(replies)
     }
 
+    /// Returns whether the request goes unanswered after another one of the plan, or after many like itself.
+    /// In a workload of the user, a node may ignore a duplicate, or wait until a lock is free.
+    fn may_block(&mut self, leader: NodeId) -> Option<bool> {
+        let mut others = self.cluster.shape().list_probes();
+        others.retain(|other| *other != self.probe);
+        for index in 0..others.len() + DUPLICATE_COUNT {
+            if let Some(other) = others.get(index) {
+                let targets = spread_targets(&[leader], self.cluster.now(), Span::ZERO);
+                self.cluster.ask(other.to_request(), &targets, self.timeout)?;
+            }
+            if self.ask_one(leader)? == Reply::Silence {
+                return Some(true);
+            }
+        }
+        Some(false)
+    }
+
     fn ask_one(&mut self, node: NodeId) -> Option<Reply> {
         Some(self.ask(&[node], self.cluster.now())?[0])
     }
 
-    /// Sends each request of the probe to all these nodes at once, and returns the best reply of each.
+    /// Sends the request to all these nodes at once, and returns the reply of each.
     fn ask(&mut self, nodes: &[NodeId], start: Time) -> Option<IndexMap<NodeId, Reply>> {
-        let mut replies = IndexMap::default();
-        for request in self.cluster.shape().list_requests(self.probe) {
-            let targets = spread_targets(nodes, start.max(self.cluster.now()), Span::ZERO);
-            for attempt in self.cluster.ask(request, &targets, self.timeout)? {
-                let best = replies.entry(attempt.node).or_insert(Reply::Silence);
-                *best = attempt.reply.max(*best);
-            }
-        }
-        Some(replies)
+        let targets = spread_targets(nodes, start.max(self.cluster.now()), Span::ZERO);
+        let attempts = self.cluster.ask(self.probe.to_request(), &targets, self.timeout)?;
+        Some(attempts.into_iter().map(|attempt| (attempt.node, attempt.reply)).collect())
     }
 }

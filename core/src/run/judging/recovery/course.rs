@@ -14,7 +14,7 @@ pub(super) struct Course<'a> {
     pub(super) past: &'a PastFaults,
     /// The members that take requests, in ascending order.
     pub(super) members: Vec<NodeId>,
-    /// Those of them that are not down forever.
+    /// Those of them that are not down forever, and were not asked to leave.
     pub(super) survivors: Vec<NodeId>,
     history: Vec<Outline>,
 }
@@ -39,6 +39,9 @@ impl<'a> Course<'a> {
 
         let mut survivors = past.survivors(scenario);
         survivors.retain(|node| members.binary_search(node).is_ok());
+        for entry in history.iter().filter(|entry| entry.may_have_left) {
+            survivors.retain(|node| *node != entry.node);
+        }
         Course { scenario, past, members, survivors, history }
     }
 
@@ -74,12 +77,17 @@ impl<'a> Course<'a> {
         nodes
     }
 
-    /// Returns the record of each node that was asked. That for writes leaves out the reads.
+    /// Returns the record of each node that was asked. That for reads includes all requests.
     pub(super) fn list_records(&self, probe: Probe) -> IndexMap<NodeId, NodeRecord> {
         let mut records = IndexMap::default();
         let mut last_server = None;
         for entry in &self.history {
-            if probe == Probe::Write && entry.effect == ReadOrWrite::Reads {
+            let is_alike = match probe {
+                Probe::Read => true,
+                Probe::Write => entry.effect == ReadOrWrite::Changes,
+                Probe::Further(index) => entry.further_type == Some(index),
+            };
+            if !is_alike {
                 continue;
             }
 

@@ -2,7 +2,7 @@
 //!
 //! A node may refuse, as a follower or a retired replica does. That gives a warning at most.
 
-use super::control::{Control, run_control};
+use super::control::{Control, Followers, run_control};
 use super::course::{Course, NodeRecord};
 use super::erased::{Probe, Reply};
 use super::rounds::{CheckError, Rounds};
@@ -19,13 +19,16 @@ const MAX_WRITERS: usize = 16;
 /// The nodes that have not served in the end, although the run passes.
 #[derive(Default)]
 pub(super) struct Spared {
+    /// These are not asked again, and count as followers.
     silent: IndexSet<NodeId>,
+    /// These have only ignored a further type, which says nothing about the others.
+    partly_silent: IndexSet<NodeId>,
     refusing: IndexSet<NodeId>,
 }
 
 impl Spared {
     pub(super) fn count(&self) -> usize {
-        self.silent.union(&self.refusing).count()
+        (&self.silent | &self.partly_silent).union(&self.refusing).count()
     }
 
     /// Returns the warning about those of these nodes that served during the run, if there are any.
@@ -35,8 +38,9 @@ impl Spared {
         }
 
         let records = course.list_records(Probe::Read);
+        let silent = &self.silent | &self.partly_silent;
         let mut parts = Vec::new();
-        for (nodes, words) in [(&self.silent, "did not answer"), (&self.refusing, "refused to serve again")] {
+        for (nodes, words) in [(&silent, "did not answer"), (&self.refusing, "refused to serve again")] {
             let mut nodes: Vec<NodeId> = nodes.iter().copied().collect();
             nodes.retain(|node| records.get(node).is_some_and(|record| record.last_success.is_some()));
             nodes.sort_unstable();
@@ -96,13 +100,13 @@ impl<'a, 'c> EachNode<'a, 'c> {
             let silent = self.select(&nodes, Some(Reply::Silence));
             let refusing = self.select(&nodes, Some(Reply::Refusal));
             let follower_count = spared.silent.len() + silent.len() + refusing.len();
-            let mut dead: Vec<_> =
-                silent.iter().copied().filter(|node| !self.rounds.is_overloaded(*node)).collect();
+            let is_over = self.rounds.check_deadline(&silent)?;
+            let mut dead = silent.clone();
+            dead.retain(|node| !self.rounds.overloaded.contains(node));
             let mut retired: Vec<_> =
                 refusing.into_iter().filter(|node| self.was_no_follower(*node)).collect();
 
             let suspects = [dead.as_slice(), &retired].concat();
-            let is_over = self.rounds.is_over(&dead);
             if control.is_none()
                 && !suspects.is_empty()
                 && (is_over || self.rounds.cluster.now() >= control_from)
@@ -116,10 +120,6 @@ impl<'a, 'c> EachNode<'a, 'c> {
 
             match control {
                 None => {}
-                Some(Control::Stopped | Control::Unserved) => {
-                    dead.clear();
-                    retired.clear();
-                }
                 Some(Control::Served(followers)) => {
                     if spared.silent.len() + dead.len() <= followers.silent_count {
                         dead.clear();
@@ -127,14 +127,24 @@ impl<'a, 'c> EachNode<'a, 'c> {
                     if follower_count <= followers.count {
                         retired.clear();
                     }
-                    if is_over && !dead.is_empty() {
-                        return Err(self.describe_dead(&dead, spared, followers.silent_count));
-                    }
+                }
+                Some(unserved) => {
+                    let answer_count = nodes.len() - silent.len();
+                    dead.retain(|node| self.is_dead_by_run(*node, answer_count, unserved));
                 }
             }
 
+            if is_over
+                && let Some(control) = control
+                && !dead.is_empty()
+            {
+                return Err(self.describe_dead(&dead, spared, control));
+            }
             if is_over || (dead.is_empty() && retired.is_empty()) {
-                spared.silent.extend(silent);
+                match self.probe {
+                    Probe::Read | Probe::Write => spared.silent.extend(silent),
+                    Probe::Further(_) => spared.partly_silent.extend(silent),
+                }
                 spared.refusing.extend(retired);
                 return Ok(());
             }
@@ -149,6 +159,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
         let impaired = self.course.list_impaired(self.rounds.cluster.now());
         let mut nodes = self.course.survivors.clone();
         nodes.retain(|node| !impaired.contains(node) && !spared.silent.contains(node));
+        nodes.retain(|node| !self.rounds.overloaded.contains(node));
         if self.probe == Probe::Read {
             return nodes;
         }
@@ -165,8 +176,24 @@ impl<'a, 'c> EachNode<'a, 'c> {
     /// Returns whether the run suggests that a node should serve, whichever node leads.
     /// Any node may refuse a duplicate.
     fn was_no_follower(&self, node: NodeId) -> bool {
-        self.probe != Probe::Duplicate
+        !self.rounds.cluster.shape().has_duplicates
             && self.records.get(&node).is_some_and(|record| record.has_served_with_others)
+    }
+
+    /// Returns whether a silent node is dead, if a new cluster does not serve, and so cannot tell.
+    /// `answer_count` nodes have answered. Silent followers leave only one, and serve only as leaders.
+    fn is_dead_by_run(&self, node: NodeId, answer_count: usize, control: Control) -> bool {
+        let may_block = matches!(control, Control::Silent | Control::Unavailable);
+        if may_block && self.rounds.cluster.shape().has_duplicates {
+            return false;
+        }
+
+        let record = self.records.get(&node);
+        match answer_count {
+            0 => record.is_some_and(|record| record.last_success.is_some()),
+            1 => record.is_some_and(|record| record.has_served_with_others),
+            _ => true,
+        }
     }
 
     /// Returns the nodes with this best reply so far. `None` selects those that were not asked.
@@ -175,19 +202,13 @@ impl<'a, 'c> EachNode<'a, 'c> {
         nodes.iter().copied().filter(|node| reply_of(*node) == reply).collect()
     }
 
-    /// Sends the requests of the probe to each node, until it has answered one of them.
+    /// Sends the request of the probe to each node.
     /// A node that serves a read also gets the other reads, so that the judge sees all its data.
     fn ask(&mut self, nodes: Vec<NodeId>) -> Result<(), CheckError> {
-        let shape = self.rounds.cluster.shape();
-        let mut silent = nodes.clone();
-        for request in shape.list_requests(self.probe) {
-            self.rounds.ask(request, &silent)?;
-            silent = self.select(&silent, Some(Reply::Silence));
-        }
-
+        self.rounds.ask(self.probe.to_request(), &nodes)?;
         if self.probe == Probe::Read {
             let mut serving = self.select(&nodes, Some(Reply::Service));
-            for request in shape.list_reads().into_iter().skip(1) {
+            for request in self.rounds.cluster.shape().list_reads().into_iter().skip(1) {
                 let attempts = self.rounds.ask(request, &serving)?;
                 serving =
                     attempts.iter().filter(|next| !next.has_timed_out()).map(|next| next.node).collect();
@@ -197,14 +218,21 @@ impl<'a, 'c> EachNode<'a, 'c> {
     }
 
     /// Describes the silent nodes, and cites the one that has served last.
-    fn describe_dead(&self, dead: &[NodeId], spared: &Spared, allowed_count: usize) -> CheckError {
+    fn describe_dead(&self, dead: &[NodeId], spared: &Spared, control: Control) -> CheckError {
         let last_success = |node: NodeId| self.records.get(&node).and_then(|record| record.last_success);
         let node = dead.iter().copied().max_by_key(|node| last_success(*node)).expect("a node is silent");
         let attempt = self.rounds.best_attempt(self.probe, node).expect("a silent node was asked");
 
-        let comparison = match allowed_count {
-            0 => "every node of a new cluster does".to_owned(),
-            count => format!("a new cluster has only {}", format_count(count as u64, "silent node")),
+        let comparison = match control {
+            Control::Served(Followers { silent_count: 0, .. }) => {
+                "every node of a new cluster does".to_owned()
+            }
+            Control::Served(Followers { silent_count, .. }) => {
+                format!("a new cluster has only {}", format_count(silent_count as u64, "silent node"))
+            }
+            Control::Unavailable | Control::Stopped | Control::Silent | Control::Refused => {
+                "the run shows that silence is not the usual answer".to_owned()
+            }
         };
         let mut text = format!(
             "{}, {} did not answer `{}`, although {comparison}",

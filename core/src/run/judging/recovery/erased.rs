@@ -7,14 +7,15 @@ use super::{EndedCluster, PastFaults, Question};
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
+use crate::node::ErrorCode;
 use crate::run::judging::summary::{Finding, has_result, resolve_citation, summarize};
 use crate::sim::Counters;
 use crate::sim::outcomes::LateAnswers;
 use crate::watch::descriptions::describe_payload;
-use crate::workload::recovery::RecoveryPlan;
+use crate::workload::recovery::{LostWrite, RecoveryPlan};
 use crate::workload::{
-    Citation, Entry, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
-    Verdict, Workload,
+    Citation, Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason,
+    RunContext, Verdict, Workload,
 };
 
 /// Maximum length of a request or an error in the text of a problem, in characters.
@@ -27,7 +28,8 @@ pub(super) struct PlanShape {
     pub(super) read_count: usize,
     pub(super) has_write: bool,
     pub(super) has_read_back: bool,
-    pub(super) duplicate_count: usize,
+    pub(super) further_count: usize,
+    pub(super) has_duplicates: bool,
     pub(super) may_be_refused: bool,
     pub(super) is_judged_by_events: bool,
 }
@@ -37,14 +39,17 @@ impl PlanShape {
         (0..self.read_count).map(PlannedRequest::Read).collect()
     }
 
-    /// Returns the requests of which a node must answer one. There are none if the plan lacks this probe.
-    pub(super) fn list_requests(self, probe: Probe) -> Vec<PlannedRequest> {
-        match probe {
-            Probe::Read if self.read_count > 0 => vec![PlannedRequest::Read(0)],
-            Probe::Write if self.has_write => vec![PlannedRequest::Write],
-            Probe::Read | Probe::Write => Vec::new(),
-            Probe::Duplicate => (0..self.duplicate_count).map(PlannedRequest::Duplicate).collect(),
+    /// Returns the kinds of requests that the plan has.
+    pub(super) fn list_probes(self) -> Vec<Probe> {
+        let mut probes = Vec::new();
+        if self.read_count > 0 {
+            probes.push(Probe::Read);
         }
+        if self.has_write {
+            probes.push(Probe::Write);
+        }
+        probes.extend((0..self.further_count).map(Probe::Further));
+        probes
     }
 }
 
@@ -53,7 +58,19 @@ impl PlanShape {
 pub(super) enum Probe {
     Read,
     Write,
-    Duplicate,
+    /// The further type with this index.
+    Further(usize),
+}
+
+impl Probe {
+    /// Returns the request that each node must answer.
+    pub(super) fn to_request(self) -> PlannedRequest {
+        match self {
+            Probe::Read => PlannedRequest::Read(0),
+            Probe::Write => PlannedRequest::Write,
+            Probe::Further(index) => PlannedRequest::Further(index),
+        }
+    }
 }
 
 /// A request of a [`RecoveryPlan`].
@@ -63,7 +80,7 @@ pub(super) enum PlannedRequest {
     /// It has a new value each time that it is sent.
     Write,
     ReadBack,
-    Duplicate(usize),
+    Further(usize),
 }
 
 impl PlannedRequest {
@@ -71,7 +88,7 @@ impl PlannedRequest {
         match self {
             PlannedRequest::Read(_) | PlannedRequest::ReadBack => Probe::Read,
             PlannedRequest::Write => Probe::Write,
-            PlannedRequest::Duplicate(_) => Probe::Duplicate,
+            PlannedRequest::Further(index) => Probe::Further(index),
         }
     }
 }
@@ -100,9 +117,13 @@ pub(super) struct Outline {
     pub(super) node: NodeId,
     pub(super) phase: Phase,
     pub(super) effect: ReadOrWrite,
+    /// The index of its type among the further ones of the plan.
+    pub(super) further_type: Option<usize>,
     pub(super) invoked: HistoryIndex,
     pub(super) completed: HistoryIndex,
     pub(super) is_ok: bool,
+    /// Whether it may have made its node leave.
+    pub(super) may_have_left: bool,
     pub(super) reply: Reply,
 }
 
@@ -151,6 +172,8 @@ pub(super) trait CheckedCluster {
 
     fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
 
+    fn run_until(&mut self, end: Time) -> Option<()>;
+
     /// Sends a request of the plan to each target, and returns how each operation has ended.
     /// Returns `None` if the cluster cannot run on.
     fn ask(
@@ -171,7 +194,7 @@ pub(super) trait CheckedCluster {
     fn describe(&self, attempt: &Attempt) -> String;
 
     /// Returns an acknowledged write that the reads lack, if the plan can look for one.
-    fn find_lost_write(&self) -> Option<(Problem, Citation)>;
+    fn find_lost_write(&self, since: Time) -> Option<LostWrite>;
 
     fn resolve(&self, citation: Citation) -> Evidence;
 
@@ -183,18 +206,31 @@ pub(super) trait CheckedCluster {
 pub(super) struct TypedCluster<'a, W: Workload> {
     pub(super) config: &'a W::Config,
     pub(super) plan: &'a RecoveryPlan<W::Request, W::Response>,
-    /// The number of writes that were sent.
+    /// The number of requests that were sent with a new value.
     pub(super) write_count: i64,
     pub(super) cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
 }
 
 impl<W: Workload> TypedCluster<'_, W> {
+    /// Returns whether an error that tells the state can be the answer to a request. It acknowledges no write,
+    /// and a read has no precondition that could fail.
+    fn is_served_by_error(&self, request: PlannedRequest, entry: &EntryOf<W>) -> bool {
+        let Outcome::Fail(Reason::Rejected(error)) = &entry.outcome else { return false };
+        match request.probe() {
+            Probe::Read => error.code == ErrorCode::KeyDoesNotExist,
+            Probe::Write => false,
+            Probe::Further(_) => true,
+        }
+    }
+
     fn to_request(&self, request: PlannedRequest) -> W::Request {
         const IN_SHAPE: &str = "the check sends only the requests that the plan has";
         match request {
             PlannedRequest::Read(index) => self.plan.reads[index].clone(),
             PlannedRequest::Write => self.plan.write.as_ref().expect(IN_SHAPE)(self.write_count),
-            PlannedRequest::Duplicate(index) => self.plan.duplicates[index].clone(),
+            PlannedRequest::Further(index) => {
+                (self.plan.further_types[index].to_request)(&self.cluster.history(), self.write_count)
+            }
             PlannedRequest::ReadBack => self.plan.read_back.clone().expect(IN_SHAPE),
         }
     }
@@ -207,7 +243,8 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
             read_count: self.plan.reads.len(),
             has_write: self.plan.write.is_some(),
             has_read_back: self.plan.read_back.is_some(),
-            duplicate_count: self.plan.duplicates.len(),
+            further_count: self.plan.further_types.len(),
+            has_duplicates: self.plan.has_duplicates,
             may_be_refused: self.plan.may_be_refused,
             is_judged_by_events: self.plan.is_judged_by_events,
         }
@@ -219,15 +256,19 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
 
     fn list_outlines(&self) -> Vec<Outline> {
         let history = self.cluster.history();
+        let types = &self.plan.further_types;
         let mut outlines = Vec::with_capacity(history.len());
         for entry in history.iter() {
             outlines.push(Outline {
                 node: entry.node,
                 phase: entry.phase,
                 effect: to_effect::<W>(&entry.request),
+                further_type: types.iter().position(|known| known.name == W::function(&entry.request)),
                 invoked: entry.invoked,
                 completed: entry.completed,
                 is_ok: matches!(entry.outcome, Outcome::Ok(_)),
+                may_have_left: W::is_about_its_node(&entry.request)
+                    && !matches!(entry.outcome, Outcome::Fail(_)),
                 reply: Reply::of(entry),
             });
         }
@@ -242,27 +283,30 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         self.cluster.await_nodes()
     }
 
+    fn run_until(&mut self, end: Time) -> Option<()> {
+        self.cluster.run_until(end)
+    }
+
     fn ask(
         &mut self,
         request: PlannedRequest,
         targets: &[(Time, NodeId)],
         timeout: Span,
     ) -> Option<Vec<Attempt>> {
-        let is_write = request.probe() == Probe::Write;
+        let may_write = request.probe() != Probe::Read;
         let mut questions = Vec::new();
-        for targets in targets.chunks(if is_write { 1 } else { targets.len() }) {
+        for targets in targets.chunks(if may_write { 1 } else { targets.len() }) {
             let request = self.to_request(request);
             questions.push(Question { effect: to_effect::<W>(&request), request, targets });
-            self.write_count += i64::from(is_write);
+            self.write_count += i64::from(may_write);
         }
 
         let mut attempts = Vec::new();
         for entry in &self.cluster.ask_each(questions, timeout)? {
-            // An error that tells the state serves a read, but is no acknowledgement of a write.
             let can_serve = match &entry.outcome {
                 Outcome::Ok(response) => W::answers(&entry.request, response),
                 Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {
-                    W::is_read(&entry.request) || self.plan.may_be_refused
+                    self.plan.may_be_refused || self.is_served_by_error(request, entry)
                 }
             };
             let reply = if can_serve { Reply::of(entry) } else { Reply::of(entry).min(Reply::Refusal) };
@@ -308,8 +352,8 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         printable(&truncate_chars(&text, MAX_QUOTED_CHARS))
     }
 
-    fn find_lost_write(&self) -> Option<(Problem, Citation)> {
-        self.plan.find_lost_write?(&self.cluster.history())
+    fn find_lost_write(&self, since: Time) -> Option<LostWrite> {
+        self.plan.find_lost_write?(&self.cluster.history(), since)
     }
 
     fn resolve(&self, citation: Citation) -> Evidence {

@@ -3,7 +3,7 @@
 
 use super::erased::{Attempt, CheckedCluster, PlannedRequest, Probe, Reply};
 use super::{PastFaults, RECOVERY_TIME};
-use crate::base::hash::IndexMap;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
@@ -15,6 +15,8 @@ const FIRST_PAUSE: Span = Span::from_millis(100);
 const MAX_PAUSE: Span = Span::from_secs(5);
 /// Maximum number of times that a pause or a timeout doubles.
 const MAX_DOUBLINGS: u32 = 16;
+/// Maximum number of times that a backlog gets the whole patience to shrink. In real time it gets that once.
+const MAX_BACKLOG_WAITS: u32 = 5;
 
 /// Why the check ends without success.
 pub(super) enum CheckError {
@@ -23,6 +25,8 @@ pub(super) enum CheckError {
     Stopped,
     /// The cluster has not served, but a correct one may do the same. The text says why.
     Inconclusive(String),
+    /// The cluster has not served, but a node whose backlog is still shrinking may do so later.
+    Overloaded,
 }
 
 /// The state of the check across its rounds.
@@ -43,6 +47,13 @@ pub(super) struct Rounds<'a> {
     progress_at: Time,
     /// The worst reply that is enough for the present step.
     wanted: Reply,
+    max_backlog_waits: u32,
+    /// Whether the present step has waited for backlogs.
+    has_waited: bool,
+    /// The nodes that were still working off a backlog at a deadline.
+    pub(super) backlogged: IndexSet<NodeId>,
+    /// Those of them that have not caught up.
+    pub(super) overloaded: IndexSet<NodeId>,
 }
 
 impl<'a> Rounds<'a> {
@@ -63,6 +74,10 @@ impl<'a> Rounds<'a> {
             answered_at: IndexMap::default(),
             progress_at: Time::ZERO,
             wanted: Reply::Service,
+            max_backlog_waits: if past.is_in_real_time { 1 } else { MAX_BACKLOG_WAITS },
+            has_waited: false,
+            backlogged: IndexSet::default(),
+            overloaded: IndexSet::default(),
         }
     }
 
@@ -70,6 +85,7 @@ impl<'a> Rounds<'a> {
     pub(super) fn begin_step(&mut self, wanted: Reply) {
         self.wanted = wanted;
         self.futile_count = 0;
+        self.has_waited = false;
         self.round_start = self.cluster.now();
         self.note_progress();
     }
@@ -89,11 +105,6 @@ impl<'a> Rounds<'a> {
         self.best_attempts.get(&(probe, node))
     }
 
-    /// Returns whether a node is overloaded: even after the deadline it still answers, but too late.
-    pub(super) fn is_overloaded(&self, node: NodeId) -> bool {
-        self.find_late_answer(node).is_some_and(|at| at > self.deadline)
-    }
-
     /// Returns when a node has last answered after a timeout, unless it has shown that it can answer in time.
     fn find_late_answer(&self, node: NodeId) -> Option<Time> {
         if self.answered_at.get(&node).is_some_and(|at| *at > self.progress_at) {
@@ -104,11 +115,44 @@ impl<'a> Rounds<'a> {
     }
 
     /// Returns whether the round that has just ended was the last one.
-    /// A late answer of an `awaited` node postpones that, because the node may be working off its queue.
-    pub(super) fn is_over(&self, awaited: &[NodeId]) -> bool {
-        let last_answer = awaited.iter().filter_map(|node| self.find_late_answer(*node)).max();
-        self.round_start >= self.deadline
-            && last_answer.is_none_or(|at| self.round_start >= at.min(self.deadline) + self.patience)
+    ///
+    /// If an `awaited` node has recently answered too late, it first gets time to work off its backlog, and
+    /// then its whole patience again. It is overloaded if it has a shrinking backlog even after that.
+    pub(super) fn check_deadline(&mut self, awaited: &[NodeId]) -> Result<bool, CheckError> {
+        if self.round_start < self.deadline {
+            return Ok(false);
+        }
+
+        let is_recent = |at: Time| at + self.patience > self.deadline;
+        if !awaited.iter().any(|node| self.find_late_answer(*node).is_some_and(is_recent)) {
+            return Ok(true);
+        }
+        if self.has_waited {
+            let busy = self.wait_without_requests(awaited)?;
+            self.overloaded.extend(busy);
+            return Ok(true);
+        }
+
+        for _ in 0..self.max_backlog_waits {
+            if self.wait_without_requests(awaited)?.is_empty() {
+                break;
+            }
+        }
+        self.has_waited = true;
+        self.note_progress();
+        Ok(false)
+    }
+
+    /// Lets the patience pass, and returns the nodes that answer older requests meanwhile.
+    /// Nothing is sent, because a node that answers only when it gets the next request has no backlog.
+    fn wait_without_requests(&mut self, awaited: &[NodeId]) -> Result<Vec<NodeId>, CheckError> {
+        let start = self.cluster.now();
+        self.cluster.run_until(start + self.patience).ok_or(CheckError::Stopped)?;
+
+        let mut busy = awaited.to_vec();
+        busy.retain(|node| self.find_late_answer(*node).is_some_and(|at| at > start));
+        self.backlogged.extend(&busy);
+        Ok(busy)
     }
 
     /// Schedules the next round after a pause that doubles each time. One round begins at the deadline.

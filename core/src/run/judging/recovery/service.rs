@@ -8,13 +8,16 @@ use super::rounds::{CheckError, Rounds};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::text::format_count;
+use crate::base::time::Time;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Citation, Problem};
+use crate::workload::recovery::LostWrite;
+use crate::workload::{Citation, Phase, Problem};
 
 /// What it means if reads lack an acknowledged write.
 #[derive(Clone, Copy)]
 pub(super) enum LostWrites {
-    Fail,
+    /// The run fails if the write was sent at this time or later.
+    FailSince(Time),
     Ignore,
 }
 
@@ -30,12 +33,27 @@ impl<'a, 'c> Service<'a, 'c> {
         Service { course, rounds, last_server: course.find_last_server() }
     }
 
-    pub(super) fn rounds(&self) -> &Rounds<'c> {
-        self.rounds
+    /// Fails if a server that is not ready has not served a final request either.
+    pub(super) fn require_ready(&self, unready: &[NodeId]) -> Result<(), CheckError> {
+        if unready.is_empty() {
+            return Ok(());
+        }
+
+        let mut served = self.rounds.cluster.list_outlines();
+        served.retain(|entry| entry.phase == Phase::Final && entry.reply == Reply::Service);
+        let mut dead = unready.to_vec();
+        dead.retain(|node| served.iter().all(|entry| entry.node != *node));
+
+        let Some(&first) = dead.first() else { return Ok(()) };
+        let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&dead));
+        Err(CheckError::Failed(
+            Problem::new(ProblemKind::Silent, text),
+            Box::new(Citation::of_silence(first)),
+        ))
     }
 
     /// Sends each request to every node, in rounds, until some node has served each of them.
-    /// With `LostWrites::Fail`, the rounds also go on while the reads lack an acknowledged write.
+    /// The rounds also go on while the reads lack an acknowledged write that `lost_writes` demands.
     pub(super) fn read(
         &mut self,
         requests: &[PlannedRequest],
@@ -56,13 +74,15 @@ impl<'a, 'c> Service<'a, 'c> {
             }
         }
 
-        while matches!(lost_writes, LostWrites::Fail)
-            && let Some((problem, citation)) = self.rounds.cluster.find_lost_write()
+        while let LostWrites::FailSince(since) = lost_writes
+            && let Some(LostWrite { node, problem, citation }) = self.rounds.cluster.find_lost_write(since)
         {
-            if self.rounds.is_over(&self.course.survivors) {
-                return Err(self
-                    .excuse_overload()
-                    .unwrap_or(CheckError::Failed(problem, Box::new(citation))));
+            if self.rounds.check_deadline(&self.course.survivors)? {
+                return Err(if self.rounds.overloaded.contains(&node) {
+                    CheckError::Overloaded
+                } else {
+                    CheckError::Failed(problem, Box::new(citation))
+                });
             }
             self.rounds.back_off();
             self.read_until_outage(requests)?;
@@ -89,9 +109,22 @@ impl<'a, 'c> Service<'a, 'c> {
         Ok(None)
     }
 
-    /// Sends a write to one node after the other until one acknowledges it.
-    /// Each round begins with the node that served last.
+    /// Writes, and reads that back if the plan can.
     pub(super) fn write(&mut self) -> Result<(), CheckError> {
+        self.ask_in_turn(PlannedRequest::Write, ProblemKind::NoFinalWrite)?;
+        if self.rounds.cluster.shape().has_read_back {
+            self.read(&[PlannedRequest::ReadBack], LostWrites::Ignore)?;
+        }
+        Ok(())
+    }
+
+    /// Sends a request to one node after the other until one serves it, or else reports a problem of this
+    /// kind. Each round begins with the node that served last.
+    pub(super) fn ask_in_turn(
+        &mut self,
+        request: PlannedRequest,
+        kind: ProblemKind,
+    ) -> Result<(), CheckError> {
         let others = self.course.survivors.iter().copied().filter(|node| Some(*node) != self.last_server);
         let nodes: Vec<NodeId> = self.last_server.into_iter().chain(others).collect();
         if nodes.is_empty() {
@@ -102,44 +135,40 @@ impl<'a, 'c> Service<'a, 'c> {
         loop {
             let mut attempts = Vec::new();
             for node in &nodes {
-                attempts.extend(self.rounds.ask(PlannedRequest::Write, &[*node])?);
+                attempts.extend(self.rounds.ask(request, &[*node])?);
                 if attempts.last().is_some_and(|attempt| attempt.reply == Reply::Service) {
                     self.last_server = Some(*node);
                     return Ok(());
                 }
             }
-            self.wait_after_outage(ProblemKind::NoFinalWrite, &attempts)?;
+            self.wait_after_outage(kind, &attempts)?;
         }
     }
 
     /// Schedules the next round after one in which no node has served, or ends the check after the last.
     fn wait_after_outage(&mut self, kind: ProblemKind, attempts: &[Attempt]) -> Result<(), CheckError> {
-        if let Some(excuse) = self.excuse_overload() {
-            return Err(excuse);
-        }
-        if !self.rounds.is_over(&self.course.survivors) {
+        if !self.rounds.check_deadline(&self.course.survivors)? {
             self.rounds.back_off();
             return Ok(());
         }
+        if !self.rounds.overloaded.is_empty() {
+            return Err(CheckError::Overloaded);
+        }
 
+        // Whether a further type is served may depend on the data, so the load proves nothing about it.
         let (text, citation) = self.describe_outage(attempts);
         let request = attempts[0].request;
-        if self.rounds.cluster.best_reply_of_run(request) != Some(Reply::Service)
-            && run_control(self.course, self.rounds.cluster, request.probe(), &[]) == Control::Unserved
+        let is_known_to_work = !matches!(request, PlannedRequest::Further(_))
+            && self.rounds.cluster.best_reply_of_run(request) == Some(Reply::Service);
+        if !is_known_to_work
+            && let Control::Silent | Control::Refused =
+                run_control(self.course, self.rounds.cluster, request.probe(), &[])
         {
             return Err(CheckError::Inconclusive(format!(
                 "{text}. A new cluster does not serve such a request either"
             )));
         }
         Err(CheckError::Failed(Problem::new(kind, text), Box::new(citation)))
-    }
-
-    fn excuse_overload(&self) -> Option<CheckError> {
-        let node = self.course.survivors.iter().find(|node| self.rounds.is_overloaded(**node))?;
-        Some(CheckError::Inconclusive(format!(
-            "not checked: whether the cluster serves in the end, because {node} still answers requests after \
-             their timeout. Lower the rate, or raise --settle"
-        )))
     }
 
     /// Describes a round in which no node has served, with up to two different outcomes.

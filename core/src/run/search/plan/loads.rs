@@ -3,10 +3,11 @@
 //! With few requests, a node acts on old data before new data hides the mistake. With many, requests meet in
 //! the same failover. So the seeds have different loads.
 
-use super::pace::{Cost, MIN_UNIT, to_time_limit};
-use super::{Scenarios, trials};
+use super::Scenarios;
+use super::pace::{Cost, MIN_UNIT, Pace, to_time_limit};
+use super::scenario_trials::ScenarioTrials;
+use super::trials::{Calibration, calibrate};
 use crate::base::time::{Span, Time};
-use crate::run::search::protocol::Protocol;
 use crate::run::search::shrink::times::{set_storm_end, storm_end};
 use crate::run::search::walks::OpenSettings;
 use crate::run::search::walks::size::{set_key, set_rate};
@@ -94,13 +95,22 @@ pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
     }
 }
 
-/// Measures the nodes, and fills the open settings of a scenario. One without a nemesis stays as it is.
-pub(super) fn choose(protocol: &dyn Protocol, given: &Scenario, open: OpenSettings) -> Scenarios {
+/// Measures the nodes, and fills the open settings of their scenario. One without a nemesis stays as it is.
+pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
+    let ScenarioTrials { given, open, .. } = *trials;
     let Some(nemesis) = &given.nemesis else {
         return Scenarios { usual: given.clone(), variants: Vec::new(), open };
     };
 
-    let (pace, cost) = trials::measure(protocol, given, open);
+    let mut pace = Pace::default();
+    let mut cost = Cost::default();
+    if (open.interval || open.rate)
+        && let Some(Calibration { calm, slowest, .. }) = calibrate(given, open, trials)
+    {
+        pace = slowest.map(|(_, pace)| pace).unwrap_or_default();
+        cost = calm.measure_cost();
+    }
+
     let interval = if open.interval { pace.to_unit() } else { nemesis.interval };
     let given_time_limit = if open.time_limit { None } else { find_time_limit(given) };
     let with_load = |load: Load| {

@@ -1,24 +1,18 @@
-//! The runs that show the [pace](super::pace) of a system: one without faults, and longer and longer outages
-//! of its busiest node until there is a failover.
+//! The first runs of every search, which show the [pace](super::pace) of a system: one without faults, and
+//! longer and longer outages of its busiest node until there is a failover.
+//!
+//! This module decides which trial follows. A [`TrialRunner`] makes them, for a hunt or for a test.
 
 use std::ops::Range;
 
 use super::loads::Load;
-use super::pace::{Cost, Pace, RequestLog};
+use super::pace::{Pace, RequestLog};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
-use crate::run::judging::Summary;
-use crate::run::search::protocol::Protocol;
-use crate::run::search::unknown_runs::is_too_small;
 use crate::run::search::walks::OpenSettings;
-use crate::run::search::walks::size::find_rate;
 use crate::scenario::Scenario;
 use crate::sim::fault::scope::FaultScope;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
-use crate::sim::reactive::busiest::BusiestFinder;
-use crate::sim::reactive::steering::Steering;
-use crate::sim::{MultiObserver, Observer, TraceEvent};
-use crate::workload::Verdict;
 
 /// Seconds of requests without faults: in the first run, and before most outages.
 pub const CALM_SECONDS: u64 = 3;
@@ -30,10 +24,6 @@ pub const CALM_LOADS: [Load; 4] = [
     Load { time_limit: Span::from_secs(12), rate: 20.0 },
     Load { time_limit: Span::from_secs(48), rate: 20.0 },
 ];
-
-/// The most requests per second that these runs take from the scenario of a test.
-/// A higher rate was meant for a short run.
-const MAX_KEPT_RATE: f64 = 100.0;
 
 /// Maximum number of requests in a run with an outage.
 const TRIAL_REQUESTS: f64 = 130.0;
@@ -78,25 +68,14 @@ impl Redundancy {
     }
 
     /// Returns whether a longer outage would show no more than this pace.
-    pub fn is_measured(self, pace: Pace) -> bool {
+    fn is_measured(self, pace: Pace) -> bool {
         pace.failover_ns.is_some() || (self == Redundancy::Alone && pace.restart_ns.is_some())
     }
 }
 
-/// A run in which one node is away for a while.
-#[derive(Debug)]
-pub struct OutageRun {
-    /// Its rate applies unless the user has chosen one.
-    pub load: Load,
-    /// Its only fault.
-    pub fault: Fault,
-    /// The time of that fault.
-    pub period: Range<Time>,
-}
-
-/// Returns the runs that take a node away with a fault, the shortest first.
-pub fn list_outage_runs(scenario: &Scenario, fault: &FaultKind, redundancy: Redundancy) -> Vec<OutageRun> {
-    let lengths = match redundancy {
+/// Returns the trials of an outage, the shortest first, each with the time of its fault.
+fn list_outage_trials(scenario: &Scenario, outage: &Outage) -> Vec<(Trial, Range<Time>)> {
+    let lengths = match outage.redundancy {
         Redundancy::Alone => OUTAGES_WITHOUT_PEERS.to_vec(),
         Redundancy::WithPeers if scenario.program.is_some() => OUTAGES_WITH_PEERS.to_vec(),
         Redundancy::WithPeers => [&[SHORT_OUTAGE], &OUTAGES_WITH_PEERS[..]].concat(),
@@ -108,11 +87,11 @@ pub fn list_outage_runs(scenario: &Scenario, fault: &FaultKind, redundancy: Redu
         let lasts = Span::from_secs(during);
         let time_limit = Span::from_secs(before + during + after);
         let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_LOADS[0].rate);
-        runs.push(OutageRun {
-            load: Load { time_limit, rate },
-            fault: Fault { at, lasts: Some(lasts), fault: fault.clone() },
-            period: at..at + lasts,
-        });
+        let fault = Fault { at, lasts: Some(lasts), fault: outage.fault.clone() };
+        runs.push((
+            Trial { load: Load { time_limit, rate }, outage: Some((outage.node, fault)) },
+            at..at + lasts,
+        ));
     }
     runs
 }
@@ -135,79 +114,158 @@ pub fn choose_outage(scope: &FaultScope, node: NodeId, kinds: &[NemesisKind]) ->
     }
 }
 
-/// Makes the runs that the open settings of a scenario need. They have the seed 0, as those of a hunt do.
-pub(super) fn measure(protocol: &dyn Protocol, scenario: &Scenario, open: OpenSettings) -> (Pace, Cost) {
-    if !open.interval && !open.rate {
-        return (Pace::default(), Cost::default());
-    }
+/// A run that measures the nodes.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Trial {
+    /// Its rate applies unless the user has chosen one.
+    pub load: Load,
+    /// The node that it takes away, with the fault that does so.
+    pub outage: Option<(NodeId, Fault)>,
+}
 
-    let mut calm = run_trial(protocol, scenario, open, CALM_LOADS[0], None);
-    for load in &CALM_LOADS[1..] {
-        if is_too_small(&calm.summary) {
-            calm = run_trial(protocol, scenario, open, *load, None);
+impl Trial {
+    /// Returns whether a larger load follows if this one is too little for a verdict.
+    pub fn can_grow(&self) -> bool {
+        self.outage.is_none() && CALM_LOADS.last() != Some(&self.load)
+    }
+}
+
+/// A way to take a node away.
+#[derive(Clone, Debug)]
+pub struct Outage {
+    /// The node.
+    pub node: NodeId,
+    /// The fault that does so.
+    pub fault: FaultKind,
+    /// Whether other nodes can take its place.
+    pub redundancy: Redundancy,
+}
+
+/// What a trial has shown.
+#[derive(Debug)]
+pub struct Observation {
+    /// Its requests.
+    pub log: RequestLog,
+    /// The node with the most messages.
+    pub busiest: NodeId,
+    /// What follows from its verdict.
+    pub end: TrialEnd,
+}
+
+/// What follows from the verdict of a trial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TrialEnd {
+    /// Its measurements can be used.
+    Measured,
+    /// Too few requests have succeeded for a verdict, and the trial [can grow](Trial::can_grow).
+    TooSmall,
+    /// It has failed, so no longer outage follows.
+    Failed,
+}
+
+/// What makes the trials of a search, and counts those that fail.
+pub trait TrialRunner {
+    /// Returns the outages to measure one after another, the most telling first.
+    fn list_outages(&self, busiest: NodeId) -> Vec<Outage>;
+
+    /// Makes a trial. `likely` are those that may follow. Returns `None` if the search ends here.
+    fn run(&mut self, trial: &Trial, likely: &[Trial]) -> Option<Observation>;
+}
+
+/// What the trials have shown.
+#[derive(Debug)]
+pub struct Calibration {
+    /// The load of the last run without faults.
+    pub calm_load: Load,
+    /// The requests of that run.
+    pub calm: RequestLog,
+    /// The outage from which the system took longest to recover.
+    pub slowest: Option<(Outage, Pace)>,
+}
+
+/// Makes the first runs of a search. Returns `None` if the search ends in one of them.
+pub fn calibrate(
+    scenario: &Scenario,
+    open: OpenSettings,
+    runner: &mut dyn TrialRunner,
+) -> Option<Calibration> {
+    // The busiest node is not known yet, but it only changes the order of the outages.
+    let first_node = scenario.members().iter().next().unwrap_or(NodeId(0));
+    let likely = list_first_trials(scenario, &runner.list_outages(first_node));
+
+    let mut loads = CALM_LOADS.to_vec();
+    if !open.rate {
+        loads.dedup_by_key(|load| load.time_limit);
+    }
+    for load in loads {
+        let Observation { log, busiest, end } = runner.run(&Trial { load, outage: None }, &likely)?;
+        if end != TrialEnd::TooSmall {
+            let outages = runner.list_outages(busiest);
+            let mut calibration = Calibration { calm_load: load, calm: log, slowest: None };
+            calibration.measure_outages(scenario, &outages, runner)?;
+            return Some(calibration);
         }
     }
+    unreachable!("the last load cannot grow")
+}
 
-    let mut pace = Pace::default();
-    let kinds = scenario.nemesis.as_ref().map(|nemesis| nemesis.kinds_to_mix()).unwrap_or_default();
-    if open.interval
-        && calm.summary.verdict != Verdict::Fail
-        && let Some(fault) = choose_outage(&FaultScope::all(&scenario.members()), calm.busiest, &kinds)
-    {
-        let redundancy = Redundancy::among(scenario.nodes as usize);
-        for OutageRun { load, fault, period } in list_outage_runs(scenario, &fault, redundancy) {
-            let EndedTrial { log, summary, .. } = run_trial(protocol, scenario, open, load, Some(fault));
-            pace = log.measure(calm.busiest, &period);
-            if summary.verdict == Verdict::Fail || !log.has_requests() || redundancy.is_measured(pace) {
+impl Calibration {
+    /// Takes nodes away in turn. Returns `None` if the search ends here.
+    fn measure_outages(
+        &mut self,
+        scenario: &Scenario,
+        outages: &[Outage],
+        runner: &mut dyn TrialRunner,
+    ) -> Option<()> {
+        for (index, outage) in outages.iter().enumerate() {
+            let likely = list_first_trials(scenario, &outages[index + 1..]);
+            let MeasuredOutage { pace, is_noticed, has_failed } =
+                measure_outage(scenario, outage, &likely, runner)?;
+
+            // A later node may be a proxy, whose restart says nothing about a failover behind it.
+            let is_conclusive = is_noticed && (self.slowest.is_none() || pace.failover_ns.is_some());
+            if self.slowest.as_ref().is_none_or(|(_, slowest)| pace.to_unit() > slowest.to_unit()) {
+                self.slowest = Some((outage.clone(), pace));
+            }
+            if has_failed || is_conclusive {
                 break;
             }
         }
+        Some(())
     }
-    (pace, calm.log.measure_cost())
 }
 
-struct EndedTrial {
-    log: RequestLog,
-    busiest: NodeId,
-    summary: Summary,
+/// What the outage of one node has shown.
+#[derive(Default)]
+struct MeasuredOutage {
+    pace: Pace,
+    /// Whether it has made a difference to requests. Otherwise the pace says nothing about the system.
+    is_noticed: bool,
+    has_failed: bool,
 }
 
-/// Runs the nodes of a scenario with a drawn load, and without its own faults.
-fn run_trial(
-    protocol: &dyn Protocol,
-    given: &Scenario,
-    open: OpenSettings,
-    load: Load,
-    fault: Option<Fault>,
-) -> EndedTrial {
-    let mut scenario = Scenario {
-        seed: 0,
-        nemesis: None,
-        operations: None,
-        faults: fault.into_iter().collect(),
-        deviations: Vec::new(),
-        ..given.clone()
-    };
-    let is_costly = find_rate(given).is_some_and(|rate| rate > MAX_KEPT_RATE);
-    load.apply(&mut scenario, OpenSettings { time_limit: true, rate: open.rate || is_costly, ..open });
-
-    let mut log = RequestLog::default();
-    let mut finder =
-        BusiestFinder::new(scenario.nodes, scenario.members().iter().next().unwrap_or(NodeId(0)));
-    let mut messages = MessageObserver(&mut finder);
-    let mut observers = MultiObserver(vec![&mut log, &mut messages]);
-    let summary = protocol.run_steered(&scenario, &Steering::default(), &mut observers);
-    EndedTrial { log, busiest: finder.busiest(), summary }
+/// Takes a node away for longer and longer, until there is a failover.
+fn measure_outage(
+    scenario: &Scenario,
+    outage: &Outage,
+    likely: &[Trial],
+    runner: &mut dyn TrialRunner,
+) -> Option<MeasuredOutage> {
+    let mut measured = MeasuredOutage::default();
+    for (trial, period) in list_outage_trials(scenario, outage) {
+        let Observation { log, end, .. } = runner.run(&trial, likely)?;
+        measured.pace = log.measure(outage.node, &period);
+        measured.is_noticed |=
+            measured.pace.failover_ns.is_none() || log.has_disturbance(outage.node, &period);
+        measured.has_failed = end == TrialEnd::Failed;
+        if measured.has_failed || !log.has_requests() || outage.redundancy.is_measured(measured.pace) {
+            break;
+        }
+    }
+    Some(measured)
 }
 
-struct MessageObserver<'a>(&'a mut BusiestFinder);
-
-impl Observer for MessageObserver<'_> {
-    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
-        self.0.see(event);
-    }
-
-    fn wants_logs(&self) -> bool {
-        false
-    }
+/// Returns the shortest trial of each outage.
+fn list_first_trials(scenario: &Scenario, outages: &[Outage]) -> Vec<Trial> {
+    outages.iter().map(|outage| list_outage_trials(scenario, outage).swap_remove(0).0).collect()
 }

@@ -10,7 +10,7 @@ use crate::run::search::protocol::Protocol;
 use crate::run::search::shrink::times::storm_end;
 use crate::run::search::shrink::without_faults;
 use crate::run::search::walks::size::set_rate;
-use crate::scenario::Scenario;
+use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::FaultKind;
 
 /// How long the added load lasts, in seconds. It outlasts a slow election.
@@ -33,7 +33,10 @@ pub(super) fn append(protocol: &dyn Protocol, saved: &Scenario) -> Option<Scenar
     let mut calm = Scenario { operations: None, ..without_faults(&longer) };
     set_rate(&mut calm, MAX_REQUESTS as f64 / SECONDS as f64);
     let mut drawn = explicit(protocol, &calm).operations?;
-    drawn.retain(|operation| operation.at > end);
+    // The judge may need each value to be sent only once.
+    let is_saved =
+        |drawn: &ExplicitOperation| saved.operations.iter().flatten().any(|old| old.request == drawn.request);
+    drawn.retain(|operation| operation.at > end && !is_saved(operation));
     drawn.truncate(MAX_REQUESTS);
 
     longer.operations.get_or_insert_default().extend(drawn);

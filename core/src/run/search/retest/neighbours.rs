@@ -20,6 +20,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
+use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
 use crate::run::judging::summary::identify_failure;
 use crate::run::judging::warnings::{WarningKind, WarningTopic};
 use crate::run::search::protocol::Protocol;
@@ -226,6 +227,8 @@ struct Search<'a> {
     keep_going: &'a mut dyn FnMut(&Trial, RunCount) -> bool,
     is_stopped: bool,
     best: Trial,
+    /// The scenario of the first run that has too few answers to show a fix.
+    unserved: Option<Scenario>,
     has_untried_steps: bool,
     found: &'a FoundRun,
     /// The identity of the only failure that counts. With `None`, any does.
@@ -258,6 +261,7 @@ impl<'a> Search<'a> {
             keep_going,
             is_stopped: false,
             known: IndexSet::from_iter([stable_hash(&first.scenario)]),
+            unserved: first.lacks_answers().then(|| first.scenario.clone()),
             best: first,
             has_untried_steps: false,
             found,
@@ -333,16 +337,16 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Gives the judge of Rust nodes more requests, if no run so far has had a verdict.
+    /// Adds requests after the faults, if runs in which those took effect have had too few answers.
     /// Returns that run.
     fn try_later_load(&mut self) -> Option<Trial> {
-        let Trial { scenario, summary, .. } = &self.best;
-        if summary.verdict != Verdict::Unknown || scenario.program.is_some() || self.max_runs == 0 {
+        let unserved = self.unserved.take()?;
+        if self.best.verdict > TrialVerdict::NoAnswer || unserved.system.is_some() || self.max_runs == 0 {
             return None;
         }
 
         // A drawn request may repeat a value that must be unique, so a failure would prove nothing.
-        let trial = Trial::run(self.protocol, later_load::append(self.protocol, scenario)?);
+        let trial = Trial::run(self.protocol, later_load::append(self.protocol, &unserved)?);
         if trial.summary.verdict == Verdict::Pass {
             self.count(&trial);
         }
@@ -379,8 +383,15 @@ impl<'a> Search<'a> {
         let count = self.to_count();
         self.is_stopped |= !(self.keep_going)(trial, count);
 
+        if self.unserved.is_none() && trial.lacks_answers() {
+            self.unserved = Some(trial.scenario.clone());
+        }
+
+        // A run that misses its faults does not show that those of the file have no effect.
         let verdict = weigh(trial, self.found, self.sought);
-        if verdict > self.best.verdict {
+        let hides_effect = verdict == TrialVerdict::NoEffect
+            && fault_coverage(&self.best.summary, &self.best.scenario) == FaultCoverage::SomeTookEffect;
+        if verdict > self.best.verdict && !hides_effect {
             self.best = Trial { verdict, ..trial.clone() };
         } else if verdict == TrialVerdict::Pass {
             drop_covered_warnings(&mut self.best.summary, &trial.summary);

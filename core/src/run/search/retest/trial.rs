@@ -129,6 +129,11 @@ impl Trial {
         Trial::new(protocol, scenario, run)
     }
 
+    /// Returns whether further requests after its faults could make it show more.
+    pub(super) fn lacks_answers(&self) -> bool {
+        self.summary.verdict == Verdict::Unknown || self.verdict == TrialVerdict::NoAnswer
+    }
+
     /// Judges the run of a scenario that lists its requests and faults.
     pub(crate) fn new(protocol: &dyn Protocol, scenario: Scenario, run: AnsweredRun) -> Trial {
         let AnsweredRun { summary, lacks_load, answers } = run;

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
+use rumormill_node::internal::files::has_files;
 use rumormill_node::internal::{AmbientKind, take_wall_clock_read};
 
 use super::{Screening, Walk, Walker};
@@ -29,7 +30,7 @@ use crate::sim::script::scale;
 use crate::sim::stepping::{HandledStep, Stepper};
 use crate::sim::{Setup, WhenBusy};
 use crate::workload::citation::{CitationLog, WithCitations};
-use crate::workload::forgiven::Forgiven;
+use crate::workload::forgiven::{Forgivable, Forgiven};
 use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, RunContext, Verdict, Workload};
 
 /// The time before the first final reads, in units. It grows by the factor for as long as they look wrong.
@@ -186,6 +187,10 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             Err(_) => Verdict::Fail,
         };
         lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
+        let sim = &run.stepped.cluster.sim;
+        let awaits_power_loss = const { has_files::<N>() } && !sim.list_postponed_power_losses().is_empty();
+        run.forgiven.add(Forgivable::Exit, sim.count_exits());
+
         let verdict = run.stepped.cluster.check_destructors(verdict);
         Screening {
             verdict,
@@ -193,6 +198,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             forgiven: run.forgiven,
             silent_count: run.silent_count,
             has_read_wall_clock: run.stepped.has_read_wall_clock(),
+            awaits_power_loss,
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 use std::panic::Location;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use proptest::prelude::RngExt as _;
@@ -10,7 +11,7 @@ use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
 
-use super::verdicts::{JudgedCase, StormVerdict, Tally};
+use super::verdicts::{JudgedCase, StormVerdict};
 use super::{Storm, Storms};
 use crate::base::text::{format_count, printable};
 use crate::base::thread_pool::{core_count, lock, run_in_order, run_on_worker};
@@ -49,7 +50,8 @@ impl Storms {
     /// ```
     ///
     /// Each test tries new seeds, unless the variable `PROPTEST_RNG_SEED` fixes them. The variable
-    /// `PROPTEST_CASES` replaces the budget. A pass prints one line on what was tried and left out.
+    /// `PROPTEST_CASES` replaces the budget. A pass prints what was tried and left out, the warnings of its
+    /// runs, and what they were forgiven.
     ///
     /// # Panics
     /// - If a run fails. It is shrunk, which may take longer than the budget, and saved in `failures/`, where
@@ -63,7 +65,7 @@ impl Storms {
         assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
 
         let failure = run_on_worker(|| {
-            let case = self.search_cycle(None, budget)?;
+            let case = self.count_trials().or_else(|| self.search_cycle(None, budget))?;
             let mut tree = self.to_tree(case);
             tree.simplify();
             Some(FailureMessage { test: None, ..tree.current().describe() })
@@ -114,8 +116,10 @@ impl Storms {
             Budget::Seconds(seconds) => started_at.elapsed() < Duration::from_secs(seconds.into()),
         };
 
+        let case_count = AtomicU64::new(0);
         let mut count = |mut case: JudgedCase| {
-            lock(&self.tally).add(&mut case);
+            case_count.fetch_add(1, Ordering::Relaxed);
+            lock(&self.cases).add(&mut case);
             if case.ends_test() {
                 return ControlFlow::Break(case);
             }
@@ -130,28 +134,27 @@ impl Storms {
         let seeds = (first_seed..).take_while(is_in_budget);
         let run = |(): &mut (), seed| Some(self.run_seed(seed));
         let mut ending = run_in_order(seeds, &mut vec![(); jobs], run, &mut count);
-        while ending.is_none() && !lock(&self.tally).may_pass() {
-            let seed = first_seed + lock(&self.tally).cases.runs;
+        while ending.is_none() && !lock(&self.cases).may_pass() {
+            let seed = first_seed + case_count.load(Ordering::Relaxed);
             ending = run_in_order(seed..seed + FURTHER_CASES, &mut vec![(); jobs], run, &mut count);
         }
         ending
     }
 
-    /// Says in one line what a test that has passed has tried, and what it has left out.
+    /// Says in one line what a test that has passed has tried and left out. Its warnings follow.
     fn describe_pass(&self) -> String {
-        let Tally { cases, walk_count } = *lock(&self.tally);
+        let cases = lock(&self.cases);
         let name = printable(&self.template.scenario.name);
-        let mut text = format!("`{name}` passed {}", format_count(cases.runs, "case"));
-        text += &format!(" with {}", format_count(walk_count, "walk"));
+        let mut text = format!("`{name}` passed {}", format_count(cases.tally.runs, "case"));
+        text += &format!(" with {}", format_count(cases.walk_count, "walk"));
 
-        let unknown_count = cases.by_faults + cases.others;
-        if unknown_count > 0 {
-            text += &format!(", but {} had no verdict", format_count(unknown_count, "case"));
+        if cases.tally.unknown > 0 {
+            text += &format!(", but {} had no verdict", format_count(cases.tally.unknown, "case"));
         }
         if let Some(omissions) = self.describe_omissions() {
             text += &format!("; it does not try {omissions}");
         }
-        text
+        text + &cases.describe_caveats()
     }
 }
 
@@ -186,7 +189,8 @@ mod tests {
                 let storms = to_storms(anti_entropy);
                 let failure =
                     storms.search(700, Budget::Cases(6), jobs).map(|case| case.scenario.to_concise_json());
-                (failure, *lock(&storms.tally))
+                let cases = lock(&storms.cases);
+                (failure, cases.tally.clone(), cases.walk_count)
             });
             assert_eq!(alone.0.is_some(), fails);
             assert_eq!(alone, together);

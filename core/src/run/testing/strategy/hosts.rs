@@ -3,18 +3,23 @@
 
 use super::verdicts::StormVerdict;
 use super::{Budget, Storms};
-use crate::base::thread_pool::run_on_worker;
+use crate::base::text::printable;
+use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
 use crate::run::search::explicit::{ExplicitRecorder, explicit};
 use crate::run::search::finding::Finding;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::role_names::show_role_names;
 use crate::run::search::shrink::search::Search;
 use crate::run::search::walks::FailingWalk;
+use crate::run::testing::notes::describe_caveats;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
-use crate::run::testing::test_failure::{explain, to_text};
+use crate::run::testing::test_failure::{draw, explain, to_text};
 use crate::scenario::Scenario;
 use crate::scenario::file::FoundRun;
+use crate::watch::selection::Focus;
 use crate::workload::Verdict;
 
 /// How a search has ended.
@@ -56,17 +61,52 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
     })
 }
 
-/// Searches on all cores, with a plan for these scenarios. Without a `cycle` it tries new seeds.
-pub fn search(storms: Storms, scenarios: Scenarios, budget: Budget, cycle: Option<u32>) -> SearchEnd {
-    let plan = Plan::from_scenarios(storms.template.protocol, scenarios).into();
-    let Some(case) = Storms { plan, ..storms.once() }.search_cycle(cycle, budget) else {
-        return SearchEnd::Pass;
-    };
+/// The search of one test.
+#[derive(Debug)]
+pub struct HostSearch(Storms);
 
-    if case.verdict == StormVerdict::Fails {
-        SearchEnd::Fail(Box::new(FailingRun { scenario: case.scenario, walk: case.failing_walk }))
-    } else {
-        SearchEnd::TooFewVerdicts(Box::new(case.scenario))
+impl HostSearch {
+    /// Prepares a search of these scenarios. `draw_calm` gets the usual one and the seed of a case, and
+    /// returns a run without faults that the case also makes.
+    pub fn new(
+        storms: Storms,
+        scenarios: Scenarios,
+        draw_calm: fn(&Scenario, u64) -> Scenario,
+    ) -> HostSearch {
+        let plan = Plan::from_scenarios(storms.template.protocol, scenarios).into();
+        HostSearch(Storms { plan, draw_calm: Some(draw_calm), ..storms.once() })
+    }
+
+    /// Makes one run before the search, and returns it if it fails.
+    pub fn try_run(&self, scenario: Scenario) -> Option<FailingRun> {
+        let case = self.0.run_once(scenario);
+        case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
+    }
+
+    /// Searches on all cores, from the first seed of a cycle on.
+    pub fn run(&self, budget: Budget, cycle: u32) -> SearchEnd {
+        let Some(case) = self.0.search_cycle(Some(cycle), budget) else { return SearchEnd::Pass };
+        if case.verdict == StormVerdict::Fails {
+            SearchEnd::Fail(Box::new(FailingRun { scenario: case.scenario, walk: case.failing_walk }))
+        } else {
+            SearchEnd::TooFewVerdicts(Box::new(case.scenario))
+        }
+    }
+
+    /// Returns the number of whole runs and walks so far.
+    pub fn count_runs(&self) -> u64 {
+        let cases = lock(&self.0.cases);
+        cases.tally.runs + cases.walk_count
+    }
+
+    /// Returns the lines with the warnings of the runs, the `others`, and what was forgiven.
+    pub fn describe_caveats(&self, others: &[String]) -> String {
+        describe_caveats(&lock(&self.0.cases).tally, "case", others)
+    }
+
+    /// Returns the first run that was forgiven a late error.
+    pub fn find_late_error(&self) -> Option<Scenario> {
+        lock(&self.0.cases).late_error.clone()
     }
 }
 
@@ -75,21 +115,32 @@ impl FailingRun {
     /// Returns `None` if it does not fail again.
     pub fn report(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<String> {
         let original = explicit(protocol, &self.scenario);
+        let (smallest, summary) = self.shrink(protocol, keep_going)?;
+        let file = Finding::new(protocol, &original, &smallest, &summary, &FoundRun::default()).file;
+        Some(explain(protocol, &smallest, &summary) + &to_text(&file).save_for_hosts(&smallest.name))
+    }
+
+    /// Like [`report`](FailingRun::report), but returns only the problem and the diagram, and saves nothing.
+    pub fn illustrate(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<String> {
+        let (smallest, summary) = self.shrink(protocol, keep_going)?;
+        let _names = show_role_names(protocol, &smallest);
+        let (diagram, _) = draw(protocol, &smallest, &Focus::new(summary.evidence(), &summary.problems));
+        Some(format!("{}.\n\n{diagram}", printable(&summary.problems.first()?.text)))
+    }
+
+    fn shrink(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<(Scenario, Summary)> {
         let shorter = self.walk.as_ref().and_then(|walk| walk.shorten(protocol, keep_going));
-        let failing = shorter.map_or_else(|| original.clone(), |shorter| explicit(protocol, &shorter));
+        let failing = explicit(protocol, shorter.as_ref().unwrap_or(&self.scenario));
         let summary = protocol.run_without_digest(&failing);
         if summary.verdict != Verdict::Fail {
             return None;
         }
 
         let listed = ExplicitRecorder::new(protocol, &failing).finish(&failing, None);
-        let (smallest, summary) = match Search::new(protocol).run(&listed, &summary, &mut |_| keep_going()) {
+        Some(match Search::new(protocol).run(&listed, &summary, &mut |_| keep_going()) {
             Ok(shrunk) => (shrunk.scenario, shrunk.summary),
             Err(_) => (failing, summary),
-        };
-
-        let file = Finding::new(protocol, &original, &smallest, &summary, &FoundRun::default()).file;
-        Some(explain(protocol, &smallest, &summary) + &to_text(&file).save_for_hosts(&smallest.name))
+        })
     }
 }
 

@@ -4,14 +4,22 @@
 //! with enough verdicts.
 
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::judging::summary::count_forgiven;
+use crate::run::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::plan::{Case, Plan, run_scripts};
 use crate::run::search::protocol::Protocol;
-use crate::run::search::unknown_runs::{UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small};
+use crate::run::search::tally::{CountedRun, Tally};
+use crate::run::search::unknown_runs::{
+    UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small, lacks_drawn_faults,
+};
 use crate::run::search::walks::FailingWalk;
+use crate::run::testing::notes::{describe_caveats, print_note, reword_for_test};
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
 use crate::workload::Verdict;
+use crate::workload::forgiven::{Forgivable, Forgiven};
 
 /// Minimum number of storms from which a test concludes that their faults leave too few verdicts.
 /// If they leave none in a fifth of all storms, about one test in 100,000 does so by chance.
@@ -36,33 +44,109 @@ pub(super) struct JudgedCase {
     pub(super) scenario: Scenario,
     pub(super) verdict: StormVerdict,
     pub(super) failing_walk: Option<FailingWalk>,
+    /// The number of further runs that it stands for.
     walk_count: u64,
+    warnings: Vec<WarningGroup>,
+    forgiven: Forgiven,
+    /// Whether its own run was forgiven a late error.
+    has_late_error: bool,
 }
 
 impl JudgedCase {
     /// Runs a seed of the plan for the `given` scenario.
     pub(super) fn run(protocol: &dyn Protocol, plan: &Plan, given: &Scenario, seed: u64) -> JudgedCase {
         let _quiet = QuietThread::begin();
-        let Case { mut scenario, scripts, walk_count, failing_walk, .. } = plan.draw(seed);
+        let Case {
+            strategy,
+            mut scenario,
+            scripts,
+            drawn_count,
+            walk_count,
+            forgiven,
+            failing_walk,
+            unclaimed_outage,
+        } = plan.draw(seed);
+        let listed_count = scenario.faults.len();
         let mut summary = run_scripts(protocol, &mut scenario, scripts);
-        if is_too_small(&summary) {
+        let mut addition = strategy.to_addition(drawn_count + scenario.faults.len() - listed_count);
+
+        // What the nodes did in a run that is too small may still point to a bug.
+        let mut earlier_warnings = Vec::new();
+        if is_too_small(&summary) || lacks_drawn_faults(&scenario, &summary) {
+            earlier_warnings = list_counted_in_search(&scenario, &summary, Addition::Walk);
             scenario = plan.draw_largest(seed).scenario;
             summary = protocol.run_for(&scenario, &[]);
+            addition = Addition::Faults(0);
         }
+
+        let mut case = JudgedCase::new(protocol, scenario, &summary, addition);
+        let draws_wipes = given.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
+        if draws_wipes && is_lost_to_wipes(protocol, &case.scenario, &summary) {
+            case.verdict = StormVerdict::Unknown(UnknownCause::Faults);
+            case.forgiven.add(Forgivable::TotalLoss, 1);
+        }
+
+        // A test of hosts has no way to claim that it survives the loss of one.
+        if let Some(outage) = unclaimed_outage
+            && case.verdict == StormVerdict::Passes
+            && !given.is_of_hosts()
+        {
+            case.warnings
+                .extend(outage.warn_unless_survived(protocol, "write \"tolerates\": 1 in the scenario"));
+        }
+
+        case.add_warnings(earlier_warnings);
+        case.forgiven.merge(forgiven);
+        JudgedCase { failing_walk, walk_count, ..case }
+    }
+
+    /// Returns the case that consists of one run.
+    pub(super) fn new(
+        protocol: &dyn Protocol,
+        mut scenario: Scenario,
+        summary: &Summary,
+        addition: Addition,
+    ) -> JudgedCase {
+        let _quiet = QuietThread::begin();
+        let mut warnings = list_counted_in_search(&scenario, summary, addition);
+        reword_for_test(&mut warnings);
+
         if summary.verdict != Verdict::Pass {
             scenario = explicit_schedule(protocol, &scenario);
         }
-
-        let draws_wipes = given.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
         let verdict = match summary.verdict {
             Verdict::Pass => StormVerdict::Passes,
-            Verdict::Fail if draws_wipes && is_lost_to_wipes(protocol, &scenario, &summary) => {
-                StormVerdict::Unknown(UnknownCause::Faults)
-            }
             Verdict::Fail => StormVerdict::Fails,
-            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::find(protocol, &scenario, &summary)),
+            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::find(protocol, &scenario, summary)),
         };
-        JudgedCase { scenario, verdict, failing_walk, walk_count }
+
+        let forgiven = count_forgiven(summary);
+        let has_late_error = forgiven.count(Forgivable::LateError) > 0;
+        JudgedCase {
+            scenario,
+            verdict,
+            failing_walk: None,
+            walk_count: 0,
+            warnings,
+            forgiven,
+            has_late_error,
+        }
+    }
+
+    /// Adds a run that does not count as a case of its own. If that fails, it replaces this one.
+    pub(super) fn absorb(&mut self, other: JudgedCase) {
+        if other.verdict == StormVerdict::Fails {
+            *self = other;
+            return;
+        }
+        self.walk_count += 1;
+        self.forgiven.merge(other.forgiven);
+        self.add_warnings(other.warnings);
+    }
+
+    fn add_warnings(&mut self, mut warnings: Vec<WarningGroup>) {
+        warnings.retain(|warning| self.warnings.iter().all(|known| known.kind != warning.kind));
+        self.warnings.extend(warnings);
     }
 
     /// Returns whether the test fails because of it.
@@ -72,37 +156,65 @@ impl JudgedCase {
 }
 
 /// The cases of a test so far.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Tally {
-    pub(super) cases: UnknownCount,
+#[derive(Debug, Default)]
+pub(super) struct Cases {
+    pub(super) tally: Tally,
     pub(super) walk_count: u64,
+    /// The warning that two runs with one seed have sent other bytes.
+    pub(super) other_bytes: Option<String>,
+    /// The first run that was forgiven a late error.
+    pub(super) late_error: Option<Scenario>,
+    /// The name of a test whose end only the end of its strategy shows. Its warnings are printed then.
+    pub(super) unreported_name: Option<String>,
 }
 
-impl Tally {
+impl Cases {
     /// Counts a case. If it shows that too few have a verdict, its verdict then says so.
     pub(super) fn add(&mut self, case: &mut JudgedCase) {
-        let count = &mut self.cases;
-        count.runs += 1;
-        self.walk_count += case.walk_count;
-        let StormVerdict::Unknown(cause) = case.verdict else { return };
-
-        let is_conclusive = match cause {
-            UnknownCause::Faults => {
-                count.by_faults += 1;
-                count.runs >= MIN_STORMS
-            }
-            UnknownCause::Other => {
-                count.others += 1;
-                count.others >= MIN_OTHER_UNKNOWNS
+        let (verdict, unknown_cause) = match case.verdict {
+            StormVerdict::Passes => (Verdict::Pass, UnknownCause::Other),
+            StormVerdict::Fails => (Verdict::Fail, UnknownCause::Other),
+            StormVerdict::Unknown(cause) | StormVerdict::TooFewVerdicts(_, cause) => {
+                (Verdict::Unknown, cause)
             }
         };
-        if is_conclusive && count.has_too_many(cause) {
+        let JudgedCase { ref warnings, forgiven, .. } = *case;
+        self.tally.add(CountedRun { verdict, unknown_cause, unknown_text: "", warnings, forgiven });
+        self.walk_count += case.walk_count;
+        if case.has_late_error {
+            self.late_error.get_or_insert_with(|| case.scenario.clone());
+        }
+
+        let count = self.tally.count_unknown();
+        let is_conclusive = match unknown_cause {
+            UnknownCause::Faults => count.runs >= MIN_STORMS,
+            UnknownCause::Other => count.others >= MIN_OTHER_UNKNOWNS,
+        };
+        if verdict == Verdict::Unknown && is_conclusive && count.has_too_many(unknown_cause) {
             // A property that accepts this storm goes on, and must get storms with verdicts again.
-            case.verdict = StormVerdict::TooFewVerdicts(std::mem::take(count), cause);
+            case.verdict = StormVerdict::TooFewVerdicts(count, unknown_cause);
+            self.tally = Tally::default();
         }
     }
 
-    pub(super) fn may_pass(self) -> bool {
-        self.cases.runs > 0 && self.cases.find_excess().is_none()
+    pub(super) fn may_pass(&self) -> bool {
+        self.tally.runs > 0 && self.tally.count_unknown().find_excess().is_none()
+    }
+
+    /// Returns the lines with the warnings, and with what was forgiven.
+    pub(super) fn describe_caveats(&self) -> String {
+        describe_caveats(&self.tally, "case", self.other_bytes.as_slice())
+    }
+}
+
+impl Drop for Cases {
+    fn drop(&mut self) {
+        let caveats = self.describe_caveats();
+        if let Some(name) = &self.unreported_name
+            && !caveats.is_empty()
+            && !std::thread::panicking()
+        {
+            print_note(&format!("the property test of `{name}` has ended{caveats}"));
+        }
     }
 }

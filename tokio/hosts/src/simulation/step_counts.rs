@@ -12,32 +12,31 @@ const MIN_RUNS: u64 = 50;
 
 /// The counts of one run, or of many. The steps after the faults are not included.
 #[derive(Default)]
-pub(super) struct Tally {
-    pub(super) run_count: u64,
+pub(super) struct StepCounts {
     /// By the names of the role and the step.
-    steps: BTreeMap<(&'static str, &'static str), StepCounts>,
+    steps: BTreeMap<(&'static str, &'static str), Outcomes>,
     pub(super) write_count: u64,
     pub(super) read_count: u64,
     /// The reads that have found a value.
     pub(super) hit_count: u64,
+    /// How often a `main` has failed, and was started again.
     pub(super) restart_count: u64,
 }
 
 #[derive(Default)]
-pub(super) struct StepCounts {
+pub(super) struct Outcomes {
     pub(super) successes: u64,
     pub(super) unknowns: u64,
     runs: u64,
     runs_with_success: u64,
 }
 
-impl Tally {
-    pub(super) fn counts_of(&mut self, role: &'static str, step: &'static str) -> &mut StepCounts {
+impl StepCounts {
+    pub(super) fn counts_of(&mut self, role: &'static str, step: &'static str) -> &mut Outcomes {
         self.steps.entry((role, step)).or_default()
     }
 
-    pub(super) fn add_run(&mut self, run: &Tally) {
-        self.run_count += 1;
+    pub(super) fn add_run(&mut self, run: &StepCounts) {
         self.write_count += run.write_count;
         self.read_count += run.read_count;
         self.hit_count += run.hit_count;
@@ -54,7 +53,7 @@ impl Tally {
 
     /// Returns why these runs prove nothing, if so.
     pub(super) fn find_lack(&self) -> Option<String> {
-        for ((role, step), &StepCounts { runs, runs_with_success, .. }) in &self.steps {
+        for ((role, step), &Outcomes { runs, runs_with_success, .. }) in &self.steps {
             if runs >= MIN_RUNS && runs_with_success * RUNS_PER_SUCCESS < runs {
                 return Some(format!(
                     "the step `{step}` of `{role}` succeeded in only {runs_with_success} of the {runs} runs \
@@ -72,14 +71,13 @@ impl Tally {
 
     /// Forgets the runs so far, except for their calls on registers.
     pub(super) fn forget_steps(&mut self) {
-        self.run_count = 0;
         self.restart_count = 0;
         self.steps.clear();
     }
 
-    /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
+    /// Returns a text such as "; `get` of `app`: 950 ok, 41 unknown".
     pub(super) fn describe(&self) -> String {
-        let mut text = format_count(self.run_count, "run");
+        let mut text = String::new();
         for ((role, step), counts) in &self.steps {
             text += &format!("; `{step}` of `{role}`: {} ok, {} unknown", counts.successes, counts.unknowns);
         }
