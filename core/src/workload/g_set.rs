@@ -110,16 +110,15 @@ mod tests {
     use test_size::choose_size;
 
     use super::*;
-    use crate::base::id::NodeId;
     use crate::base::rng::Stream;
-    use crate::base::time::{Span, Time};
+    use crate::base::time::Span;
     use crate::workload::set_full::tests::{SetRequest, story};
     use crate::workload::{EventCollector as _, Metric, Outcome, Phase};
 
     type Entry = crate::workload::Entry<SetRequest, ValueList>;
 
-    /// Judges a story as a g-set history, with these crashes.
-    fn judge_story(nodes: u32, text: &str, crashes: &[(NodeId, Time)]) -> Judged<Figures> {
+    /// Judges a story as a g-set history.
+    fn judge_story(nodes: u32, text: &str) -> Judged<Figures> {
         let members = Members::all(nodes);
         let story = story(text);
         let history = story.history(
@@ -128,17 +127,17 @@ mod tests {
         );
 
         let mut log = GSet::witness(&members);
+        log.leave_out(&story.gone_nodes());
         for (time, node, value) in &story.holders {
             log.see(*time, *node, &Event::Delivered { value: value.clone(), hops: 0 });
         }
 
-        let run_context = RunContext { crashes, ..story.run_context(&members) };
-        GSet::judge(&history, &log, &run_context)
+        GSet::judge(&history, &log, &story.run_context(&members))
     }
 
     /// Returns Maelstrom's verdict, the strict verdict, and the problems of a story.
     fn verdicts(nodes: u32, text: &str) -> (Verdict, Verdict, Vec<String>) {
-        let judged = judge_story(nodes, text, &[]);
+        let judged = judge_story(nodes, text);
         (judged.maelstrom, judged.strict, judged.problems.into_iter().map(|problem| problem.text).collect())
     }
 
@@ -350,6 +349,50 @@ mod tests {
         assert_eq!(verdict_if_missing(between), Verdict::Fail, "it was acknowledged after the wipe");
     }
 
+    /// Returns the strict verdict if n0 shows value 1 and is gone at 10 s, and then n1 and n2 lack the value.
+    /// The add of the value ends with `outcome`.
+    fn verdict_after_departure(outcome: &str, events: &str) -> Verdict {
+        let story = format!(
+            "10ms add 1 n0 {outcome}
+             20ms add 2 n1 ok 22ms
+             6s read n0 ok 6s [1]
+             {events}
+             10s gone n0
+             30s read n1 ok 30s [2] final
+             30s read n2 ok 30s [2] final"
+        );
+        verdicts(3, &story).1
+    }
+
+    #[test]
+    fn a_gone_node_excuses_a_loss_only_if_every_other_holder_went_down() {
+        let everywhere = "11ms has 1 n0\n 1s has 1 n1\n 2s has 1 n2";
+        for (holders, outages, expected) in [
+            ("11ms has 1 n0", "", Verdict::Pass),
+            ("11ms has 1 n0\n 1s has 1 n1", "15s crash n1", Verdict::Pass),
+            (everywhere, "15s crash n1\n 16s wipe n2", Verdict::Pass),
+            (everywhere, "", Verdict::Fail),
+            (everywhere, "15s crash n2", Verdict::Fail),
+            (everywhere, "500ms crash n1\n 15s crash n2", Verdict::Fail),
+            ("11ms has 1 n0\n 1s has 1 n1", "15s crash n2", Verdict::Fail),
+            ("11ms has 1 n1\n 12ms has 1 n0", "", Verdict::Fail),
+            ("11ms has 1 n1\n 12ms has 1 n0", "15s crash n1", Verdict::Pass),
+        ] {
+            for outcome in ["ok 12ms", "info 5.01s"] {
+                let events = format!("{holders}\n{outages}");
+                assert_eq!(verdict_after_departure(outcome, &events), expected, "{outcome}: {events}");
+            }
+        }
+    }
+
+    /// n1 may have forwarded its read to n0.
+    #[test]
+    fn only_an_event_proves_that_a_survivor_had_the_value_of_a_gone_node() {
+        let read = "7s read n1 ok 7s [1]";
+        assert_eq!(verdict_after_departure("ok 12ms", read), Verdict::Pass);
+        assert_eq!(verdict_after_departure("ok 12ms", &format!("1s has 1 n1\n {read}")), Verdict::Fail);
+    }
+
     #[test]
     fn an_add_that_was_not_acknowledged_may_be_missing() {
         for outcome in ["info 5.02s", "fail 21ms", "open 20ms"] {
@@ -373,7 +416,7 @@ mod tests {
     #[test]
     fn latencies_use_the_times_of_the_history() {
         let latency = |text: &str| {
-            let metrics = judge_story(1, text, &[]).metrics;
+            let metrics = judge_story(1, text).metrics;
             metrics.into_iter().find(|(name, _)| *name == "stable_latency_max").unwrap().1
         };
 
@@ -397,18 +440,17 @@ mod tests {
                      30s read n0 ok 30s [1] final
                      30s read n1 ok 30s [1] final";
 
-        let report = |crashes: &[(NodeId, Time)]| {
-            let judged = judge_story(2, story, crashes);
+        let report = |crash: &str| {
+            let judged = judge_story(2, &format!("{story}\n{crash}"));
             let kept = judged.metrics.into_iter().find(|(name, _)| *name == "kept").unwrap().1;
             (kept, judged.rows.iter().find(|(label, _)| *label == "values").unwrap().1.clone())
         };
 
-        let at = |text: &str| text.parse().unwrap();
         let kept = "1 sent, 1 acknowledged, 0 lost, 1 survived a crash only on a disk";
-        assert_eq!(report(&[(NodeId(0), at("15ms"))]), (Metric::Count(1), kept.to_owned()));
+        assert_eq!(report("15ms crash n0"), (Metric::Count(1), kept.to_owned()));
         let not_kept = (Metric::Count(0), "1 sent, 1 acknowledged, 0 lost".to_owned());
-        assert_eq!(report(&[]), not_kept);
-        assert_eq!(report(&[(NodeId(0), at("21ms"))]), not_kept, "n1 had it by then");
+        assert_eq!(report(""), not_kept);
+        assert_eq!(report("21ms crash n0"), not_kept, "n1 had it by then");
     }
 
     #[test]

@@ -121,12 +121,10 @@ impl<'a> RunContext<'a> {
         let gone = NodeSet::from_nodes(self.permanently_down().into_iter().map(|(node, _)| node));
         // Programs do not say where a value is. They have the grace period instead.
         if gone.is_empty() || self.grace.is_some() {
-            return Departures::default();
+            return Departures { gone: NodeSet::default(), outages: DowntimeIndex::new(&[]) };
         }
 
-        let outages = self.wipes.iter().chain(self.crashes).filter(|(node, _)| !gone.contains(*node));
-        let last_outage = outages.map(|(_, time)| *time).max();
-        Departures { gone, last_outage }
+        Departures { gone, outages: DowntimeIndex::new(&[self.wipes, self.crashes].concat()) }
     }
 
     /// Returns the members that must answer a final read.
@@ -171,20 +169,22 @@ impl<'a> RunContext<'a> {
     }
 }
 
-/// The nodes that are gone forever, and the last time at which one of the others went down.
-#[derive(Debug, Default)]
+/// The nodes that are gone forever, and the times at which nodes went down.
+#[derive(Debug)]
 pub(super) struct Departures {
     gone: NodeSet,
-    last_outage: Option<Time>,
+    outages: DowntimeIndex,
 }
 
 impl Departures {
-    /// Returns whether `node` is gone, and may have had the last copy of a write.
-    ///
-    /// `find_copy_time` says when a remaining node first reported that it had the write. Such a copy is safe
-    /// only if no remaining node went down afterwards, since it need not have been on a disk yet.
-    pub(super) fn may_have_taken(&self, node: NodeId, find_copy_time: impl FnOnce() -> Option<Time>) -> bool {
-        self.gone.contains(node) && find_copy_time().is_none_or(|time| self.last_outage >= Some(time))
+    pub(super) fn is_gone(&self, node: NodeId) -> bool {
+        self.gone.contains(node)
+    }
+
+    /// Returns whether `holder` must still have a write that it reported no sooner than at `since`.
+    /// A node that went down afterwards need not, because its copy may not have been on its disk yet.
+    pub(super) fn keeps_copy(&self, holder: NodeId, since: Time) -> bool {
+        !self.is_gone(holder) && self.outages.next_outage(holder, since).is_none()
     }
 }
 

@@ -135,8 +135,8 @@ impl Adds {
 
                     let interval = (op.invoked.at, op.completed.at);
                     let is_lost = ledger.is_lost(op.node, delta, interval, &wipes)
-                        || departures
-                            .may_have_taken(op.node, || ledger.find_copy_time(op.node, delta, interval));
+                        || (departures.is_gone(op.node)
+                            && !ledger.has_kept_copy(op.node, delta, interval, &departures));
                     if is_lost || run_context.is_in_grace(&wipes, op.node, op.completed.at) {
                         adds.forgiven.push(ForgivenAdd { delta, node: op.node });
                     } else if delta != 0 {

@@ -6,6 +6,7 @@ use super::{Event, Slot};
 use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
+use crate::workload::run_context::Departures;
 use crate::workload::time_to_all::{Arrivals, Uptimes};
 use crate::workload::{DowntimeIndex, EventCollector};
 
@@ -31,8 +32,17 @@ struct SlotLog {
     /// The highest extent that any node other than the slot's owner has learned, as `(time, extent)` pairs,
     /// ascending in both.
     replicated: Vec<(Time, u64)>,
-    /// For each other node, the length of the prefix of `adds` that it has learned.
-    learned_counts: IndexMap<NodeId, usize>,
+    /// What each other node has learned.
+    learned: IndexMap<NodeId, Learned>,
+}
+
+/// How much of a slot a node has learned.
+#[derive(Clone, Copy, Debug, Default)]
+struct Learned {
+    /// The length of a prefix of the slot's adds.
+    count: usize,
+    /// The highest extent. It may include adds that the slot's owner reported only later.
+    extent: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -52,6 +62,16 @@ impl SlotLog {
             .iter()
             .take_while(move |add| add.time <= until)
             .filter(move |add| add.delta == delta)
+    }
+
+    /// Returns whether another node has learned the add, and must still have it.
+    fn has_kept_copy(&self, add: &AcceptedAdd, departures: &Departures) -> bool {
+        // Times are not kept for each node, but none had the add before the first one.
+        let first = self.replicated.partition_point(|(_, extent)| *extent < add.extent);
+        let Some(&(copied_at, _)) = self.replicated.get(first) else { return false };
+
+        let mut holders = self.learned.iter().filter(|(_, learned)| learned.extent >= add.extent);
+        holders.any(|(node, _)| departures.keeps_copy(*node, copied_at))
     }
 
     /// Returns the highest extent (slot version) that any other node had learned by `time`, or 0 if none had.
@@ -119,7 +139,7 @@ impl Ledger {
     /// Records that `node` has learned all adds of `slot` up to the version `extent`.
     /// Does nothing if `node` owns the slot, or goes down permanently.
     pub fn learn(&mut self, time: Time, node: NodeId, slot: Slot, extent: u64) {
-        let SlotLog { adds, replicated, learned_counts } = self.slots.entry(slot).or_default();
+        let SlotLog { adds, replicated, learned } = self.slots.entry(slot).or_default();
         // An add need not reach a node that goes down permanently, and is not safe there.
         if node == slot.node || self.permanently_down.contains(node) {
             return;
@@ -130,11 +150,12 @@ impl Ledger {
             replicated.push((time, extent));
         }
 
-        // Count the node for each add that is new to it. `learned` is the number of adds it knew before.
-        let learned = learned_counts.entry(node).or_default();
-        for add in adds[*learned..].iter_mut().take_while(|add| add.extent <= extent) {
+        // Count the node for each add that is new to it.
+        let learned = learned.entry(node).or_default();
+        learned.extent = extent.max(learned.extent);
+        for add in adds[learned.count..].iter_mut().take_while(|add| add.extent <= extent) {
             add.arrivals.record_arrival(time, self.uptimes.live_since(node));
-            *learned += 1;
+            learned.count += 1;
         }
     }
 
@@ -176,23 +197,25 @@ impl Ledger {
         Some(&add.arrivals)
     }
 
-    /// Returns when another node first had all adds of `delta` that `node` accepted in `from..=until`.
-    /// `None` if none ever had, or if `node` has reported no such add.
-    pub(super) fn find_copy_time(
+    /// Returns whether other nodes must still have all adds of `delta` that `node` accepted in
+    /// `from..=until`. That is not so if `node` has reported no such add.
+    pub(super) fn has_kept_copy(
         &self,
         node: NodeId,
         delta: i64,
         (from, until): (Time, Time),
-    ) -> Option<Time> {
-        let mut latest = None;
+        departures: &Departures,
+    ) -> bool {
+        let mut is_reported = false;
         for log in self.slot_logs(node) {
-            if let Some(add) = log.matching_adds(delta, from, until).last() {
-                let index = log.replicated.partition_point(|(_, extent)| *extent < add.extent);
-                let (time, _) = log.replicated.get(index)?;
-                latest = latest.max(Some(*time));
+            for add in log.matching_adds(delta, from, until) {
+                if !log.has_kept_copy(add, departures) {
+                    return false;
+                }
+                is_reported = true;
             }
         }
-        latest
+        is_reported
     }
 
     /// Returns the logs of the slots that `node` owns.

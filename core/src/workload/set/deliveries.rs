@@ -13,6 +13,7 @@ use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::workload::EventCollector;
+use crate::workload::run_context::Departures;
 use crate::workload::set_full::{FirstTwo, Read};
 use crate::workload::time_to_all::{self, Arrivals, Basis, UNKNOWN, Uptimes};
 
@@ -320,6 +321,19 @@ impl PropagationLog {
             Basis::Announced => self.track(value).map(Track::first_two),
             Basis::Observed => None,
         }
+    }
+
+    /// Returns whether a node that remains has reported the value, and has not gone down since.
+    /// Sightings in messages and reads do not count, because a node may only have forwarded the value.
+    pub(super) fn has_kept_copy(&self, value: &Value, departures: &Departures) -> bool {
+        let (Basis::Announced, Some(track)) = (self.basis, self.track(value)) else { return false };
+
+        // Times are not kept for each node, but only the origin had the value before the second node.
+        let copied_at = track.second_arrival.unwrap_or(track.first_arrival);
+        self.members.iter().filter(|node| track.has_reached(*node)).any(|node| {
+            let since = if node == track.origin { track.first_arrival } else { copied_at };
+            departures.keeps_copy(node, since)
+        })
     }
 
     /// Returns whether this log comes from events of nodes, or from messages and reads.

@@ -121,7 +121,7 @@ pub(super) fn judge(
     let set =
         if skips_set_full { SetHistory::for_strict_rules(adds, reads) } else { SetHistory::new(adds, reads) };
     let first_two: FirstTwoLookup<'_> = &|value| log.first_two(value);
-    let mut strict = set.strict(run_context, first_two);
+    let mut strict = set.strict_by_log(run_context, log);
     strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
 
     let holdings = Holdings::new(log, run_context);
@@ -157,8 +157,7 @@ pub(super) fn verdict(
     log: &PropagationLog,
     run_context: &RunContext<'_>,
 ) -> Verdict {
-    let first_two: FirstTwoLookup<'_> = &|value| log.first_two(value);
-    let strict = SetHistory::for_strict_rules(adds, reads).strict(run_context, first_two);
+    let strict = SetHistory::for_strict_rules(adds, reads).strict_by_log(run_context, log);
     strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
 }
 

@@ -30,6 +30,7 @@ fn history(story: &SetStory) -> Vec<Entry<Request, Response>> {
 /// slot of its current disk. All other nodes learn it from there.
 fn collect_events(members: &Members, story: &SetStory) -> Ledger {
     let mut ledger = PnCounter::witness(members);
+    ledger.leave_out(&story.gone_nodes());
     let mut accepted: BTreeMap<i64, (Slot, u64)> = BTreeMap::new();
     let mut extents: BTreeMap<Slot, u64> = BTreeMap::new();
     for (time, node, value) in &story.holders {
@@ -331,6 +332,40 @@ fn a_missing_add_that_no_wipe_explains_is_lost() {
     assert_eq!(judge_missing_add("13ms has 3 n0\n 20ms wipe n0"), LOST, "n0 accepted a later add");
     assert_eq!(judge_missing_add("11ms has 4 n0\n 20ms wipe n0"), LOST, "n0 accepted another number");
     assert_eq!(judge_missing_add("11ms has 3 n1\n 20ms wipe n0\n 20ms wipe n1"), LOST, "n1 accepted the add");
+}
+
+#[test]
+fn a_gone_node_excuses_a_missing_add_only_if_every_other_holder_went_down() {
+    let everywhere = "1s has 3 n1\n 2s has 3 n2";
+    for (holders, outages, expected) in [
+        ("", "", Verdict::Pass),
+        ("1s has 3 n1", "15s crash n1", Verdict::Pass),
+        (everywhere, "15s crash n1\n 16s wipe n2", Verdict::Pass),
+        (everywhere, "", Verdict::Fail),
+        (everywhere, "15s crash n2", Verdict::Fail),
+        (everywhere, "500ms crash n1\n 15s crash n2", Verdict::Fail),
+        ("1s has 3 n1", "15s crash n2", Verdict::Fail),
+    ] {
+        let story = format!(
+            "10ms add 3 n0 ok 12ms
+             11ms has 3 n0
+             {holders}
+             10s gone n0
+             {outages}
+             30s read n1 ok 30s [0] final
+             30s read n2 ok 30s [0] final"
+        );
+        assert_eq!(judge_story(&Members::all(3), &story).strict, expected, "{story}");
+    }
+}
+
+/// The judge does not know whether the unanswered add has reached a node.
+#[test]
+fn an_unanswered_add_hides_only_a_surplus_of_its_own_size() {
+    let story =
+        |sum| format!("9ms add 2 n0 ok 10ms\n 1s add 2 n0 info 6s\n 30s read n0 ok 30s [{sum}] final");
+    assert_eq!(summary(1, &story(4)), CLEAN);
+    assert!(summary(1, &story(6)).starts_with("fail fail"));
 }
 
 #[test]

@@ -6,6 +6,7 @@ use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::workload::deliveries::PropagationLog;
 use crate::workload::forgiven::{Forgivable, forgive};
 use crate::workload::run_context::Departures;
 use crate::workload::validity::strict_verdict;
@@ -44,13 +45,34 @@ impl SetHistory<'_> {
     /// Applies the strict rules: finds lost, forgiven, duplicated and invented values, and nodes without a
     /// final read.
     ///
-    /// A value that a final read lacks is forgiven if every node that acknowledged it lost its disk before
-    /// another node had it, or if every acknowledgement is excused by `is_in_grace`. `first_two` returns when
-    /// a value reached its first and its second node, or `None` if that is unknown.
+    /// A value that no final read shows is forgiven if every node that acknowledged it lost its disk before
+    /// another node had it, or is gone. A value is also forgiven if every acknowledgement is excused by
+    /// `is_in_grace`. `first_two` returns when a value reached its first and its second node, or `None` if
+    /// that is unknown.
     pub fn strict(
         &self,
         run_context: &RunContext<'_>,
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
+    ) -> Strict {
+        self.apply_strict_rules(run_context, &first_two, &|_, _| false)
+    }
+
+    /// Like [`strict`](SetHistory::strict), but does not forgive a value of a gone node if `log` shows that a
+    /// remaining node must still have it.
+    pub(in crate::workload::set) fn strict_by_log(
+        &self,
+        run_context: &RunContext<'_>,
+        log: &PropagationLog,
+    ) -> Strict {
+        let has_kept_copy = |value: &Value, departures: &Departures| log.has_kept_copy(value, departures);
+        self.apply_strict_rules(run_context, &|value| log.first_two(value), &has_kept_copy)
+    }
+
+    fn apply_strict_rules(
+        &self,
+        run_context: &RunContext<'_>,
+        first_two: &dyn Fn(&Value) -> Option<FirstTwo>,
+        has_kept_copy: &dyn Fn(&Value, &Departures) -> bool,
     ) -> Strict {
         let duplicated = self.duplicated.keys().cloned().collect();
         let invented = self.invented.keys().cloned().collect();
@@ -59,15 +81,19 @@ impl SetHistory<'_> {
 
         let wipes = run_context.disk_losses();
         let departures = run_context.departures();
-        let survivor_count = run_context.survivors().present_count() as usize;
+        let reader_count = run_context.survivors().present_count() as usize - strict.silent.len();
         for (element, lacking) in self.elements.values().zip(lacking_by_element) {
             if lacking.is_empty() {
                 continue;
             }
-            let first_two = first_two(element.value);
-            let is_forgiven = is_lost_before_replication(ack_times(element), &wipes, first_two)
-                || (lacking.len() == survivor_count
-                    && is_taken_away(ack_times(element), &departures, first_two))
+
+            let may_have_no_copy = || {
+                is_lost_before_replication(ack_times(element), &wipes, first_two(element.value))
+                    || (ack_times(element).all(|(node, _)| departures.is_gone(node))
+                        && !has_kept_copy(element.value, &departures))
+            };
+            // A survivor that shows the value has a copy, however late it arrived, and must pass it on.
+            let is_forgiven = (lacking.len() == reader_count && may_have_no_copy())
                 || ack_times(element).all(|(node, time)| run_context.is_in_grace(&wipes, node, time));
             let losses = if is_forgiven { &mut strict.forgiven } else { &mut strict.lost };
             losses.push((element.value.clone(), lacking));
@@ -160,15 +186,6 @@ pub(in crate::workload::set) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> V
 
 fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
     element.acknowledgements.iter().map(|(node, acknowledged)| (*node, acknowledged.at))
-}
-
-/// Returns whether every holder of a value is gone, and may have had its last copy.
-pub(super) fn is_taken_away(
-    mut holders: impl Iterator<Item = (NodeId, Time)>,
-    departures: &Departures,
-    first_two: Option<FirstTwo>,
-) -> bool {
-    holders.all(|(holder, _)| departures.may_have_taken(holder, || first_two?.second))
 }
 
 /// Returns whether every holder of a value went down before any other node had the value.

@@ -2,8 +2,8 @@
 //! accepted such a value. But if a read shows the value, it must not vanish, and all nodes must get it. If
 //! the node rejected the request with a definite error, no read may ever show the value.
 
-use super::strict::{is_lost_before_replication, is_taken_away, last_final_reads};
-use super::{FirstTwo, Read};
+use super::Read;
+use super::strict::{is_lost_before_replication, last_final_reads};
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -107,7 +107,7 @@ pub(crate) fn problems<'a>(
             Some((node, error)) => {
                 (ProblemKind::RejectedButAdded, describe_rejected(value, first_read, node, error))
             }
-            None if state.is_loss_forgiven(log.first_two(value), &wipes, run_context) => {
+            None if state.is_loss_forgiven(value, log, &wipes, run_context) => {
                 forgive(run_context, Forgivable::of_lost_writes(run_context), 1);
                 continue;
             }
@@ -136,16 +136,19 @@ impl Unacknowledged<'_> {
     }
 
     /// Returns whether the loss is excused: the nodes that showed the value lost their disks before they
-    /// could pass it on or within the grace period, they are all gone, or the user forgives a power loss
-    /// then.
+    /// could pass it on or within the grace period, they are all gone and no other node must have kept it,
+    /// or the user forgives a power loss then.
     fn is_loss_forgiven(
         &self,
-        first_two: Option<FirstTwo>,
+        value: &Value,
+        log: &PropagationLog,
         wipes: &DowntimeIndex,
         run_context: &RunContext<'_>,
     ) -> bool {
-        is_lost_before_replication(self.holders(), wipes, first_two)
-            || is_taken_away(self.holders(), &run_context.departures(), first_two)
+        let departures = run_context.departures();
+        is_lost_before_replication(self.holders(), wipes, log.first_two(value))
+            || (self.holders().all(|(node, _)| departures.is_gone(node))
+                && !log.has_kept_copy(value, &departures))
             || self.holders().all(|(node, time)| run_context.is_in_grace(wipes, node, time))
     }
 

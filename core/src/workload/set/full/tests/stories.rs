@@ -1,16 +1,16 @@
 //! Stories: histories written as text, for tests of the judges for sets.
 
 use super::*;
-use crate::base::id::ClientId;
+use crate::base::id::{ClientId, NodeSet};
 use crate::node::{ErrorCode, Rejection};
-use crate::workload::{Entry, Outcome, Reason};
+use crate::workload::{Entry, FaultLog, FaultPeriod, Outcome, Reason};
 
 /// Parses a history with one event per line:
 ///
 /// ```text
 /// 10ms add 1 n0 ok 12ms             or: info 5.01s, rejected 11ms, fail 11ms, open 10ms
 /// 10ms has 1 n0                     from now on the node has the value
-/// 15ms wipe n0
+/// 15ms wipe n0                      or: crash, gone
 /// 20ms read n1 ok 21ms [1 2]        or: fail 5.02s
 /// 30s read n1 ok 30s [1 2] final
 /// ```
@@ -21,7 +21,22 @@ pub struct SetStory {
     pub entries: Vec<Entry<SetRequest, ValueList>>,
     pub holders: Vec<(Time, NodeId, Value)>,
     pub wipes: Vec<(NodeId, Time)>,
+    pub crashes: Vec<(NodeId, Time)>,
+    gone: GoneNodes,
     grace: Option<Span>,
+}
+
+#[derive(Debug, Default)]
+struct GoneNodes(Vec<(NodeId, Time)>);
+
+impl FaultLog for GoneNodes {
+    fn periods(&self) -> Vec<FaultPeriod> {
+        Vec::new()
+    }
+
+    fn gone(&self) -> Vec<(NodeId, Time)> {
+        self.0.clone()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,7 +86,17 @@ impl SetStory {
 
     /// Returns what a judge knows about the run in addition to the history.
     pub fn run_context<'a>(&'a self, members: &'a Members) -> RunContext<'a> {
-        RunContext { wipes: &self.wipes, grace: self.grace, ..RunContext::new(members) }
+        RunContext {
+            wipes: &self.wipes,
+            crashes: &self.crashes,
+            grace: self.grace,
+            fault_log: &self.gone,
+            ..RunContext::new(members)
+        }
+    }
+
+    pub fn gone_nodes(&self) -> NodeSet {
+        NodeSet::from_nodes(self.gone.0.iter().map(|(node, _)| *node))
     }
 
     fn parse_line(&mut self, line: &str) {
@@ -84,6 +109,8 @@ impl SetStory {
         match words[..] {
             [at, "has", value, node] => self.holders.push((time(at), parse_node(node), parse_value(value))),
             [at, "wipe", node] => self.wipes.push((parse_node(node), time(at))),
+            [at, "crash", node] => self.crashes.push((parse_node(node), time(at))),
+            [at, "gone", node] => self.gone.0.push((parse_node(node), time(at))),
             ["grace", length] => self.grace = Some(length.parse().unwrap()),
             [from, "add", value, node, status, until] => {
                 let outcome = outcome(status, ValueList::default());

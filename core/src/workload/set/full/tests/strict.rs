@@ -259,6 +259,26 @@ fn forgiving_one_value_forgives_no_other() {
 }
 
 #[test]
+fn a_copy_that_arrives_after_the_wipe_must_reach_all_survivors_or_none() {
+    let verdict_with = |n0: &str, n1: &str| {
+        let story = format!(
+            "10ms add 1 n0 ok 12ms
+             10ms has 1 n0
+             20ms wipe n0
+             21ms has 1 n1
+             30s read n0 ok 30s {n0} final
+             30s read n1 {n1} final"
+        );
+        strict_verdict(2, &story)
+    };
+
+    assert_eq!(verdict_with("[1]", "ok 30s [1]"), "pass");
+    assert_eq!(verdict_with("[]", "ok 30s []"), FORGIVEN);
+    assert_eq!(verdict_with("[]", "ok 30s [1]"), "fail: 1 lost at [n0]");
+    assert_eq!(verdict_with("[]", "fail 35s"), "fail: n1 silent, 1 forgiven at [n0]");
+}
+
+#[test]
 fn the_node_that_acknowledged_is_the_one_whose_wipe_excuses() {
     let wiped = |node: &str| {
         let story = format!(
