@@ -44,6 +44,10 @@ impl<'a> KeyOperations<'a> {
                 citation.with_all(sightings.map(|operation| operation.invoked))
             }
             LogAnomaly::IntPollSkip | LogAnomaly::IntNonmonotonicPoll => self.cite_step(offending, indexes),
+            LogAnomaly::SkippedStart => {
+                let sighting = self.first_sighting(index).map(|shown| shown.invoked);
+                offending.noting(self.note("skips", index)).with_all(sighting)
+            }
             LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll => {
                 let previous = operation.and_then(|poll| self.previous_poll(poll));
                 self.cite_step(offending, indexes).with_all(previous.map(|poll| poll.invoked))

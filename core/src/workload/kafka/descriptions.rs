@@ -51,6 +51,12 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
                 "{poll} continues with message {to} of key {key:?}, although the last one that the client saw was {from}; {skipped}"
             )
         }
+        LogAnomaly::SkippedStart => {
+            let (skipped, first) = format_step(log, indexes);
+            format!(
+                "{poll} begins with message {first} of key {key:?}, although it asked for earlier ones; it skips {skipped}: {send}"
+            )
+        }
         LogAnomaly::IntNonmonotonicPoll => {
             let (from, to) = format_step(log, indexes);
             format!(

@@ -1,8 +1,8 @@
 //! The judge of the kafka workload: collects the problems of a run, and creates the figures and the report.
 //!
-//! The strict verdict adds two rules to Maelstrom's: no node may invent a message or a committed offset, and
-//! every node must show all acknowledged messages in the end. It relaxes one rule: after a failed poll, the
-//! client's next poll may skip messages, because the failed poll may have returned them.
+//! The strict verdict adds three rules to Maelstrom's: no node may invent a message or a committed offset, a
+//! poll must begin at the offset that it asks for, and every node must show all acknowledged messages in the
+//! end. It relaxes one rule: a client may miss the messages that a failed poll of its own has returned.
 
 use super::citations::KeyOperations;
 use super::descriptions::describe;
@@ -30,7 +30,7 @@ pub(super) const METRICS: &[Figure] = &[
     Figure::count("invented", "the messages that a poll showed although no client sent them"),
     Figure::count("duplicated", "the messages that have several offsets in their log"),
     Figure::count("reused_offsets", "the offsets that several messages of one log have"),
-    Figure::count("skips", "how often the polls of a client skipped messages between two that it saw"),
+    Figure::count("skips", "how often the polls of a client skipped messages"),
     Figure::count("steps_back", "how often the polls or sends of a client went back in a log"),
     Figure::count("behind", "the nodes whose final polls lack acknowledged messages"),
     Figure::count("silent", "the nodes that did not answer their final poll"),
@@ -266,7 +266,7 @@ fn metrics(
         ("invented", count(&[LogAnomaly::Invented])),
         ("duplicated", count(&[LogAnomaly::Duplicate])),
         ("reused_offsets", count(&[LogAnomaly::InconsistentOffsets])),
-        ("skips", count(&[LogAnomaly::IntPollSkip, LogAnomaly::PollSkip])),
+        ("skips", count(&[LogAnomaly::IntPollSkip, LogAnomaly::PollSkip, LogAnomaly::SkippedStart])),
         ("steps_back", count(&nonmonotonic)),
         ("behind", Metric::Count(counts.behind.len() as u64)),
         ("silent", Metric::Count(counts.silent.len() as u64)),

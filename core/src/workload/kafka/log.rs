@@ -4,6 +4,8 @@
 //! Offsets may have gaps, so messages are compared by *rank*: their position among the used offsets.
 //! This module applies no rule.
 
+use std::ops::Range;
+
 use super::{Entries, Entry, Request, Response, polled_keys};
 use crate::base::hash::IndexMap;
 use crate::base::value::Value;
@@ -184,6 +186,17 @@ impl<'a> KeyLog<'a> {
             }
             _ => &[],
         }
+    }
+
+    /// Returns the index of the first message at these offsets that some poll has returned.
+    /// Ignores messages with several offsets, which have no certain position.
+    pub(super) fn find_polled_in(&self, offsets: Range<i64>) -> Option<usize> {
+        let start = self.placements.partition_point(|(offset, _)| *offset < offsets.start);
+        let placements = self.placements[start..].iter().take_while(|(offset, _)| *offset < offsets.end);
+        placements.map(|(_, index)| *index).find(|index| {
+            let message = &self.messages[*index];
+            message.poll.is_some() && message.offsets.len() == 1
+        })
     }
 
     /// Returns the furthest log position of any polled message, ignoring gaps.

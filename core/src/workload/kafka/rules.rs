@@ -1,4 +1,4 @@
-//! The rules that Kafka-style logs must obey. Most come from Maelstrom and keep its names; two are our own.
+//! The rules that Kafka-style logs must obey. Most come from Maelstrom and keep its names; three are our own.
 //!
 //! Rules about several sends in one operation are left out, because this workload has no such operations.
 //!
@@ -7,7 +7,7 @@
 //! was sent, and it suffices to look for such a message.
 
 use super::log::{KeyLog, KeyLogs};
-use super::{Entry, Request, is_send_or_poll, polled_keys};
+use super::{Entries, Entry, Request, is_send_or_poll, polled_keys};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::ClientId;
 use crate::workload::Outcome;
@@ -40,6 +40,8 @@ pub(in crate::workload) enum LogAnomaly {
     PollSkip,
     /// A poll goes back to the last message that the client saw before, or to an earlier one.
     NonmonotonicPoll,
+    /// A poll skips messages between the offset that it asked for and the first one that it shows.
+    SkippedStart,
 }
 
 impl LogAnomaly {
@@ -79,7 +81,7 @@ impl LogAnomaly {
             LogAnomaly::NonmonotonicSend => "nonmonotonic-send",
             LogAnomaly::IntPollSkip => "int-poll-skip",
             LogAnomaly::IntNonmonotonicPoll => "int-nonmonotonic-poll",
-            LogAnomaly::PollSkip => ProblemKind::PollSkip.id(),
+            LogAnomaly::PollSkip | LogAnomaly::SkippedStart => ProblemKind::PollSkip.id(),
             LogAnomaly::NonmonotonicPoll => ProblemKind::NonmonotonicPoll.id(),
         }
     }
@@ -280,6 +282,11 @@ impl<'a> ClientCursors<'a> {
                 continue;
             }
 
+            // Without a certain cursor, only the request says where the poll must begin.
+            if previous.is_none() || is_uncertain {
+                findings.extend(find_skipped_start(op, key, messages, log));
+            }
+
             for (position, (_, message)) in messages.iter().enumerate() {
                 let index = log.index_of(message);
                 let Some(from) = previous.replace(index) else { continue };
@@ -307,6 +314,24 @@ impl<'a> ClientCursors<'a> {
             }
         }
     }
+}
+
+/// Returns a finding if the `messages` of a poll begin after a message that the poll asked for.
+/// The finding has the first skipped message, and the earliest one that the poll shows.
+///
+/// Only a message that another poll shows counts. Any other one is a lost write, which may be forgiven.
+fn find_skipped_start<'a>(
+    poll: &'a Entry,
+    key: &'a str,
+    messages: &Entries,
+    log: &KeyLog<'_>,
+) -> Option<Finding<'a>> {
+    let Request::Poll { offsets } = &poll.request else { return None };
+    let (first_offset, first) = messages.iter().min_by_key(|(offset, _)| *offset)?;
+    let skipped = log.find_polled_in(*offsets.get(key)?..*first_offset)?;
+
+    let finding = Finding::new(LogAnomaly::SkippedStart, key, vec![skipped, log.index_of(first)], Some(poll));
+    Some(Finding { counts_in: CountsIn::Strict, ..finding })
 }
 
 /// Returns the anomaly of a step from one polled message to the next, or `None` if they are adjacent in the

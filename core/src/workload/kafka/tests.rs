@@ -307,7 +307,7 @@ fn a_poll_must_continue_from_the_previous_one() {
         ]],
     );
 
-    assert_passes("c1 n0 poll k@0 = k 0:1\n c2 n0 poll k@1 = k 4:3");
+    assert_passes("c1 n0 poll k@0 = k 0:1\n c2 n0 poll k@2 = k 4:3");
     assert_passes("c1 n0 poll k@0 = k 0:1\n c1 n0 assign j\n c1 n0 assign k\n c1 n0 poll k@0 = k 0:1");
     assert_fails(
         "c1 n0 poll k@0 = k 0:1\n c1 n0 assign j k\n c1 n0 poll k@0 = k 0:1",
@@ -328,6 +328,51 @@ fn a_skip_after_a_failed_poll_and_an_empty_one_passes() {
     assert_passes(
         "c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@2 = k\n c1 n0 poll k@2 = k 4:3",
     );
+}
+
+#[test]
+fn a_failed_poll_excuses_no_skip_beyond_the_requested_offset() {
+    let (maelstrom, strict, problems) =
+        verdicts_with("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@1 = k 4:3");
+    assert_eq!((maelstrom, strict), FAIL);
+    expect![[r#"poll-skip: c1's poll of n0 at 0.060 s begins with message 3 (offset 4) of key "k", although it asked for earlier ones; it skips 2 (offset 1): c0 sent it to n0 at 0.020 s"#]]
+        .assert_eq(&problems.join("\n"));
+}
+
+#[test]
+fn the_first_poll_of_a_key_must_begin_at_the_requested_offset() {
+    for (poll, expected) in [
+        ("k@0 = k 0:1", Verdict::Pass),
+        ("k@1 = k 1:2", Verdict::Pass),
+        // No message has the offsets 2 and 3.
+        ("k@2 = k 4:3", Verdict::Pass),
+        ("k@0 = k", Verdict::Pass),
+        ("k@0 = k 1:2 4:3", Verdict::Fail),
+        ("k@1 = k 4:3", Verdict::Fail),
+    ] {
+        for before in ["", "c1 n0 poll k@0 = k 0:1\n c1 n0 assign j\n c1 n0 assign k"] {
+            let (maelstrom, strict, _) = verdicts_with(&format!("{before}\n c1 n0 poll {poll}"));
+            assert_eq!((maelstrom, strict), (Verdict::Pass, expected), "{before}: {poll}");
+        }
+    }
+}
+
+#[test]
+fn a_poll_may_begin_after_a_message_whose_loss_is_forgiven() {
+    let history = history("c0 n0 send k 1 = 0\n c0 n0 send k 2 = 1\n final c9 n0 poll k@0 = k 1:2");
+    let members = Members::all(1);
+    let killed = [(NodeId(0), Time::ZERO + Span::from_millis(15))];
+    let grace = Some(Span::from_millis(5));
+    let run_context = RunContext { wipes: &killed, grace, ..RunContext::new(&members) };
+    assert_eq!(Kafka::judge(&history, &(), &run_context).strict, Verdict::Pass);
+    assert_eq!(Kafka::judge(&history, &(), &RunContext::new(&members)).strict, Verdict::Fail);
+}
+
+/// A client that gets no offset only reads the log again.
+#[test]
+fn a_node_may_forget_a_commit_but_not_invent_one() {
+    assert_passes("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k =");
+    assert_eq!(verdicts_with("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k = k 4").1, Verdict::Fail);
 }
 
 #[test]

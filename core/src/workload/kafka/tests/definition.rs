@@ -179,6 +179,12 @@ fn is_correct(history: &History) -> bool {
             _ => {}
         }
         for (key, entries) in polled_messages(entry).into_iter().flatten() {
+            if let (Request::Poll { offsets }, Some((first, _))) = (&entry.request, entries.first())
+                && logs[&key[..]].iter().any(|(offset, _)| (offsets[key]..*first).contains(offset))
+            {
+                return false;
+            }
+
             for (_, message) in entries {
                 let Some(index) = rank(key, message).filter(|_| sent.contains(&(key, message))) else {
                     return false;
