@@ -175,6 +175,39 @@ fn each_flaw_has_its_problem_and_its_evidence() {
     }
 }
 
+/// Returns the verdict of a run that loses its last packets, and has another fault from then on forever.
+fn verdict_under_lasting_fault(flaw: Flaw, fault: &Json) -> Verdict {
+    let mut scenario = scenario(flaw);
+    scenario["faults"] = json!([
+        { "at": "2.5s", "for": "500ms", "fault": { "partition": [["n0"], ["n1"]] } },
+        { "at": "2.5s", "for": "ever", "fault": fault },
+    ]);
+
+    let protocol = of::<Stream>();
+    protocol.run(&read(protocol, "channel", &scenario.to_string()).unwrap(), None, None).verdict
+}
+
+#[test]
+fn a_lasting_fault_excuses_a_missing_message_only_if_it_may_block_a_right_stream() {
+    for (fault, without_timer) in [
+        (json!({ "skew": { "nodes": ["n0"], "offset": "1ms" } }), Verdict::Fail),
+        (json!({ "link": { "loss": 0.01 } }), Verdict::Fail),
+        (json!({ "link": { "duplicate": 0.5 } }), Verdict::Fail),
+        (json!({ "skew": { "nodes": ["n0", "n1"], "rate": 0.001 } }), Verdict::Pass),
+        (json!({ "link": { "loss": 0.99 } }), Verdict::Pass),
+        (json!({ "link": { "latency": "60s" } }), Verdict::Pass),
+        (json!({ "cut": { "from": ["n0"], "to": ["n1"] } }), Verdict::Pass),
+        (json!({ "pause": ["n1"] }), Verdict::Pass),
+    ] {
+        assert_eq!(verdict_under_lasting_fault(Flaw::None, &fault), Verdict::Pass, "{fault}");
+        assert_eq!(
+            verdict_under_lasting_fault(Flaw::ResendsOnlyWithNewData, &fault),
+            without_timer,
+            "{fault}"
+        );
+    }
+}
+
 #[test]
 fn the_load_goes_on_while_old_data_is_stuck() {
     let summary = run_with_loss(scenario(Flaw::TrafficResetsTimer), "1s");

@@ -5,6 +5,7 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use super::Scenario;
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -14,6 +15,13 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory, FaultKind};
 use crate::sim::network::{Cut, LinkOverride, NodeBits, Override};
 use crate::workload::{FaultLog, FaultPeriod};
+
+/// The highest probability of loss of a mild fault.
+const MAX_MILD_LOSS: f64 = 0.1;
+/// How far a clock may be ahead or behind in a mild fault.
+const MAX_MILD_OFFSET: Span = Span::from_secs(1);
+/// The speeds of a clock in a mild fault.
+const MILD_RATES: RangeInclusive<f64> = 0.5..=2.0;
 
 impl Scenario {
     /// Returns the nodes that are gone at the end of a run, each with the time from which it is.
@@ -101,6 +109,26 @@ impl FaultLog for JudgedFaults<'_> {
             Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
         };
         self.scenario.deviations.iter().filter_map(to_period).collect()
+    }
+
+    fn may_block_forever(&self) -> bool {
+        let has_severe_fault = self.history.faults.iter().any(|fault| is_lasting(fault) && !is_mild(fault));
+        has_severe_fault || !self.gone().is_empty()
+    }
+}
+
+/// Returns whether a fault only delays a node that retransmits, and not by much: a little random loss, copies
+/// of messages, or a clock that is off by at most a second and a factor of two.
+fn is_mild(fault: &Fault) -> bool {
+    match &fault.fault {
+        FaultKind::Link(change) => {
+            change.latency.is_none() && change.loss.is_none_or(|loss| loss.as_f64() <= MAX_MILD_LOSS)
+        }
+        FaultKind::Skew(skew) => {
+            skew.offset.as_nanos().unsigned_abs() <= MAX_MILD_OFFSET.as_nanos()
+                && MILD_RATES.contains(&skew.rate.as_f64())
+        }
+        _ => false,
     }
 }
 

@@ -16,12 +16,13 @@ use super::{
 };
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
+use crate::base::rounded::format_span;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 
 mod flow;
 
-use flow::{list_connections, list_flows};
+use flow::{Flow, list_connections, list_flows};
 
 pub use rumormill_node::workload::channel::{Channel, Event, Inbox, Message, Request, Response};
 
@@ -31,6 +32,8 @@ const MAX_SIZE: u32 = 1 << 20;
 const EXTENSION_INTERVAL: Span = Span::from_millis(25);
 /// Number of these messages between two looks at whether the old one has arrived.
 const EXTENSION_BATCH: u32 = 40;
+/// Time after the end of a fault in which the fault explains that a node gives up its connection.
+const DISCONNECTION_DELAY: Span = Span::from_secs(10);
 
 type Sending = EntryOf<Channel>;
 type Events = Vec<(Time, NodeId, Event)>;
@@ -162,7 +165,7 @@ impl Workload for Channel {
         judged
             .with("acknowledged", Metric::Count(acknowledged as u64))
             .with("received", Metric::Count(received as u64))
-            .with_omission(describe_omission(history, events, context))
+            .with_omission(describe_omission(&flows, history, events, context))
     }
 }
 
@@ -187,12 +190,23 @@ fn count_forgiven(config: &Config, history: &[Sending], events: &Events, context
 
 /// Returns what the judge could not check in this run, in words that continue "not checked:".
 /// Only the first such gap is named. Returns `None` if there is none.
-fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Option<String> {
+fn describe_omission(
+    flows: &[Flow<'_>],
+    history: &[Sending],
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Option<String> {
     let disconnection = events.iter().find(|(.., event)| *event == Event::Disconnected);
     if let Some((at, node, _)) = disconnection
         && context.faults().iter().all(|fault| *at < fault.from)
     {
         return Some(format!("the messages of a connection that {node} gave up without a fault"));
+    }
+    if let Some(node) = find_unexplained_loss(flows, events, context) {
+        return Some(format!(
+            "the messages that were lost when {node} gave up its connection, more than {} after the last fault",
+            format_span(DISCONNECTION_DELAY)
+        ));
     }
     if list_connections(events, context).iter().all(|connection| connection.end.is_some()) {
         return Some("what followed the end of the connection, since no node reported a new one".to_owned());
@@ -205,6 +219,23 @@ fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<
         }
     }
     None
+}
+
+/// Returns a node that gave up a connection with missing messages, long after all earlier faults had ended.
+///
+/// That hides a transport without retransmission, but is no proof of one. A correct transport may back off
+/// for minutes, meet random loss, or close an idle connection just when its peer sends.
+fn find_unexplained_loss(flows: &[Flow<'_>], events: &Events, context: &RunContext<'_>) -> Option<NodeId> {
+    let faults = context.faults();
+    let is_explained = |end: Time| {
+        faults.iter().any(|fault| fault.from <= end && end.since(fault.to) <= DISCONNECTION_DELAY)
+    };
+
+    flows.iter().filter_map(Flow::find_lossy_end).filter(|end| !is_explained(*end)).find_map(|end| {
+        let (_, node, _) =
+            events.iter().find(|(at, _, event)| (*at, *event) == (end, Event::Disconnected))?;
+        Some(*node)
+    })
 }
 
 /// Returns a batch of short messages from each sender whose old message is still missing.
@@ -253,4 +284,79 @@ fn message_of(entry: &Sending) -> Message {
 
 fn is_accepted(entry: &Sending) -> bool {
     matches!(entry.outcome, Outcome::Ok(_))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::ClientId;
+    use crate::workload::{FaultLog, FaultPeriod, HistoryIndex};
+
+    fn second(count: u64) -> Time {
+        Time::ZERO + Span::from_secs(count)
+    }
+
+    /// A partition from 2 s until this time.
+    #[derive(Debug)]
+    struct Partition(Time);
+
+    impl FaultLog for Partition {
+        fn periods(&self) -> Vec<FaultPeriod> {
+            vec![FaultPeriod {
+                kind: "partition",
+                nodes: Vec::new(),
+                from: second(2),
+                to: self.0,
+                links: None,
+            }]
+        }
+    }
+
+    /// Judges a run in which n0 accepts messages at 1 s and 2 s, and the first `received_count` of them
+    /// arrive. n1 reconnects at each of `reconnections`, in seconds. Returns the verdict and what was not
+    /// checked.
+    fn judge_run(healed_at: Time, received_count: u32, reconnections: &[u64]) -> (Verdict, String) {
+        let mut history = Vec::new();
+        let mut events = Vec::new();
+        for id in [1, 2] {
+            let message = Message::new(id, 20);
+            let at = second(id.into());
+            history.push(Sending {
+                client: ClientId(0),
+                node: NodeId(0),
+                request: Request::Send { message },
+                phase: Phase::Storm,
+                invoked: HistoryIndex { index: u64::from(2 * id), at },
+                completed: HistoryIndex { index: u64::from(2 * id + 1), at },
+                outcome: Outcome::Ok(Response::SendOk),
+            });
+            if id <= received_count {
+                events.push((at, NodeId(1), Event::Received { message }));
+            }
+        }
+        for &at in reconnections {
+            events
+                .extend([Event::Disconnected, Event::Connected].map(|event| (second(at), NodeId(1), event)));
+        }
+
+        let members = Members::all(2);
+        let context = RunContext { fault_log: &Partition(healed_at), ..RunContext::new(&members) };
+        let judged = Channel::judge(&history, &events, &context);
+        (judged.strict, judged.rows.into_iter().map(|(_, text)| text).collect())
+    }
+
+    #[test]
+    fn a_connection_that_ends_with_a_loss_long_after_the_faults_gets_a_warning() {
+        let clean = (Verdict::Pass, String::new());
+        assert_eq!(judge_run(second(3), 1, &[13]), clean, "the fault has only just ended");
+        assert_eq!(judge_run(second(40), 1, &[30]), clean, "the fault goes on");
+        assert_eq!(judge_run(Time::MAX, 1, &[30]), clean, "the fault never ends");
+        assert_eq!(judge_run(second(3), 2, &[30]), clean, "nothing is missing");
+        assert_eq!(judge_run(second(3), 1, &[4, 30]), clean, "only the first connection lost a message");
+
+        let (verdict, omission) = judge_run(second(3), 1, &[14]);
+        assert_eq!(verdict, Verdict::Pass);
+        assert!(omission.contains("n1 gave up its connection, more than 10 s after"), "{omission}");
+        assert_eq!(judge_run(second(3), 1, &[]).0, Verdict::Fail);
+    }
 }

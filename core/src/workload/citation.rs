@@ -226,6 +226,10 @@ impl FaultLog for WithCitations<'_> {
         self.faults.list_message_faults()
     }
 
+    fn may_block_forever(&self) -> bool {
+        self.faults.may_block_forever()
+    }
+
     fn forgives_loss(&self, at: Time) -> bool {
         self.faults.forgives_loss(at)
     }

@@ -51,6 +51,12 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
         Vec::new()
     }
 
+    /// Returns whether a fault without an end may keep a correct node from delivering a message.
+    #[doc(hidden)]
+    fn may_block_forever(&self) -> bool {
+        self.periods().iter().any(|fault| fault.to == Time::MAX)
+    }
+
     /// Returns whether the user accepts that a power loss takes what was acknowledged or read at this time.
     #[doc(hidden)]
     fn forgives_loss(&self, _at: Time) -> bool {

@@ -244,14 +244,18 @@ impl<'a> Flow<'a> {
 
     /// Returns the oldest missing message, if the channel is still obliged to deliver it.
     /// Returns `None` if the settings allow losses, the connection has ended, the flow already has a
-    /// violation, or some fault lasts forever.
+    /// violation, or a fault without an end may block the message.
     fn find_undelivered(&self) -> Option<&'a Sending> {
         let oldest = self.oldest_missing()?;
         if !self.config.complete || self.connection.end.is_some() || self.violation.is_some() {
             return None;
         }
-        let has_healed = self.context.faults().iter().all(|fault| fault.to < Time::MAX);
-        if has_healed { Some(oldest) } else { None }
+        if self.context.fault_log.may_block_forever() { None } else { Some(oldest) }
+    }
+
+    /// Returns the end of the connection, if an accepted message had not arrived by then although it had to.
+    pub(super) fn find_lossy_end(&self) -> Option<Time> {
+        self.connection.end.filter(|_| self.config.complete && self.oldest_missing().is_some())
     }
 
     /// Returns a problem if a message that the channel must deliver has not arrived by the end of the run.
