@@ -7,10 +7,12 @@
 use serde::Serialize;
 
 use super::{
-    EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
+    EntryOf, FaultPeriod, Figure, Judged, Operation, Outcome, Phase, ReadOrWrite, RunContext, RunFigures,
+    Synopsis, Verdict, Workload,
 };
 use crate::base::id::{Members, abbreviate_nodes};
 use crate::base::rng::Key;
+use crate::base::time::Time;
 
 mod agreement;
 mod beliefs;
@@ -117,7 +119,10 @@ impl Workload for Membership {
         judged.figures = Figures { missing_count, ghost_count };
 
         let detection = Detection::new(log, &liveness, &faults);
-        detection.add_figures(judged, context).with_omission(describe_unchecked_nodes(&liveness))
+        detection
+            .add_figures(judged, context)
+            .with_omission(describe_unchecked_nodes(&liveness))
+            .with_omission(describe_old_suspicion(history, log, &liveness, &faults, context.storm_end))
     }
 }
 
@@ -135,24 +140,36 @@ fn describe_unchecked_nodes(liveness: &NodeLiveness<'_>) -> Option<String> {
     ))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::id::NodeId;
-
-    #[test]
-    fn a_suspect_that_is_not_live_is_a_ghost() {
-        use crate::base::{id::ClientId, time::Time};
-        use crate::workload::{Entry, HistoryIndex, Outcome, Phase};
-        let [alive, suspect] = [0, 1].map(|node| Listed::from_iter([NodeId(node)]));
-        let [invoked, completed] = [0, 1].map(|index| HistoryIndex { index, at: Time::ZERO });
-        let outcome = Outcome::Ok(Response::MembersOk { alive, suspect });
-        let client = ClientId(0);
-        let node = NodeId(0);
-        let request = Request::Members;
-        let history = [Entry { client, node, request, phase: Phase::Final, invoked, completed, outcome }];
-        let members = Members::all(1);
-        let liveness = NodeLiveness::new(&[], &history, &Log::default(), &members);
-        assert_eq!(agreement::check(&history, &liveness, &[], &RunContext::new(&members)).ghost_count, 1);
+/// Says that a final list suspects a live peer, if that suspicion has lasted since the storm.
+///
+/// This is no failure, because the judge does not know how long a correct detector may keep a suspicion.
+fn describe_old_suspicion(
+    history: &[EntryOf<Membership>],
+    log: &Log,
+    liveness: &NodeLiveness<'_>,
+    faults: &[FaultPeriod],
+    storm_end: Time,
+) -> Option<String> {
+    // Such a fault may keep a live peer from answering.
+    if faults.iter().any(|fault| fault.to == Time::MAX) {
+        return None;
     }
+
+    let live: Listed = liveness.survivors().collect();
+    let recent = log.list_suspicions_after(storm_end);
+    let is_lasting = |node, peer| live.contains(peer) && !recent.contains(&(node, peer));
+    let has_lasting_suspicion = history.iter().any(|read| match &read.outcome {
+        Outcome::Ok(Response::MembersOk { suspect, .. }) if read.phase == Phase::Final => {
+            live.contains(read.node) && suspect.iter().any(|peer| is_lasting(read.node, peer))
+        }
+        _ => false,
+    });
+
+    // The text names no node, so that a search reports it once for all its runs.
+    let text =
+        "whether suspicions end. A final list still suspects a live node, as it did when the load ended";
+    has_lasting_suspicion.then(|| text.to_owned())
 }
+
+#[cfg(test)]
+mod tests;

@@ -85,6 +85,18 @@ impl Log {
         None
     }
 
+    /// Returns the pairs `(node, peer)` in which the node has begun to suspect the peer after `time`.
+    pub(super) fn list_suspicions_after(&self, time: Time) -> IndexSet<(NodeId, NodeId)> {
+        let first = self.events.partition_point(|(at, ..)| *at <= time);
+        let mut suspicions = IndexSet::default();
+        for &(_, node, event) in &self.events[first..] {
+            if let Event::Suspected { peer } = event {
+                suspicions.insert((node, peer));
+            }
+        }
+        suspicions
+    }
+
     /// Derives events by diffing the successive member lists that each node returned to clients.
     /// An event gets the time of the first read that shows it, which is later than the real change.
     pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {

@@ -72,6 +72,13 @@ fn is_listed_by_others_at_end(history: &[EntryOf<Membership>], node: NodeId) -> 
     other_lists.any(|list| list.contains(node))
 }
 
+/// Returns whether a node that did not answer its request to leave has left all the same.
+/// A member would list itself in the end, unless a fault of that node, or one without an end, prevents it.
+fn has_left_silently(node: NodeId, faults: &[FaultPeriod], history: &[EntryOf<Membership>]) -> bool {
+    let is_disturbed = faults.iter().any(|fault| fault.nodes.contains(&node) || fault.to == Time::MAX);
+    !is_disturbed && lists_itself_at_end(history, node) != Some(true)
+}
+
 /// Returns whether a fault ends the processes of its nodes.
 fn takes_down(fault: &FaultPeriod) -> bool {
     matches!(fault.kind, "crash" | "wipe" | "kill" | "new_address")
@@ -156,7 +163,7 @@ impl NodeLiveness<'_> {
                 if is_listed_by_others_at_end(history, node) {
                     absent_until = log.next_start(node, restart).unwrap_or(restart);
                 }
-            } else if is_acknowledged {
+            } else if is_acknowledged || has_left_silently(node, faults, history) {
                 certainly_left.push(node);
             } else {
                 maybe_left.push(node);
