@@ -11,14 +11,14 @@ use super::load::Load;
 use super::problem_kind::ProblemKind;
 use super::recovery::RecoveryPlan;
 use super::{
-    Citation, EntryOf, FaultClass, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
-    RunContext, RunFigures, Synopsis, Verdict, Workload,
+    Citation, DowntimeIndex, EntryOf, FaultClass, Figure, Judged, Metric, Operation, Outcome, Phase, Problem,
+    ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::rounded::format_time;
 use crate::base::text::format_count;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 
 pub use rumormill_node::workload::replicated_log::{Event, Proposals, ReplicatedLog, Request, Response};
 
@@ -213,7 +213,7 @@ impl<'a> Log<'a> {
         let mut final_proposals = history.iter().filter(|entry| entry.phase == Phase::Final);
         let Some(final_commit) = final_proposals.find_map(to_commit) else { return Vec::new() };
 
-        let progress = NodeProgress::from_events(events);
+        let progress = NodeProgress::from_events(events, self.context.wipes);
         let mut problems = Vec::new();
         for node in self.context.survivors().iter() {
             let mut commits = self.entries.range(..=final_commit.index).map(|(_, commit)| *commit);
@@ -242,7 +242,7 @@ impl<'a> Log<'a> {
     }
 }
 
-/// The entries that each node has reported.
+/// The entries that each node has reported since it last lost its disk.
 #[derive(Default)]
 struct NodeProgress {
     committed: BTreeSet<(NodeId, u64)>,
@@ -251,9 +251,15 @@ struct NodeProgress {
 }
 
 impl NodeProgress {
-    fn from_events(events: &[(Time, NodeId, Event)]) -> NodeProgress {
+    fn from_events(events: &[(Time, NodeId, Event)], wipes: &[(NodeId, Time)]) -> NodeProgress {
+        let wipes = DowntimeIndex::new(wipes);
         let mut progress = NodeProgress::default();
-        for &(_, node, event) in events {
+        for &(at, node, event) in events {
+            // A report at the instant of a wipe may come from the restarted node.
+            if wipes.next_outage(node, at + Span::from_nanos(1)).is_some() {
+                continue;
+            }
+
             if let Event::Committed { index, .. } = event {
                 progress.committed.insert((node, index));
             } else if let Event::Restored { index } = event {
@@ -268,5 +274,67 @@ impl NodeProgress {
     fn has_entry(&self, node: NodeId, index: u64) -> bool {
         self.committed.contains(&(node, index))
             || self.snapshots.get(&node).is_some_and(|snapshot| index <= *snapshot)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::ClientId;
+    use crate::workload::HistoryIndex;
+
+    fn second(count: u64) -> Time {
+        Time::ZERO + Span::from_secs(count)
+    }
+
+    fn commit(index: u64) -> Event {
+        Event::Committed { index, value: Some(index) }
+    }
+
+    /// Judges a run in which n0 commits index 1 at 1 s, and index 2 at 20 s in the final phase.
+    /// n1 makes these reports, each with its time in seconds.
+    fn judge(reports: &[(u64, Event)], context: &RunContext<'_>) -> Verdict {
+        let mut history = Vec::new();
+        let mut events = Vec::new();
+        for (index, at, phase) in [(1, second(1), Phase::Storm), (2, second(20), Phase::Final)] {
+            history.push(Proposal {
+                client: ClientId(0),
+                node: NodeId(0),
+                request: Request::Propose { value: index },
+                phase,
+                invoked: HistoryIndex { index: 2 * index, at },
+                completed: HistoryIndex { index: 2 * index + 1, at },
+                outcome: Outcome::Ok(Response::ProposeOk { index }),
+            });
+            events.push((at, NodeId(0), commit(index)));
+        }
+
+        events.extend(reports.iter().map(|&(at, event)| (second(at), NodeId(1), event)));
+        events.sort_by_key(|(at, ..)| *at);
+        ReplicatedLog::judge(&history, &events, context).strict
+    }
+
+    #[test]
+    fn a_report_outlasts_a_crash_but_not_a_wipe() {
+        let members = Members::all(2);
+        let outage = [(NodeId(1), second(5))];
+        let crashed = RunContext { crashes: &outage, ..RunContext::new(&members) };
+        let wiped = RunContext { wipes: &outage, ..RunContext::new(&members) };
+
+        for report in [commit(1), Event::Restored { index: 1 }] {
+            let once = [(2, report), (21, commit(2))];
+            assert_eq!(judge(&once, &crashed), Verdict::Pass);
+            assert_eq!(judge(&once, &wiped), Verdict::Fail);
+            assert_eq!(judge(&[(2, report), (6, report), (21, commit(2))], &wiped), Verdict::Pass);
+        }
+    }
+
+    /// A library need not report its own entries, so a snapshot may end beyond all known commits.
+    #[test]
+    fn a_snapshot_covers_the_entries_up_to_its_index() {
+        let members = Members::all(2);
+        for (index, expected) in [(1, Verdict::Fail), (2, Verdict::Pass), (9, Verdict::Pass)] {
+            assert_eq!(judge(&[(21, Event::Restored { index })], &RunContext::new(&members)), expected);
+        }
     }
 }
