@@ -7,6 +7,7 @@
 //! Without such events, it assumes that a node holds every value that it received in a message or request.
 
 use rumormill_node::internal::files::PREVENTED;
+use serde::de::DeserializeOwned;
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -28,6 +29,8 @@ pub struct DurableCopies<'a> {
     slots: IndexMap<Slot, SlotCopies>,
     /// Whether a wipe destroyed the last copy of some increment.
     has_lost_increment: bool,
+    /// An upper bound on the sum of the absolute values of the increments that have lost their last copy.
+    destroyed_extent: u64,
 }
 
 #[doc(hidden)]
@@ -56,12 +59,24 @@ struct SlotCopies {
     synced: IndexMap<NodeId, u64>,
     /// The greatest extent that a wipe has destroyed.
     wiped_extent: u64,
+    /// The greatest extent that was reported, and that has not been counted as destroyed.
+    highest_extent: u64,
 }
 
 impl SlotCopies {
     /// Returns whether a wiped node knew more than any node does now.
     fn has_lost_increment(&self) -> bool {
-        self.wiped_extent > self.extents.values().copied().max().unwrap_or(0)
+        self.wiped_extent > self.find_remaining_extent()
+    }
+
+    fn find_remaining_extent(&self) -> u64 {
+        self.extents.values().copied().max().unwrap_or(0)
+    }
+
+    /// Returns the extent that has lost its last copy since the previous call.
+    fn take_destroyed_extent(&mut self) -> u64 {
+        let remaining = self.find_remaining_extent();
+        std::mem::replace(&mut self.highest_extent, remaining).saturating_sub(remaining)
     }
 }
 
@@ -104,6 +119,7 @@ impl<'a> DurableCopies<'a> {
             values: values.iter().map(ValueCopies::new).collect(),
             slots: IndexMap::default(),
             has_lost_increment: false,
+            destroyed_extent: 0,
         }
     }
 
@@ -119,12 +135,18 @@ impl<'a> DurableCopies<'a> {
 
     crate::former_name!(all_gone => has_lost_all_copies(self: &Self) -> bool);
 
+    /// Returns by how much, at most, the increments that have lost their last copy change a counter.
+    pub(crate) fn destroyed_extent(&self) -> u64 {
+        self.destroyed_extent
+    }
+
     /// Records the extent of a counter slot that `node` reports in `event`. Other events are ignored.
     fn record_increments(&mut self, node: NodeId, event: &dyn Payload) {
-        let body = event.body();
-        let Ok(event) = decode::<counter::Event>(&body_type(&body), &body) else { return };
+        let Some(event) = decode_payload::<counter::Event>(event) else { return };
         let (counter::Event::Added { slot, extent, .. } | counter::Event::Learned { slot, extent }) = event;
-        let max_extent = self.slots.entry(slot).or_default().extents.entry(node).or_default();
+        let slot = self.slots.entry(slot).or_default();
+        slot.highest_extent = extent.max(slot.highest_extent);
+        let max_extent = slot.extents.entry(node).or_default();
         *max_extent = extent.max(*max_extent);
     }
 
@@ -139,6 +161,7 @@ impl<'a> DurableCopies<'a> {
             slot.synced.swap_remove(&node);
             slot.wiped_extent = slot.wiped_extent.max(slot.extents.swap_remove(&node).unwrap_or(0));
             self.has_lost_increment |= slot.has_lost_increment();
+            self.destroyed_extent = self.destroyed_extent.saturating_add(slot.take_destroyed_extent());
         }
     }
 
@@ -162,6 +185,7 @@ impl<'a> DurableCopies<'a> {
         for slot in self.slots.values_mut() {
             slot.extents.insert(node, slot.synced.get(&node).copied().unwrap_or(0));
             self.has_lost_increment |= slot.has_lost_increment();
+            self.destroyed_extent = self.destroyed_extent.saturating_add(slot.take_destroyed_extent());
         }
     }
 
@@ -202,6 +226,58 @@ impl Observer for DurableCopies<'_> {
     fn wants_logs(&self) -> bool {
         false
     }
+}
+
+/// An observer that compares the last read of a counter with the adds of the clients.
+#[derive(Debug, Default)]
+pub(crate) struct CounterReads {
+    /// The deltas of the adds without an acknowledgement, by operation.
+    open_adds: IndexMap<usize, i64>,
+    acknowledged_sum: i128,
+    last_read: Option<i64>,
+}
+
+impl CounterReads {
+    /// Returns how far the last read is from the range of the sums that have every acknowledged add.
+    /// Returns 0 if there was no read.
+    pub(crate) fn find_shortfall(&self) -> u128 {
+        let Some(read) = self.last_read.map(i128::from) else { return 0 };
+
+        let deltas = || self.open_adds.values().copied().map(i128::from);
+        let lowest = self.acknowledged_sum + deltas().filter(|delta| *delta < 0).sum::<i128>();
+        let highest = self.acknowledged_sum + deltas().filter(|delta| *delta > 0).sum::<i128>();
+        read.abs_diff(read.clamp(lowest, highest))
+    }
+}
+
+impl Observer for CounterReads {
+    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+        match event {
+            TraceEvent::Invoke(operation, _, _, request, _) => {
+                if let Some(counter::Request::Add { delta }) = decode_payload(*request) {
+                    self.open_adds.insert(*operation, delta);
+                }
+            }
+            TraceEvent::Response(operation, _, _, Ok(response)) => match decode_payload(*response) {
+                Some(counter::Response::AddOk) => {
+                    self.acknowledged_sum += i128::from(self.open_adds.swap_remove(operation).unwrap_or(0));
+                }
+                Some(counter::Response::ReadOk { value }) => self.last_read = Some(value),
+                None => {}
+            },
+            _ => {}
+        }
+    }
+
+    fn wants_logs(&self) -> bool {
+        false
+    }
+}
+
+/// Returns a payload as a `T`, or `None` if it is something else.
+fn decode_payload<T: DeserializeOwned>(payload: &dyn Payload) -> Option<T> {
+    let body = payload.body();
+    decode(&body_type(&body), &body).ok()
 }
 
 /// An observer that tracks which of some nodes may still have their data, whatever that is.
@@ -268,6 +344,20 @@ mod tests {
             assert!(!copies.has_lost_all_copies());
             copies.wipe(NodeId(0));
             assert_eq!(copies.has_lost_all_copies(), is_lost);
+        }
+    }
+
+    #[test]
+    fn only_increments_without_another_copy_count_as_destroyed() {
+        let slot = Slot { node: NodeId(0), nonce: 7 };
+        let mut copies = DurableCopies::new(&[]);
+        copies.record_increments(NodeId(0), &counter::Event::Added { slot, delta: 8, extent: 8 });
+        copies.record_increments(NodeId(1), &counter::Event::Learned { slot, extent: 8 });
+        copies.record_increments(NodeId(0), &counter::Event::Added { slot, delta: -3, extent: 11 });
+
+        for (node, expected) in [(2, 0), (0, 3), (0, 3), (1, 11)] {
+            copies.wipe(NodeId(node));
+            assert_eq!(copies.destroyed_extent(), expected);
         }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
+use rumormill::run::{no_disk_left, of, read};
 use rumormill::time::Span;
 use rumormill::workload::counter::{Event, PnCounter, Request, Response, Slot};
 use rumormill::workload::{Metric, Verdict};
@@ -197,4 +198,35 @@ fn duplicates_that_cancel_out_are_reported_by_an_earlier_read() {
     let problems = run_text::<FaultyCounter>(&scenario.to_string()).problems;
     assert_eq!(problems.iter().map(|problem| &*problem.kind).collect::<Vec<_>>(), ["impossible read"]);
     assert!(FaultyCounter::is_reported(&problems, REPORTS_OF_DUPLICATES), "{problems:?}");
+}
+
+/// Returns whether a search excuses a failed run in which n0 and n1 share an add of 2, and lose their disks.
+/// Before that, n2 has accepted an add of `later_delta` and has been restarted, all while it was cut off.
+fn is_excused_by_wipes(lie: u8, later_delta: i64) -> bool {
+    let scenario = serde_json::json!({
+        "name": "wipes", "nodes": 3, "protocol": { "liar": { "lie": lie } },
+        "workload": { "pn-counter": { "time_limit": "3s" } },
+        "operations": [
+            { "at": "100ms", "node": "n0", "request": { "type": "add", "delta": 2 } },
+            { "at": "200ms", "node": "n2", "request": { "type": "add", "delta": later_delta } }
+        ],
+        "faults": [
+            { "at": "0s", "for": "2500ms", "fault": { "partition": [["n2"], ["rest"]] } },
+            { "at": "1s", "for": "10ms", "fault": { "crash": ["n2"] } },
+            { "at": "2s", "for": "10ms", "fault": { "wipe": ["n0", "n1"] } }
+        ]
+    });
+
+    let protocol = of::<FaultyCounter>();
+    let scenario = read(protocol, "wipes", &scenario.to_string()).unwrap();
+    assert_eq!(protocol.run(&scenario, None, None).verdict, Verdict::Fail);
+    no_disk_left(protocol, &scenario, &[])
+}
+
+#[test]
+fn wipes_excuse_only_as_much_as_they_have_destroyed() {
+    for later_delta in [5, -9] {
+        assert!(is_excused_by_wipes(NO_LIE, later_delta));
+        assert!(!is_excused_by_wipes(LOSES_ITS_DISK, later_delta));
+    }
 }

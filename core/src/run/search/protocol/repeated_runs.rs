@@ -18,7 +18,7 @@ use crate::scenario::Scenario;
 use crate::scenario::roles::RoleMembers;
 use crate::sim::deviations::Deviation;
 use crate::sim::{InjectionPoint, MultiObserver, Observer};
-use crate::watch::durable_copies::{DurableCopies, IntactDisks};
+use crate::watch::durable_copies::{CounterReads, DurableCopies, IntactDisks};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Problem, Verdict};
 
@@ -91,9 +91,9 @@ impl Judgement {
 /// Reruns the scenario, and returns whether disk wipes destroyed data that no protocol could have kept.
 ///
 /// That is so if they destroyed every durable copy of each of `values`. Some judges name no values. For a
-/// counter, it is then enough that every copy of one increment was destroyed. For other stored data, all
-/// disks of the cluster, or of a role that it relies on, must have been lost before the failure. In each
-/// case the loss must be able to explain every problem that a wait has not removed.
+/// counter, the increments whose every copy was destroyed must then amount to what its sum lacks. For other
+/// stored data, all disks of the cluster, or of a role that it relies on, must have been lost before the
+/// failure. In each case the loss must be able to explain every problem that a wait has not removed.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     find_disk_loss(protocol, scenario, values) == DiskLoss::ExplainsAll
 }
@@ -115,7 +115,8 @@ enum DiskLoss {
 fn find_disk_loss(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> DiskLoss {
     let mut copies = DurableCopies::new(values);
     let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
-    let mut observers = MultiObserver(vec![&mut copies]);
+    let mut reads = CounterReads::default();
+    let mut observers = MultiObserver(vec![&mut copies, &mut reads]);
     observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
 
     let summary = protocol.run(scenario, None, Some(&mut observers));
@@ -123,8 +124,14 @@ fn find_disk_loss(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]
 
     // Without `values`, `copies` has tracked the increments of a counter.
     if copies.has_lost_all_copies() {
-        let explains_all =
-            problems.iter().all(|problem| is_missing_write(problem, &summary) || may_be_lost_data(problem));
+        // A gone node takes increments away, too, and `copies` does not count those.
+        let lacks_too_much = reads.find_shortfall() > u128::from(copies.destroyed_extent())
+            && scenario.list_gone_nodes().is_empty()
+            && problems.iter().any(|problem| is_observed_sum(problem, &summary));
+        let explains_all = !lacks_too_much
+            && problems
+                .iter()
+                .all(|problem| is_missing_write(problem, &summary) || may_be_lost_data(problem));
         return if explains_all { DiskLoss::ExplainsAll } else { DiskLoss::ExplainsSome };
     }
 
@@ -149,6 +156,14 @@ fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>>
         store.retain(|node| !diskless.contains(*node));
     }
     stores
+}
+
+/// Returns whether a lasting problem is a wrong sum that observers of the run have seen.
+/// They do not see the reads of a wait, in which a slow counter may have caught up in part.
+fn is_observed_sum(lasting: &Problem, summary: &Summary) -> bool {
+    // The first problem of a summary has a further sentence about the wait.
+    ProblemKind::of(lasting) == Some(ProblemKind::Unacceptable)
+        && summary.problems.iter().any(|problem| problem.text.starts_with(&lasting.text))
 }
 
 /// Returns whether this problem of `summary` is that a set or a counter lacks a write.
