@@ -304,6 +304,24 @@ fn a_pass_says_what_it_leaves_out() {
     assert_eq!(unchecked(&[Model::ReadAtomic, Model::SnapshotIsolation], 1_000), "");
 }
 
+/// The search also gives up on correct histories, so that cannot count against a store.
+#[test]
+fn a_search_that_gives_up_passes_correct_and_wrong_histories_with_a_warning() {
+    let judge = |text: &str, steps| {
+        let config = Config { consistency_models: vec![Model::Serializable], ..Config::default() };
+        let members = Members::all(1);
+        let judged =
+            judge::judge_within(&config, &history::<Registers>(text), steps, &RunContext::new(&members));
+        (judged.strict, omissions(&judged).contains("gave up"))
+    };
+
+    let serial = WRITE_SKEW.replace(r#"["r",1,1]"#, r#"["r",1,2]"#);
+    assert_eq!(judge(&serial, 1_000), (Verdict::Pass, false));
+    assert_eq!(judge(WRITE_SKEW, 1_000), (Verdict::Fail, false));
+    assert_eq!(judge(&serial, 1), (Verdict::Pass, true));
+    assert_eq!(judge(WRITE_SKEW, 1), (Verdict::Pass, true));
+}
+
 /// Each shape of a cycle, with lists that show it.
 #[test]
 fn cycles_are_named_by_their_anti_dependencies() {
