@@ -1,7 +1,8 @@
 //! Virtual time and seeded randomness for the dependencies of a simulated node. See [`VIRTUAL`].
 //!
-//! A program that uses this crate has its own `clock_gettime`, `getrandom` and `syscall`. They do what those
-//! of the C library do, except while the simulator runs code of a node on the calling thread.
+//! A program that uses this crate has its own `clock_gettime`, `gettimeofday`, `time`, `timespec_get`,
+//! `getrandom` and `syscall`. They do what those of the C library do, except while the simulator runs code of
+//! a node on the calling thread.
 
 use rumormill_node::node::Ambient;
 

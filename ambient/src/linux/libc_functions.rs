@@ -5,7 +5,7 @@ use std::ffi::{c_int, c_long, c_uint, c_void};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use libc::{clockid_t, timespec};
+use libc::{clockid_t, time_t, timespec, timeval};
 
 /// The wall clock at the start of a run without a date, in seconds since 1970: 1 January 2026.
 const WALL_START_SECONDS: u64 = 1_767_225_600;
@@ -57,6 +57,56 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_i
 
     // SAFETY: the call is passed on as it is.
     unsafe { call_real_clock(clock, time) }
+}
+
+// The C library does not call our `clock_gettime` for this function and the next two.
+// SAFETY: the signature is that of the C library, whose contract the callers keep.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn time(place: *mut time_t) -> time_t {
+    let seconds = read_clock(libc::CLOCK_REALTIME_COARSE).tv_sec;
+    if !place.is_null() {
+        // SAFETY: the caller passes null or a place for the result.
+        unsafe { place.write(seconds) };
+    }
+    seconds
+}
+
+// SAFETY: the signature is that of the C library, whose contract the callers keep.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn gettimeofday(place: *mut timeval, zone: *mut [c_int; 2]) -> c_int {
+    let timespec { tv_sec, tv_nsec } = read_clock(libc::CLOCK_REALTIME);
+    // SAFETY: the caller passes null or a place for each result.
+    unsafe {
+        if !place.is_null() {
+            place.write(timeval { tv_sec, tv_usec: tv_nsec / 1_000 });
+        }
+        // The time zone is obsolete.
+        if !zone.is_null() {
+            zone.write([0; 2]);
+        }
+    }
+    0
+}
+
+// SAFETY: the signature is that of the C library, whose contract the callers keep.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn timespec_get(place: *mut timespec, base: c_int) -> c_int {
+    const TIME_UTC: c_int = 1;
+
+    if base != TIME_UTC {
+        return 0;
+    }
+    // SAFETY: the caller passes a place for the result.
+    unsafe { place.write(read_clock(libc::CLOCK_REALTIME)) };
+    base
+}
+
+/// Reads a clock that every system has. It is virtual within a scope.
+fn read_clock(clock: clockid_t) -> timespec {
+    let mut now = timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: the variable is a place for the result.
+    unsafe { clock_gettime(clock, &raw mut now) };
+    now
 }
 
 /// Reads a clock of the machine, whatever the scope.
