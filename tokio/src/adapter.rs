@@ -26,7 +26,7 @@ use tokio::sync::oneshot;
 use crate::envelope::{Content, Rpc};
 use crate::host::Effect;
 use crate::runtime::{Runtime, Spawner, Turn};
-use crate::streams::flush_stack;
+use crate::streams::{flush_stack, send_held};
 use crate::{AsyncNode, AsyncRole, Envelope, Host, RequestOf};
 
 /// Maximum number of unfinished syncs. Further ones are combined, so that a slow disk builds no backlog.
@@ -231,6 +231,9 @@ impl<A: AsyncNode> Async<A> {
         input(&mut stack, ctx.monotonic_now());
         if stack.woken.is_empty() {
             flush_stack(&mut stack, ctx);
+            if const { has_files::<Self>() } {
+                send_held(&mut stack.take_held_segments().into(), usize::MAX, ctx);
+            }
             return;
         }
 
@@ -241,6 +244,9 @@ impl<A: AsyncNode> Async<A> {
     }
 
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
+        let streams = if const { has_files::<Self>() } { self.host.used_streams() } else { None };
+        let mut held = streams.map(|it| it.stack.lock().take_held_segments()).unwrap_or_default().into();
+
         self.host.end_handler(&mut self.effects);
         for effect in self.effects.drain(..) {
             match effect {
@@ -248,7 +254,10 @@ impl<A: AsyncNode> Async<A> {
                 Effect::Respond(call, Ok(response)) => ctx.reply(call, response),
                 Effect::Respond(call, Err(error)) => ctx.reject(call, error.code, error.text),
                 Effect::Emit(event) => ctx.emit(event),
-                Effect::AfterFileCalls(count) => files::pin_calls(ctx, Some(count)),
+                Effect::AfterFileCalls(count) => {
+                    send_held(&mut held, count, ctx);
+                    files::pin_calls(ctx, Some(count));
+                }
                 Effect::Sync(waiter) => self.syncs.add_waiter(waiter),
                 Effect::Ask(service, ask, waiter) => {
                     self.question_count += 1;
@@ -259,6 +268,7 @@ impl<A: AsyncNode> Async<A> {
         }
 
         if const { has_files::<Self>() } {
+            send_held(&mut held, usize::MAX, ctx);
             files::pin_calls(ctx, None);
             if files::has_waiting_writers() {
                 ctx.set_timer(Timer::Files, Span::ZERO);

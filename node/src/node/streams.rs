@@ -7,11 +7,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::Node;
 
+mod holds;
 mod pipe;
 mod segment;
 mod socket;
 mod stack;
 
+pub use holds::HeldSegment;
 pub use segment::{STREAM_PREFIX, Segment, SegmentBody};
 pub use socket::readiness::Readiness;
 pub use socket::{Disturbance, SocketCall};

@@ -15,6 +15,7 @@ use rumormill_tokio::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// A node that does what each request names. It greets each stream with "a", saves, and then sends "b".
+/// On a second port it saves, closes the stream, and saves again.
 struct Store(Host<Store>);
 
 fn write_log() -> File {
@@ -39,6 +40,14 @@ impl AsyncNode for Store {
             write_log().sync_all().unwrap();
             _ = stream.write_all(b"b").await;
         });
+
+        let mut listener = host.listen(2).unwrap();
+        tokio::spawn(async move {
+            let stream = listener.accept().await;
+            write_log().sync_all().unwrap();
+            drop(stream);
+            write_log().sync_all().unwrap();
+        });
         Store(host)
     }
 
@@ -55,6 +64,7 @@ impl AsyncNode for Store {
                 let mut stream = self.0.connect(NodeId(0), 1).await.unwrap();
                 echo = stream.read_to_end(&mut Vec::new()).await.map_or(-1, |length| length as i64).into();
             }
+            "end" => _ = self.0.connect(NodeId(0), 2).await.unwrap().read(&mut [0]).await.unwrap(),
             _ => {}
         }
         Ok(Response::EchoOk { echo })
@@ -97,6 +107,16 @@ fn only_a_message_after_a_sync_waits_for_it() {
         cluster.run_for(ms(500));
         assert_eq!(cluster.files(1).run(|| fs::read_to_string("messages")).unwrap(), messages);
     }
+}
+
+#[test]
+fn the_end_of_a_stream_waits_only_for_the_syncs_before_it() {
+    let mut cluster = start();
+    let reading = cluster.send(1, to_request("end"));
+    cluster.run_for(ms(890));
+    assert!(cluster.outcome(&reading).is_none());
+    cluster.run_for(ms(30));
+    assert!(cluster.outcome(&reading).is_some());
 }
 
 #[test]

@@ -1,7 +1,9 @@
-//! Lets the tasks of an async node wait for their simulated disk. With real files, this has no effect.
+//! Lets the tasks of an async node wait for their simulated disk, and does for a simulated host what a kernel
+//! would. With real files, this has no effect.
 
 use std::task::{Poll, Waker};
 
+use super::memory::View;
 use super::root::with_view;
 
 /// Returns the number of the running handler's calls that its disk has yet to perform.
@@ -37,4 +39,14 @@ pub fn wake_tasks() {
     for waker in wakers.unwrap_or_default() {
         waker.wake();
     }
+}
+
+/// Releases all locks on files, as the end of a process does even for handles that it has leaked.
+pub fn release_locks() {
+    with_view(View::release_locks);
+}
+
+/// Returns whether a call has panicked because the files exceed their limit in memory.
+pub fn is_over_limit() -> bool {
+    with_view(|view| view.is_over_limit).unwrap_or(false)
 }

@@ -115,6 +115,12 @@ impl View {
         SharedView(Arc::new(Mutex::new(self)))
     }
 
+    pub(super) fn release_locks(&mut self) {
+        for usage in self.usages.values_mut() {
+            usage.locks.clear();
+        }
+    }
+
     fn take_number(&mut self) -> u64 {
         self.last_number += 1;
         self.last_number

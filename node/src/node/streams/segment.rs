@@ -92,9 +92,10 @@ impl Segment {
         Segment { packet, is_handled: false }
     }
 
-    /// Returns the packet if it is a UDP packet, which must not be passed to a stack.
+    /// Returns the packet if it is one of UDP that has not been handled. A stack has no socket for it.
     pub fn as_datagram(&self) -> Option<&Packet> {
-        Some(&self.packet).filter(|packet| packet.is_datagram() || packet.kind == PacketType::Unreachable)
+        let is_udp = self.packet.is_datagram() || self.packet.kind == PacketType::Unreachable;
+        (is_udp && !self.is_handled).then_some(&self.packet)
     }
 
     pub fn type_name(&self) -> &'static str {

@@ -4,13 +4,14 @@
 use std::io::{self, ErrorKind, Read as _};
 use std::task::{Poll, Waker, ready};
 
+use super::holds::Holds;
 use super::pipe::Pipe;
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
 use crate::node::adapters::DetachedContext;
 use crate::node::file_support::wait_for_calls;
-use crate::node::tcp::{Connection, Failure, Flow, MAX_SEGMENT_BYTES, Phase, Slot};
+use crate::node::tcp::{Connection, Failure, Flow, MAX_SEGMENT_BYTES, PacketType, Phase, Slot};
 use crate::node::{Context, Node};
 
 pub(super) mod readiness;
@@ -53,11 +54,15 @@ impl Disturbance {
 #[derive(Debug)]
 pub(super) struct Socket {
     pub(super) peer: NodeId,
+    /// `None` before its connection is opened.
+    pub(super) peer_port: Option<u16>,
     /// `None` before its connection is opened, and after that has ended.
     pub(super) slot: Option<Slot>,
     /// What its connection has left behind.
     rest: Pipe,
     error: Option<ErrorKind>,
+    /// Whether its connection has ended in another way than by a close in both directions.
+    has_failed: bool,
     was_established: bool,
     /// While writes wait as for a tiny send buffer: the connection's count of timeouts when that began.
     /// The next timeout ends the wait, because no real socket blocks a short write for good.
@@ -80,9 +85,11 @@ impl Socket {
     pub(super) fn new(peer: NodeId) -> Socket {
         Socket {
             peer,
+            peer_port: None,
             slot: None,
             rest: Pipe::default(),
             error: None,
+            has_failed: false,
             was_established: false,
             full_since: None,
             read_bytes: 0,
@@ -117,6 +124,7 @@ impl Socket {
             Phase::Failed(Failure::BrokenPipe) | Phase::Finished => ErrorKind::BrokenPipe,
             Phase::Opening | Phase::Accepting | Phase::Established => unreachable!("it has ended"),
         };
+        self.has_failed = connection.phase != Phase::Finished;
         self.rest = connection.simulator_end.take().unwrap_or_default();
         self.end(error, woken);
     }
@@ -139,6 +147,7 @@ pub struct SocketCall<'a> {
     pub(super) socket: &'a mut Socket,
     pub(super) connection: Option<&'a mut Connection<Pipe>>,
     pub(super) disturbance: Option<&'a mut Disturbance>,
+    pub(super) holds: &'a mut Holds,
 }
 
 impl SocketCall<'_> {
@@ -181,7 +190,7 @@ impl SocketCall<'_> {
 
     pub fn poll_write(self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
         ready!(wait_for_calls(waker));
-        let SocketCall { socket, mut connection, disturbance } = self;
+        let SocketCall { socket, mut connection, disturbance, .. } = self;
         let Some(connection) = connection.take_if(|connection| !pipe_of(connection).is_shut_down) else {
             return Poll::Ready(Err(socket.to_error(socket.error.unwrap_or(ErrorKind::BrokenPipe))));
         };
@@ -223,8 +232,24 @@ impl SocketCall<'_> {
         if self.connection.is_none() && !self.pipe().is_shut_down {
             return Err(self.socket.to_error(ErrorKind::NotConnected));
         }
+        self.hold_end();
         self.pipe().is_shut_down = true;
         Ok(())
+    }
+
+    /// Gives the socket up. A reset that this causes does not wait for the disk, because it confirms nothing.
+    pub(super) fn close(mut self) {
+        self.hold_end();
+        self.pipe().is_dropped = true;
+    }
+
+    /// Makes the end of the stream wait for the calls on files so far, unless it has been written before.
+    fn hold_end(&mut self) {
+        if !self.pipe().is_shut_down
+            && let Some(connection) = &self.connection
+        {
+            self.holds.add(connection.endpoints, PacketType::Close);
+        }
     }
 
     pub(super) fn pipe(&mut self) -> &mut Pipe {

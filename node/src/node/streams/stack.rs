@@ -7,6 +7,7 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::task::{Poll, Waker};
 
+use super::holds::{HeldSegment, Holds};
 use super::pipe::Pipe;
 use super::segment::Segment;
 use super::socket::{Disturbance, Socket, SocketCall, wait};
@@ -32,6 +33,9 @@ const CONNECT_TIMEOUT: Span = Span::from_secs(127);
 const MIN_SILENCE: Span = Span::from_millis(1);
 const MIN_DELAY: Span = Span::from_nanos(1_000);
 
+/// Maximum number of datagrams that wait for a process which does not run. Further ones are dropped.
+const MAX_WAITING_DATAGRAMS: usize = 1_024;
+
 #[derive(Debug)]
 pub struct Stack {
     me: NodeId,
@@ -49,6 +53,11 @@ pub struct Stack {
     epoch: Time,
     last_initial_seq: u64,
     outbox: VecDeque<Packet>,
+    holds: Holds,
+    /// The datagrams that have arrived since the process has last taken one. `None` if no process takes any.
+    waiting_datagram_count: Option<usize>,
+    /// The answers to datagrams that have found no process.
+    unreachables: Vec<(NodeId, Segment)>,
     /// Empty between exchanges. It is kept so that they do not allocate.
     transitions: Vec<Transition<Pipe>>,
     /// The tasks that can go on.
@@ -61,7 +70,15 @@ pub struct Stack {
 #[derive(Debug, Default)]
 struct Backlog {
     sockets: VecDeque<SocketId>,
+    /// The number of sockets from which on no handshake begins, if there is one.
+    capacity: Option<usize>,
     waker: Option<Waker>,
+}
+
+impl Backlog {
+    fn is_full(&self) -> bool {
+        self.capacity.is_some_and(|capacity| self.sockets.len() >= capacity)
+    }
 }
 
 /// What the owner of a stack has to do.
@@ -98,6 +115,9 @@ impl Stack {
             epoch,
             last_initial_seq: 0,
             outbox: VecDeque::new(),
+            holds: Holds::default(),
+            waiting_datagram_count: None,
+            unreachables: Vec::new(),
             transitions: Vec::new(),
             woken: Vec::new(),
             timer_deadline: None,
@@ -114,6 +134,18 @@ impl Stack {
         }
         self.listeners.insert(port, Backlog::default());
         Ok(())
+    }
+
+    /// Lets a port ignore new handshakes while so many streams wait, as Linux does. Their peers try again.
+    pub fn limit_backlog(&mut self, port: u16, capacity: usize) {
+        if let Some(backlog) = self.listeners.get_mut(&port) {
+            backlog.capacity = Some(capacity);
+        }
+    }
+
+    /// Notes that a process is running which takes datagrams. Without one, they are refused.
+    pub fn expect_datagrams(&mut self) {
+        self.waiting_datagram_count = Some(0);
     }
 
     /// Frees a port, and resets the streams that were not accepted.
@@ -147,6 +179,7 @@ impl Stack {
         let initial_seq = self.take_initial_seq(now);
         self.open(endpoints, initial_seq, None, now);
         self.attach(id, endpoints);
+        self.holds.add(endpoints, PacketType::Open);
         Some(id)
     }
 
@@ -159,12 +192,12 @@ impl Stack {
     pub fn call(&mut self, id: SocketId) -> SocketCall<'_> {
         let socket = self.sockets.get_mut(&id).expect("a socket exists until it is closed");
         let connection = socket.slot.map(|slot| self.connections.activate_slot(slot));
-        SocketCall { socket, connection, disturbance: self.disturbance.as_mut() }
+        SocketCall { socket, connection, disturbance: self.disturbance.as_mut(), holds: &mut self.holds }
     }
 
     /// Removes a socket. Its connection still delivers what was written, unless bytes are unread.
     pub fn close(&mut self, id: SocketId) {
-        self.call(id).pipe().is_dropped = true;
+        self.call(id).close();
         self.sockets.remove(&id);
     }
 
@@ -192,8 +225,14 @@ impl Stack {
         self.faults.dropped.append(&mut previous.faults.dropped);
     }
 
-    /// Handles a segment, unless it has been handled before.
-    pub fn receive(&mut self, from: NodeId, Segment { mut packet, is_handled }: Segment, now: Time) {
+    /// Handles a segment, unless it has been handled before. A datagram finds no socket here.
+    pub fn receive(&mut self, from: NodeId, segment: Segment, now: Time) {
+        if let Some(datagram) = segment.as_datagram() {
+            self.unreachables.extend(datagram.to_unreachable().map(|report| (from, Segment::new(report))));
+            return;
+        }
+
+        let Segment { mut packet, is_handled } = segment;
         packet.from = to_address(from, packet.from.port());
         packet.to = to_address(self.me, packet.to.port());
         let endpoints = (packet.to, packet.from);
@@ -204,13 +243,7 @@ impl Stack {
         self.connections.expire_time_waits(now.as_nanos());
         match self.connections.receive(packet, now.as_nanos(), &mut self.faults, &mut self.outbox) {
             Arrival::Handled => {}
-            Arrival::Stray(packet)
-                if packet.kind == PacketType::Open && self.listeners.contains_key(&packet.to.port()) =>
-            {
-                let initial_seq = self.take_initial_seq(now);
-                self.open(endpoints, initial_seq, Some(&packet), now);
-            }
-            Arrival::Stray(packet) => self.outbox.push_back(packet.to_reset()),
+            Arrival::Stray(packet) => self.answer_stray(&packet, now),
             Arrival::Connected => self.break_at_open(endpoints),
             Arrival::Accepted { .. } => {
                 self.add_to_backlog(endpoints);
@@ -220,8 +253,29 @@ impl Stack {
         self.exchange(now);
     }
 
+    /// Answers a packet that belongs to no connection.
+    fn answer_stray(&mut self, packet: &Packet, now: Time) {
+        match self.listeners.get(&packet.to.port()).filter(|_| packet.kind == PacketType::Open) {
+            Some(backlog) if backlog.is_full() => {}
+            Some(_) => {
+                let initial_seq = self.take_initial_seq(now);
+                self.open((packet.to, packet.from), initial_seq, Some(packet), now);
+            }
+            None => self.outbox.push_back(packet.to_reset()),
+        }
+    }
+
     /// Handles a segment that also waits for its paused node, which then only wakes its tasks.
+    /// A datagram is left to the process, if there is one.
     pub fn receive_early(&mut self, from: NodeId, segment: &mut Segment, now: Time) {
+        if segment.as_datagram().is_some()
+            && let Some(count) = &mut self.waiting_datagram_count
+        {
+            *count += 1;
+            segment.is_handled = *count > MAX_WAITING_DATAGRAMS;
+            return;
+        }
+
         self.receive(from, segment.clone(), now);
         segment.is_handled = true;
     }
@@ -231,7 +285,8 @@ impl Stack {
         self.exchange(now);
     }
 
-    /// Sends what the tasks have written, and what else is due.
+    /// Sends what the tasks have written, and what else is due, apart from the
+    /// [held segments](Stack::take_held_segments).
     pub fn flush(&mut self, now: Time) -> Output {
         for (id, port) in std::mem::take(&mut self.unopened) {
             self.open_socket(id, port, now);
@@ -244,9 +299,10 @@ impl Stack {
             if self.faults.loses(&packet, &mut self.connections, &mut self.outbox) {
                 self.exchange(now);
             } else {
-                segments.push((to_node(packet.to.ip()), Segment::new(packet)));
+                segments.extend(self.holds.filter(to_node(packet.to.ip()), Segment::new(packet)));
             }
         }
+        segments.append(&mut self.unreachables);
 
         // A timer is overdue if the clock has become faster since it was set.
         self.timer_deadline.take_if(|deadline| *deadline < now.as_nanos());
@@ -256,6 +312,12 @@ impl Stack {
         let earlier = first.filter(|first| self.timer_deadline.is_none_or(|set| *first < set));
         self.timer_deadline = earlier.or(self.timer_deadline);
         Output { segments, delay: earlier.map(|at| Time::from_nanos(at).since(now).max(MIN_DELAY)) }
+    }
+
+    /// Returns the segments that wait for calls on files, in the order of those calls.
+    /// A node with files must call this once in each handler, after [`flush`](Stack::flush).
+    pub fn take_held_segments(&mut self) -> Vec<HeldSegment> {
+        self.holds.end_handler()
     }
 
     /// Drops the acknowledgement of the segment that has just arrived, if a task's reply carries it.
@@ -344,6 +406,7 @@ impl Stack {
 
     fn attach(&mut self, id: SocketId, endpoints: Endpoints) {
         self.call(id).socket.slot = self.connections.find_slot(endpoints);
+        self.call(id).socket.peer_port = Some(endpoints.1.port());
         let connection = self.call(id).connection.expect("the connection is new");
         connection.socket = Some(id);
         connection.simulator_end = Some(Pipe::default());

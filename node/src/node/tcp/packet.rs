@@ -20,7 +20,7 @@ pub struct Packet {
     pub data: Vec<u8>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PacketType {
     Udp,
     /// A datagram from a connected socket.
@@ -46,6 +46,12 @@ impl Packet {
 
     pub fn is_datagram(&self) -> bool {
         matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp | PacketType::GroupUdp)
+    }
+
+    /// Returns the report that answers a datagram which has found no socket, if its sender would notice one.
+    pub fn to_unreachable(&self) -> Option<Packet> {
+        let empty = Packet::datagram(self.to, self.from, Vec::new());
+        (self.kind == PacketType::ConnectedUdp).then_some(Packet { kind: PacketType::Unreachable, ..empty })
     }
 
     /// Returns the reset that answers a segment which belongs to no connection.

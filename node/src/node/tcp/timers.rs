@@ -28,7 +28,7 @@ pub(super) const STALL_FACTOR: u64 = 10;
 #[derive(Clone, Copy, Debug)]
 pub struct Timeouts {
     pub connect: u64,
-    /// TCP_USER_TIMEOUT: how long data may stay unacknowledged.
+    /// TCP_USER_TIMEOUT: how long data may stay unacknowledged, or the peer's window may stay full.
     pub unacknowledged: Option<u64>,
     pub keepalive: Option<Keepalive>,
     /// How long the peer may leave all packets unanswered. Only byte streams have this.
@@ -126,7 +126,10 @@ impl Timers {
         self.arm(awaited, timeouts, now).filter(|deadline| *deadline <= now)?;
         if let Some((_, length)) = self.retransmission.take() {
             self.retransmit_count += 1;
-            self.stalled_nanos += if awaited == Awaited::Room { 0 } else { length };
+            // Only TCP_USER_TIMEOUT limits the wait for a peer that answers, but does not read.
+            if awaited != Awaited::Room || timeouts.unacknowledged.is_some() {
+                self.stalled_nanos += length;
+            }
             self.silent_nanos += length;
             return Some(if self.nanos_left(awaited, timeouts) == 0 {
                 Expiry::GiveUp

@@ -3,7 +3,7 @@
 //! TCP itself is the stack of byte streams, which the simulator drives while the host is paused or killed.
 //! No call waits, and none knows a pointer or a task.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::os::fd::RawFd;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use libc::{EAGAIN, EBADF, ENOTCONN, ENOTSOCK, EPERM};
 use rumormill_core::internal::write_without_lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::streams::{Segment, SharedStack};
+use rumormill_node::internal::streams::{HeldSegment, Segment, SharedStack};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Time;
 
@@ -23,6 +23,7 @@ use crate::sim::HostPlan;
 mod addresses;
 mod events;
 mod options;
+mod ports;
 mod tcp;
 mod udp;
 
@@ -30,6 +31,7 @@ use addresses::Family;
 pub(super) use events::note_foreign_removal;
 use events::{Events, Watch};
 use options::Options;
+use ports::Ports;
 
 /// The lowest simulated descriptor. Linux has none so high, so a call that bypasses us fails with EBADF.
 const FIRST_FD: RawFd = 1 << 30;
@@ -86,8 +88,7 @@ struct Socket {
 enum State {
     /// A socket of TCP before `listen` or `connect`.
     Unconnected,
-    /// It has the connections that wait for `accept`.
-    Listening(VecDeque<SocketKey>),
+    Listening(tcp::Backlog),
     Connected(tcp::Connection),
     Udp(udp::Inbox),
 }
@@ -112,13 +113,14 @@ pub(super) struct Kernel {
     rng: Stream,
     descriptors: BTreeMap<RawFd, Descriptor>,
     sockets: BTreeMap<SocketKey, Socket>,
+    ports: Ports,
     last_key: SocketKey,
     next_port: Option<u16>,
     /// For each connection within the host, by its port, the address that it has asked for.
     local_targets: BTreeMap<u16, SocketAddr>,
     events: Events,
     /// The packets of UDP for other hosts, each with the number of the handler's calls on files before it.
-    pub(super) outbox: Vec<(usize, (NodeId, Segment))>,
+    outbox: Vec<(usize, (NodeId, Segment))>,
     refusal_count: u64,
     empty_call_count: u64,
     /// The function that has made too many of those calls.
@@ -137,6 +139,7 @@ pub(super) fn is_of_runtime(fd: RawFd) -> bool {
 
 impl Kernel {
     pub(super) fn new(me: NodeId, session: Arc<Session>, stack: SharedStack, seed: u64) -> Kernel {
+        stack.lock().expect_datagrams();
         Kernel {
             me,
             session,
@@ -146,6 +149,7 @@ impl Kernel {
             rng: Key::new(seed, "kernel").stream(),
             descriptors: BTreeMap::new(),
             sockets: BTreeMap::new(),
+            ports: Ports::default(),
             last_key: 0,
             next_port: None,
             local_targets: BTreeMap::new(),
@@ -174,6 +178,15 @@ impl Kernel {
     pub(super) fn begin_handler(&mut self, now: Time) {
         self.now = now;
         self.empty_call_count = 0;
+    }
+
+    /// Returns the packets that wait for the handler's calls on files, each with the number of those calls.
+    pub(super) fn take_outbox(&mut self) -> Vec<(usize, (NodeId, Segment))> {
+        let mut packets = std::mem::take(&mut self.outbox);
+        for HeldSegment { call_count, to, segment } in self.stack.lock().take_held_segments() {
+            packets.push((call_count, (to, segment)));
+        }
+        packets
     }
 
     fn count_empty_call(&mut self) {
@@ -302,10 +315,12 @@ impl Kernel {
     }
 
     fn remove_socket(&mut self, key: SocketKey) {
-        let Some(Socket { state, local, .. }) = self.sockets.remove(&key) else { return };
-        match state {
+        let Some(socket) = self.sockets.remove(&key) else { return };
+        let port = socket.port();
+        self.ports.remove(port, key);
+        match socket.state {
             State::Unconnected | State::Udp(_) => {}
-            State::Listening(backlog) => self.close_listener(local.map_or(0, |local| local.port()), backlog),
+            State::Listening(backlog) => self.close_listener(port, backlog),
             State::Connected(connection) => self.stack.lock().close(connection.id),
         }
     }

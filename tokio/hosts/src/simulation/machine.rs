@@ -6,7 +6,9 @@ use std::sync::{Arc, Mutex};
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{has_waiting_writers, offer_sync_timer, pin_calls, wake_tasks};
+use rumormill_node::internal::files::{
+    has_waiting_writers, offer_sync_timer, pin_calls, release_locks, wake_tasks,
+};
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, SharedStack, Stack, StreamKernel, to_kernel_finder,
 };
@@ -187,7 +189,7 @@ impl Machine {
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(program) = &self.program else { return };
         let mut effects = Vec::new();
-        for (call_count, (to, segment)) in lock(&program.kernel).outbox.drain(..) {
+        for (call_count, (to, segment)) in lock(&program.kernel).take_outbox() {
             effects.push((call_count, Effect::Send(to, Packet::new(segment))));
         }
         effects.extend(program.process.effects.take());
@@ -223,6 +225,7 @@ impl Machine {
         let orphans = self.stack.lock().take_orphans();
         self.stack = SharedStack::new(orphans);
         program.kill();
+        release_locks();
         self.flush(ctx);
     }
 
@@ -320,7 +323,7 @@ impl Node for Machine {
         Some(StreamKernel {
             stack: machine.stack.clone(),
             timer: Timer::Streams,
-            as_segment: Packet::as_tcp,
+            as_segment: |packet| Some(&mut packet.0),
             to_message: Packet::new,
         })
     }));
@@ -367,8 +370,7 @@ impl Node for Machine {
 
         match (segment.as_datagram(), &self.program) {
             (Some(datagram), Some(program)) => lock(&program.kernel).deliver_datagram(from, datagram.clone()),
-            (Some(_), None) => {}
-            (None, _) => self.stack.lock().receive(from, *segment, ctx.monotonic_now()),
+            (None, _) | (_, None) => self.stack.lock().receive(from, *segment, ctx.monotonic_now()),
         }
         self.follow_sockets(ctx);
     }

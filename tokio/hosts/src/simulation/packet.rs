@@ -13,10 +13,6 @@ impl Packet {
     pub(super) fn new(segment: Segment) -> Packet {
         Packet(Box::new(segment))
     }
-
-    pub(super) fn as_tcp(&mut self) -> Option<&mut Segment> {
-        if self.0.as_datagram().is_some() { None } else { Some(&mut self.0) }
-    }
 }
 
 impl Serialize for Packet {

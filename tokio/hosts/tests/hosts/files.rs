@@ -1,14 +1,20 @@
 //! Hosts with simulated files. What they send waits for the disk, and a crash loses unsynced data.
 
+use std::cell::Cell;
 use std::io::{self, Read as _, Write as _};
+use std::net::Shutdown;
 use std::time::Duration;
 
-use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim, address};
+use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim, Test, address};
 use rumormill_node::fs::{self, File};
+use socket2::SockRef;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::spawn_blocking;
+use tokio::time::Instant;
 
+use crate::SECOND;
 use crate::sabotage::{assert_finds, assert_passes};
 use crate::store::{Bug, add_clients};
 
@@ -97,6 +103,51 @@ fn a_datagram_must_follow_the_sync() {
     assert_passes("counted", |sim| add_udp_counter(sim, Sync::BeforeReply));
 }
 
+/// Syncs for longer than a retransmission timeout.
+fn sync_often() -> io::Result<()> {
+    let mut log = File::create("log")?;
+    (0..500).try_for_each(|_| log.write_all(b"a").and_then(|()| log.sync_all()))
+}
+
+/// Checks that a server's `end` of a stream takes effect between two series of syncs, and that its next
+/// connection opens after both. `end` may keep the stream.
+#[track_caller]
+fn assert_ends_between_syncs(end: fn(TcpStream) -> Option<TcpStream>) {
+    let test = Test::new("end", move |sim| {
+        sim.host::<()>("db", async move || {
+            let (stream, _) = TcpListener::bind("0.0.0.0:80").await?.accept().await?;
+            sync_often()?;
+            let kept = end(stream);
+            sync_often()?;
+            drop(kept);
+            TcpStream::connect(address("app0:80")).await?;
+            std::future::pending().await
+        });
+
+        let client = sim.clients("app", 1, async |_| {
+            let listener = TcpListener::bind("0.0.0.0:80").await?;
+            let began = Instant::now();
+            assert_eq!(TcpStream::connect(address("db:80")).await?.read(&mut [0]).await?, 0);
+            let ended_after = began.elapsed();
+            listener.accept().await?;
+
+            let share = ended_after.div_duration_f64(began.elapsed());
+            assert!(ended_after > SECOND / 2 && (0.4..0.6).contains(&share), "{ended_after:?} is {share}");
+            Ok(())
+        });
+        client.eventually(async |()| Ok(()));
+    });
+    assert_eq!(run_calmly(test), None);
+}
+
+#[test]
+fn the_end_of_a_stream_waits_only_for_the_syncs_before_it() {
+    assert_ends_between_syncs(|_| None);
+    assert_ends_between_syncs(|stream| {
+        SockRef::from(&stream).shutdown(Shutdown::Write).ok().and(Some(stream))
+    });
+}
+
 fn add_local_store(sim: &mut Sim, sync: Sync) {
     sim.host("db", async || Ok(()))
         .with_faults([Fault::Kill, Fault::Crash])
@@ -114,4 +165,19 @@ fn add_local_store(sim: &mut Sim, sync: Sync) {
 fn a_step_ends_only_after_its_own_sync() {
     assert_finds("local-unsynced", &["\"k\""], |sim| add_local_store(sim, Sync::Never));
     assert_passes("local-synced", |sim| add_local_store(sim, Sync::BeforeReply));
+}
+
+#[test]
+fn a_leaked_lock_ends_with_its_process() {
+    let test = Test::new("lock", |sim| {
+        let has_failed = Cell::new(false);
+        let main = async move || {
+            let lock = File::create("lock")?;
+            lock.try_lock()?;
+            std::mem::forget(lock);
+            if has_failed.replace(true) { Ok(()) } else { Err("the first start fails".into()) }
+        };
+        sim.host("db", main).restart().eventually(async |()| Ok(()));
+    });
+    assert_eq!(run_calmly(test), None);
 }

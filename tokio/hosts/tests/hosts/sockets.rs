@@ -4,15 +4,16 @@ use std::io::{ErrorKind, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
 use std::os::fd::{AsRawFd as _, OwnedFd};
 
-use rumormill_hosts::{Result, address};
+use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim, address};
 use socket2::{MsgHdr, SockRef, TcpKeepalive, Type};
 use tokio::io::unix::AsyncFd;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket, lookup_host};
 
-use crate::run_on_host;
+use crate::sabotage::{assert_finds, assert_passes};
+use crate::{SECOND, echo, run_on_host};
 
-const ANY_PORT: &str = "127.0.0.1:0";
+pub(crate) const ANY_PORT: &str = "127.0.0.1:0";
 
 #[track_caller]
 fn assert_like_linux(code: impl AsyncFn() -> Result + Copy + Send + Sync + 'static) {
@@ -22,7 +23,7 @@ fn assert_like_linux(code: impl AsyncFn() -> Result + Copy + Send + Sync + 'stat
     assert_eq!(run_on_host(code), None);
 }
 
-async fn connect_pair() -> Result<(TcpStream, TcpStream)> {
+pub(crate) async fn connect_pair() -> Result<(TcpStream, TcpStream)> {
     let listener = TcpListener::bind(ANY_PORT).await?;
     let client = TcpStream::connect(listener.local_addr()?).await?;
     let (server, peer) = listener.accept().await?;
@@ -95,7 +96,7 @@ fn a_bound_socket_connects_again_during_time_wait() {
             let mut stream = socket.connect(address("echo:7")).await?;
             stream.shutdown().await?;
             assert_eq!(stream.read(&mut [0]).await?, 0);
-            tokio::time::sleep(crate::SECOND).await;
+            tokio::time::sleep(SECOND).await;
         }
         Ok(())
     };
@@ -330,4 +331,45 @@ fn more_data_than_a_window_arrives_unchanged() {
         Ok(())
     };
     assert_eq!(run_on_host(code), None);
+}
+
+/// Adds a client of the host `echo` that does not expect its datagrams to be refused.
+fn add_udp_client(sim: &mut Sim) {
+    sim.clients("app", 1, async |_| Ok(())).timeout(SECOND / 4).step("ask", async |(), _| {
+        let socket = UdpSocket::bind("0.0.0.0:0").await?;
+        socket.connect(address("echo:7")).await?;
+        socket.send(&[1]).await?;
+        Ok(socket.recv(&mut [0]).await.map(drop)?)
+    });
+}
+
+#[test]
+fn a_host_refuses_datagrams_only_without_a_process() {
+    assert_finds("udp-killed", &["Connection refused"], |sim| {
+        sim.host("echo", echo).with_faults([Fault::Kill]);
+        add_udp_client(sim);
+    });
+    assert_finds("udp-ended", &["Connection refused"], |sim| {
+        sim.host::<()>("echo", async || Err("it does not start".into())).restart();
+        add_udp_client(sim);
+    });
+    assert_passes("udp-paused", |sim| {
+        sim.host("echo", echo);
+        add_udp_client(sim);
+    });
+}
+
+#[test]
+fn a_connection_that_is_reset_before_its_host_sees_it_is_accepted() {
+    assert_finds("reset-early", &["`main` on db", "not connected"], |sim| {
+        sim.host::<()>("db", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                listener.accept().await?.0.peer_addr()?;
+            }
+        });
+        sim.clients("app", 1, async |_| Ok(()))
+            .timeout(SECOND)
+            .step("connect", async |(), _| TcpStream::connect(address("db:7")).await.map(drop).or_unknown());
+    });
 }

@@ -16,6 +16,8 @@ pub struct Readiness {
     pub is_shut_down: bool,
     /// The error of a write, once the connection has ended.
     pub error: Option<ErrorKind>,
+    /// Whether the connection has ended in another way than by a close in both directions.
+    pub has_failed: bool,
 }
 
 impl SocketCall<'_> {
@@ -37,6 +39,7 @@ impl SocketCall<'_> {
             has_peer_ended: self.pipe().has_peer_ended,
             is_shut_down: self.pipe().is_shut_down,
             error: self.socket.error,
+            has_failed: self.socket.has_failed,
         }
     }
 
@@ -45,9 +48,9 @@ impl SocketCall<'_> {
         self.pipe().incoming.iter().take(max_bytes).copied().collect()
     }
 
-    /// Returns `None` once the connection has ended.
+    /// Returns `None` until the connection is opened.
     pub fn peer_port(&self) -> Option<u16> {
-        Some(self.connection.as_ref()?.endpoints.1.port())
+        self.socket.peer_port
     }
 
     /// Returns `None` once the connection has ended.

@@ -9,6 +9,7 @@ use std::os::fd::RawFd;
 use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
 use rumormill_node::NodeId;
 
+use super::ports::PortUse;
 use super::{Errno, Kernel, Socket, SocketKey, State};
 use crate::names::to_ip;
 use crate::simulation::refusal::{Hint, Refusal};
@@ -176,21 +177,43 @@ impl Kernel {
             local.set_port(self.take_free_port()?);
         }
 
-        self.socket_mut(key).local = Some(local);
-        self.check_conflicts(key).inspect_err(|_| self.socket_mut(key).local = None)
+        self.set_local_address(key, Some(local));
+        self.check_conflicts(key).inspect_err(|_| self.set_local_address(key, None))
+    }
+
+    pub(super) fn set_local_address(&mut self, key: SocketKey, local: Option<SocketAddr>) {
+        self.ports.remove(self.sockets[&key].port(), key);
+        self.socket_mut(key).local = local;
+
+        let usage = match self.sockets[&key].state {
+            State::Unconnected | State::Listening(_) | State::Udp(_) => PortUse::Bound,
+            State::Connected(_) => PortUse::Connected,
+        };
+        if let Some(local) = local {
+            self.ports.insert(local.port(), usage, key);
+        }
+    }
+
+    /// Returns the sockets with this port, apart from the connections of TCP.
+    pub(super) fn list_bound(&self, port: u16) -> impl Iterator<Item = (SocketKey, &Socket)> {
+        self.ports.list(port, PortUse::Bound).map(|key| (key, &self.sockets[&key]))
     }
 
     pub(super) fn check_conflicts(&self, key: SocketKey) -> Errno<()> {
         let socket = &self.sockets[&key];
-        let mut others = self.sockets.iter().filter(|(other, _)| **other != key);
-        if others.any(|(_, other)| socket.conflicts_with(other)) { Err(EADDRINUSE) } else { Ok(()) }
+        let mut others = self.ports.list_all(socket.port()).filter(|other| *other != key);
+        if others.any(|other| socket.conflicts_with(&self.sockets[&other])) {
+            Err(EADDRINUSE)
+        } else {
+            Ok(())
+        }
     }
 
     /// Gives a socket a free port unless it has one, and returns its port.
     pub(super) fn ensure_bound(&mut self, key: SocketKey) -> Errno<u16> {
         if self.sockets[&key].local.is_none() {
             let local = SocketAddr::new(self.sockets[&key].family.to_wildcard(), self.take_free_port()?);
-            self.socket_mut(key).local = Some(local);
+            self.set_local_address(key, Some(local));
         }
         Ok(self.sockets[&key].port())
     }
@@ -200,9 +223,7 @@ impl Kernel {
         let Range { start, end } = EPHEMERAL_PORTS;
         let first = self.next_port.unwrap_or_else(|| start + self.rng.below(u64::from(end - start)) as u16);
         let mut ports = (first..end).chain(start..first);
-        let port = ports
-            .find(|port| self.sockets.values().all(|socket| socket.port() != *port))
-            .ok_or(EADDRINUSE)?;
+        let port = ports.find(|port| self.ports.list_all(*port).next().is_none()).ok_or(EADDRINUSE)?;
         self.next_port = Some(port + 1);
         Ok(port)
     }
@@ -216,16 +237,15 @@ impl Kernel {
         is_candidate: fn(&Socket) -> bool,
     ) -> Option<SocketKey> {
         let mut ranked = Vec::new();
-        for (key, socket) in &self.sockets {
+        for (key, socket) in self.list_bound(to.port()) {
             if is_candidate(socket) && socket.covers(to) && socket.peer.is_none_or(|peer| peer == from) {
-                ranked.push(((socket.peer.is_some(), socket.local == Some(to)), *key));
+                ranked.push(((socket.peer.is_some(), socket.local == Some(to)), key));
             }
         }
 
         let Some(&(best, _)) = ranked.iter().max() else {
-            let mut bound =
-                self.sockets.values().filter(|socket| is_candidate(socket)).filter_map(|it| it.local);
-            let hidden = bound.find(|local| local.port() == to.port() && local.ip().is_loopback())?;
+            let candidates = self.list_bound(to.port()).filter(|(_, socket)| is_candidate(socket));
+            let hidden = candidates.filter_map(|(_, it)| it.local).find(|local| local.ip().is_loopback())?;
             self.session.add_hint(Hint::LocalListener(self.host().name, hidden));
             return None;
         };

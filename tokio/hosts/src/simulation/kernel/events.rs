@@ -154,7 +154,7 @@ impl Kernel {
         let mut has_new_bytes = false;
         let events = match &socket.state {
             State::Unconnected => libc::EPOLLOUT | libc::EPOLLHUP,
-            State::Listening(backlog) if backlog.is_empty() => 0,
+            State::Listening(backlog) if backlog.sockets.is_empty() => 0,
             State::Listening(_) => libc::EPOLLIN,
             State::Connected(connection) => {
                 let readiness = self.watch_tcp(key);

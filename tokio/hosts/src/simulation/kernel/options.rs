@@ -106,6 +106,7 @@ impl Kernel {
             (SOL_TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => (1..=i16::MAX.into()).contains(&number),
             (SOL_TCP, libc::TCP_KEEPCNT) => (1..=i8::MAX.into()).contains(&number),
             (SOL_TCP, libc::TCP_USER_TIMEOUT) => number >= 0,
+            (SOL_IP, libc::IP_TTL) if value.len() >= size_of::<i32>() => matches!(number, -1 | 1..=255),
             (SOL_IPV6, libc::IPV6_V6ONLY) => self.sockets[&key].local.is_none(),
             _ => true,
         };

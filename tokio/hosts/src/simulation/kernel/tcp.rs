@@ -23,6 +23,16 @@ const CLOSED_PORT: u16 = 0;
 /// Maximum number of free ports that `connect` tries. Closed sockets may still use some.
 const MAX_PORT_ATTEMPTS: usize = 1_000;
 
+/// The upper bound of the argument of `listen` (`somaxconn`).
+const MAX_BACKLOG: u32 = 4_096;
+
+/// The connections that wait for `accept`.
+pub(super) struct Backlog {
+    pub(super) sockets: VecDeque<SocketKey>,
+    /// The number of them from which on no handshake begins. Those that have begun may exceed it.
+    capacity: usize,
+}
+
 #[derive(Clone, Copy)]
 pub(super) struct Connection {
     pub(super) id: SocketId,
@@ -37,12 +47,12 @@ impl Connection {
     }
 
     fn find_pending_error(self, readiness: Readiness) -> Option<i32> {
-        if self.has_reported_error {
+        if self.has_reported_error || !readiness.has_failed {
             return None;
         }
 
         match readiness.error? {
-            ErrorKind::BrokenPipe => None,
+            ErrorKind::BrokenPipe => Some(EPIPE),
             ErrorKind::ConnectionRefused => Some(libc::ECONNREFUSED),
             ErrorKind::TimedOut => Some(libc::ETIMEDOUT),
             _ => Some(libc::ECONNRESET),
@@ -89,22 +99,40 @@ impl Kernel {
         Some(error)
     }
 
-    pub(in crate::simulation) fn listen(&mut self, fd: RawFd) -> Errno<()> {
+    pub(in crate::simulation) fn listen(&mut self, fd: RawFd, backlog: i32) -> Errno<()> {
         let key = self.find_socket(fd)?;
-        match self.sockets[&key].state {
+        // Linux takes a negative number for a large one, and lets one more connection wait.
+        let capacity = backlog.cast_unsigned().min(MAX_BACKLOG) as usize + 1;
+        match &mut self.socket_mut(key).state {
             State::Unconnected => {}
-            State::Listening(_) => return Ok(()),
+            State::Listening(backlog) => {
+                backlog.capacity = capacity;
+                self.limit_backlog(self.sockets[&key].port());
+                return Ok(());
+            }
             State::Connected(_) => return Err(EINVAL),
             State::Udp(_) => return Err(EOPNOTSUPP),
         }
 
         let port = self.ensure_bound(key)?;
         self.check_conflicts(key)?;
-        self.socket_mut(key).state = State::Listening(VecDeque::new());
+        self.socket_mut(key).state = State::Listening(Backlog { sockets: VecDeque::new(), capacity });
         // The listeners of all addresses share the port of the stack.
         _ = self.stack.lock().listen(port);
+        self.limit_backlog(port);
         self.sockets[&key].watch.waker.wake_by_ref();
         Ok(())
+    }
+
+    /// Tells the stack for how many more connections the listeners of a port have room.
+    fn limit_backlog(&self, port: u16) {
+        let mut room = 0;
+        for (_, socket) in self.list_bound(port) {
+            if let State::Listening(backlog) = &socket.state {
+                room += backlog.capacity.saturating_sub(backlog.sockets.len());
+            }
+        }
+        self.stack.lock().limit_backlog(port, room);
     }
 
     /// Moves the new connections of a listener's port from the stack to the listeners of their addresses.
@@ -112,14 +140,15 @@ impl Kernel {
         let port = self.sockets[&key].port();
         loop {
             let next = self.stack.lock().poll_accept(port, &self.sockets[&key].watch.waker);
-            let Poll::Ready((id, node)) = next else { return };
+            let Poll::Ready((id, node)) = next else { break };
             if self.add_to_backlog(id, node, port).is_none() {
                 self.reset(id);
             }
         }
+        self.limit_backlog(port);
     }
 
-    /// Returns `None` if the connection has ended, or if no listener has its address.
+    /// Returns `None` if no listener has its address. A connection that has ended is accepted, too.
     fn add_to_backlog(&mut self, id: SocketId, node: NodeId, port: u16) -> Option<()> {
         let peer_port = self.stack.lock().call(id).peer_port()?;
         let mut local = self.to_address(self.me, port);
@@ -136,7 +165,7 @@ impl Kernel {
 
         let listener = self.socket_mut(listener);
         if let State::Listening(backlog) = &mut listener.state {
-            backlog.push_back(key);
+            backlog.sockets.push_back(key);
         }
         listener.watch.rearm(libc::EPOLLIN);
         Some(())
@@ -145,9 +174,9 @@ impl Kernel {
     fn attach(&mut self, key: SocketKey, id: SocketId, local: SocketAddr, peer: SocketAddr) {
         let socket = self.socket_mut(key);
         socket.state = State::Connected(Connection::new(id));
-        socket.local = Some(local);
         socket.peer = Some(peer);
         socket.watch.rearm(libc::EPOLLOUT);
+        self.set_local_address(key, Some(local));
         self.apply_options(key);
     }
 
@@ -159,14 +188,15 @@ impl Kernel {
         stack.close(id);
     }
 
-    pub(super) fn close_listener(&mut self, port: u16, backlog: VecDeque<SocketKey>) {
-        for key in backlog {
+    pub(super) fn close_listener(&mut self, port: u16, backlog: Backlog) {
+        for key in backlog.sockets {
             self.reset(self.connection_of(key).id);
             self.sockets.remove(&key);
+            self.ports.remove(port, key);
         }
 
-        match self.sockets.values().find(|other| other.is_listening() && other.port() == port) {
-            Some(other) => other.watch.waker.wake_by_ref(),
+        match self.list_bound(port).find(|(_, other)| other.is_listening()) {
+            Some((_, other)) => other.watch.waker.wake_by_ref(),
             None => self.stack.lock().stop_listening(port),
         }
     }
@@ -178,12 +208,13 @@ impl Kernel {
     ) -> Errno<(RawFd, Option<SocketAddr>)> {
         let listener = self.find_socket(fd)?;
         let next = match &mut self.socket_mut(listener).state {
-            State::Listening(backlog) => backlog.pop_front(),
+            State::Listening(backlog) => backlog.sockets.pop_front(),
             State::Unconnected | State::Connected(_) => return Err(EINVAL),
             State::Udp(_) => return Err(EOPNOTSUPP),
         };
 
         let key = next.ok_or_else(|| self.check_wait(listener, EAGAIN, "accept", 0))?;
+        self.limit_backlog(self.sockets[&listener].port());
         let Socket { family, peer, .. } = self.sockets[&key];
         Ok((self.open_with_flags(key, flags), peer.map(|peer| family.show(peer))))
     }

@@ -63,7 +63,7 @@ impl Kernel {
 
         let Route { source, target, .. } = self.find_route(key, peer)?;
         let port = self.ensure_bound(key)?;
-        self.socket_mut(key).local = Some(SocketAddr::new(source, port));
+        self.set_local_address(key, Some(SocketAddr::new(source, port)));
         self.socket_mut(key).peer = Some(target);
         Ok(())
     }
@@ -97,10 +97,10 @@ impl Kernel {
 
     /// Handles a datagram, or the report that one has found no socket.
     pub(in crate::simulation) fn deliver_datagram(&mut self, sender: NodeId, packet: Packet) {
+        self.stack.lock().expect_datagrams();
         let Some(key) = self.find_receiver(packet.from, packet.to, Socket::is_udp) else {
-            if packet.kind == PacketType::ConnectedUdp {
-                let report = Packet::datagram(packet.to, packet.from, Vec::new());
-                self.transmit(sender, Packet { kind: PacketType::Unreachable, ..report });
+            if let Some(report) = packet.to_unreachable() {
+                self.transmit(sender, report);
             }
             return;
         };

@@ -53,7 +53,7 @@ functions! {
         if is_ours(fd) || is_in_host() =>
             on_host(|kernel| kernel.bind(fd, read_address(address, size)?.ok_or(EINVAL)?)).and(DONE);
     fn listen(fd: c_int, backlog: c_int) -> c_int,
-        if is_ours(fd) || is_in_host() => on_host(|kernel| kernel.listen(fd)).and(DONE);
+        if is_ours(fd) || is_in_host() => on_host(|kernel| kernel.listen(fd, backlog)).and(DONE);
     fn accept(fd: c_int, address: *mut sockaddr, size: *mut socklen_t) -> c_int,
         if is_ours(fd) || is_in_host() => accept_with(fd, address, size, 0);
     fn accept4(fd: c_int, address: *mut sockaddr, size: *mut socklen_t, flags: c_int) -> c_int,
