@@ -33,8 +33,6 @@ const DISTURBED_SHARE: u64 = 4;
 const POLLS_PER_MILLISECOND: usize = 200;
 /// Maximum time for which tasks may be ready without a break, in milliseconds.
 const MAX_BUSY_MILLISECONDS: u32 = 1_000;
-/// The same with simulated sockets, whose tests mostly run without the optimiser.
-const MAX_BUSY_MILLISECONDS_OF_HOST: u32 = 100;
 /// Minimum delay of a timer. On a clock that drifts, a shorter one may be rounded to nothing.
 const MIN_DELAY: Span = Span::from_nanos(1_000);
 
@@ -60,6 +58,8 @@ pub struct SocketHooks {
     pub enable_io: fn(&mut Builder),
     /// Returns whether that driver would get an event now.
     pub has_events: Box<dyn Fn() -> bool + Send + Sync>,
+    /// Is called if tasks have been ready for too many polls, with their number and the words for the last.
+    pub report_busy_task: fn(u64, String),
     /// Is called just before the runtime spawns its blocking thread.
     pub announce_thread: fn(),
     /// Is called on that thread when it starts.
@@ -176,10 +176,25 @@ impl Simulated {
         }
 
         self.busy_milliseconds += 1;
-        let limit =
-            if self.shared.sockets.is_some() { MAX_BUSY_MILLISECONDS_OF_HOST } else { MAX_BUSY_MILLISECONDS };
-        assert!(self.busy_milliseconds < limit, "{}", describe_busy_task(&self.shared, limit));
+        if self.busy_milliseconds >= MAX_BUSY_MILLISECONDS {
+            self.report_busy_task();
+        }
         Some(Span::from_millis(1))
+    }
+
+    /// Reports tasks that have been ready for too long. Without simulated sockets, that is a panic.
+    fn report_busy_task(&self) {
+        let poll_count = u64::from(self.busy_milliseconds) * POLLS_PER_MILLISECOND as u64;
+        match &self.shared.sockets {
+            Some(sockets) => {
+                (sockets.report_busy_task)(poll_count, describe_last_task("`main`, a step or a check"));
+            }
+            None => panic!(
+                "{} keeps running, and the node has not been idle for {poll_count} polls. Look for a loop \
+                 whose `await` is always ready, such as `recv` on a closed channel",
+                describe_last_task("`start`, `on_request` or `on_message`")
+            ),
+        }
     }
 
     /// Calls `begin`, and polls at most so many tasks. Returns the time until there is more work.
@@ -293,15 +308,10 @@ fn probe_tokio() -> Option<u64> {
     if is_clock_held { budget.try_recv().ok() } else { None }
 }
 
-fn describe_busy_task(shared: &Shared, busy_milliseconds: u32) -> String {
-    let task = match LAST_TASK.get().filter(|location| location.file() != file!()) {
+/// Returns the words for the task that was polled last, or `methods` if [`spawn`] has spawned it.
+fn describe_last_task(methods: &str) -> String {
+    match LAST_TASK.get().filter(|location| location.file() != file!()) {
         Some(location) => format!("the task that was spawned at {location}"),
-        None if shared.sockets.is_some() => "`main`, a step or a check".to_owned(),
-        None => "`start`, `on_request` or `on_message`".to_owned(),
-    };
-    format!(
-        "{task} keeps running, and the node has not been idle for {} polls. Look for a loop whose `await` \
-         is always ready, such as `recv` on a closed channel",
-        busy_milliseconds as usize * POLLS_PER_MILLISECOND
-    )
+        None => methods.to_owned(),
+    }
 }

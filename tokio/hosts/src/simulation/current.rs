@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use rumormill_core::base::thread_pool::lock;
 
-use super::kernel::Kernel;
+use super::kernel::{Kernel, Limit};
 
 pub(super) type SharedKernel = Arc<Mutex<Kernel>>;
 
@@ -59,6 +59,11 @@ pub(super) fn with_kernel<T>(call: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
     });
     IS_IN_HOST.set(true);
     result
+}
+
+/// Ends the test of the present host, whose tasks have been ready for too many polls.
+pub(super) fn report_busy_task(count: u64, task: String) {
+    with_kernel(|kernel| kernel.stop_at(Limit::Polls { count, task }));
 }
 
 /// Allows the next thread that this one starts, which is that of `spawn_blocking`.

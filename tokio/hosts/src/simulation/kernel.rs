@@ -22,6 +22,7 @@ use crate::sim::HostPlan;
 
 mod addresses;
 mod events;
+mod limits;
 mod options;
 mod ports;
 mod tcp;
@@ -30,6 +31,7 @@ mod udp;
 use addresses::Family;
 pub(super) use events::note_foreign_removal;
 use events::{Events, Watch};
+pub(super) use limits::{Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
 use options::Options;
 use ports::Ports;
 
@@ -45,8 +47,8 @@ pub(super) const MAX_SEND_BYTES: usize = (64 << 10) + 1;
 /// Number of refused calls after which a host probably repeats one forever.
 const ENDLESS_REFUSALS: u64 = 10_000;
 
-/// Number of reads and writes without data in one handler from which a task is taken to loop. The runtime
-/// would notice that, too, but only after millions of calls.
+/// Number of reads and writes without data, on one socket and in one handler, from which a task is taken to
+/// loop. The runtime would notice that, too, but only after millions of calls.
 const MAX_EMPTY_CALLS: u64 = 10_000;
 
 /// The result of a call, with the value of `errno` as its error.
@@ -68,7 +70,7 @@ pub(super) enum Phase {
 pub(super) enum Descriptor {
     /// The runtime's instance of epoll.
     Poll,
-    /// The runtime's eventfd.
+    /// The runtime's eventfd, or its copy of the socket on which tokio hears of signals.
     Wakeup,
     Socket(SocketKey),
 }
@@ -122,7 +124,7 @@ pub(super) struct Kernel {
     /// The packets of UDP for other hosts, each with the number of the handler's calls on files before it.
     outbox: Vec<(usize, (NodeId, Segment))>,
     refusal_count: u64,
-    empty_call_count: u64,
+    empty_call_counts: BTreeMap<SocketKey, u64>,
     /// The function that has made too many of those calls.
     pub(super) looping_caller: Option<String>,
 }
@@ -156,13 +158,17 @@ impl Kernel {
             events: Events::default(),
             outbox: Vec::new(),
             refusal_count: 0,
-            empty_call_count: 0,
+            empty_call_counts: BTreeMap::new(),
             looping_caller: None,
         }
     }
 
     pub(super) fn host(&self) -> HostPlan {
         self.session.outline.hosts[self.me.index()]
+    }
+
+    pub(super) fn is_booting(&self) -> bool {
+        self.phase == Phase::Booting
     }
 
     /// # Panics
@@ -177,7 +183,7 @@ impl Kernel {
 
     pub(super) fn begin_handler(&mut self, now: Time) {
         self.now = now;
-        self.empty_call_count = 0;
+        self.empty_call_counts.clear();
     }
 
     /// Returns the packets that wait for the handler's calls on files, each with the number of those calls.
@@ -189,9 +195,10 @@ impl Kernel {
         packets
     }
 
-    fn count_empty_call(&mut self) {
-        self.empty_call_count += 1;
-        if self.empty_call_count == MAX_EMPTY_CALLS {
+    fn count_empty_call(&mut self, key: SocketKey) {
+        let count = self.empty_call_counts.entry(key).or_insert(0);
+        *count += 1;
+        if *count == MAX_EMPTY_CALLS {
             self.looping_caller = Some(list_callers().into_iter().next().unwrap_or("a task".to_owned()));
         }
     }
@@ -379,7 +386,7 @@ impl Kernel {
             self.sockets[&key].watch.rearm(libc::EPOLLOUT);
         }
         if result.unwrap_or(0) == 0 {
-            self.count_empty_call();
+            self.count_empty_call(key);
         }
         result.map_err(|error| self.check_wait(key, error, "send", flags))
     }
@@ -400,7 +407,7 @@ impl Kernel {
             State::Udp(_) => self.receive_udp(key, flags),
         };
         if flags & libc::MSG_PEEK != 0 || result.as_ref().map_or(0, |received| received.data.len()) == 0 {
-            self.count_empty_call();
+            self.count_empty_call(key);
         }
         result.map_err(|error| self.check_wait(key, error, "recv", flags))
     }

@@ -17,10 +17,10 @@ use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::{HostRuntime, SocketHooks};
 
-use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, with_kernel};
+use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel};
 use super::ending::end_run;
 use super::exit::{Exit, RESTART_DELAY};
-use super::kernel::Kernel;
+use super::kernel::{Kernel, Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
 use super::packet::Packet;
 use super::process::{Effect, Process};
 use super::refusal::Refusal;
@@ -37,8 +37,6 @@ const REPORT_DELAY: Span = Span::from_secs(2);
 const WHOLE_WRITE_BYTES: usize = 2_048;
 /// Maximum number of events that tokio takes at a time. Its default would make each start slow.
 const MAX_EVENTS: usize = 64;
-/// Maximum number of packets that a host sends to itself at one instant.
-const MAX_INSTANT_PACKETS: u32 = 10_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Timer {
@@ -61,7 +59,7 @@ pub(super) struct Machine {
     /// The final requests that have no answer yet.
     final_calls: Vec<Call>,
     /// When the host has last got a packet from itself, and how many at that instant.
-    own_packets: (Time, u32),
+    own_packets: (Time, u64),
 }
 
 /// All that ends with the process of a host.
@@ -86,6 +84,7 @@ impl Program {
         let hooks = SocketHooks {
             enable_io: |builder| _ = builder.enable_io().max_io_events_per_tick(MAX_EVENTS),
             has_events: Box::new(|| with_kernel(Kernel::has_events) == Some(true)),
+            report_busy_task,
             announce_thread,
             adopt_thread: Box::new(move || adopt_thread(&of_thread)),
         };
@@ -112,6 +111,7 @@ impl Program {
         let scope = HostScope::enter(&self.kernel);
         let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, ctx)));
         drop(scope);
+        lock(&self.kernel).check_file_size();
 
         let run = &self.process.run;
         assert!(run.session.refusal.get().is_none(), "the test was refused");
@@ -298,11 +298,11 @@ impl Machine {
     fn count_own_packet(&mut self, now: Time) {
         let (last, count) = self.own_packets;
         self.own_packets = (now, if last == now { count + 1 } else { 1 });
-        assert!(
-            count < MAX_INSTANT_PACKETS,
-            "the host has sent itself {count} packets while no time has passed. Look for a loop without a \
-             pause that connects or writes to the host's own address"
-        );
+        if count >= MAX_INSTANT_PACKETS
+            && let Some(program) = &self.program
+        {
+            lock(&program.kernel).stop_at(Limit::InstantPackets);
+        }
     }
 }
 
@@ -317,7 +317,7 @@ fn list_roles(config: &Config) -> RoleLayout {
 
 impl Node for Machine {
     const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
-    const FILES: Files = Files::STRICT;
+    const FILES: Files = Files::STRICT.max_size(MAX_FILE_SIZE);
     const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|machine| {
         Some(StreamKernel {

@@ -4,6 +4,7 @@
 
 mod excuses;
 mod files;
+mod limits;
 mod linux;
 mod refusals;
 mod reports;

@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::sync::Notify;
 
-use crate::{SECOND, assert_says, check, echo, new_test, run_on_host};
+use crate::{SECOND, assert_says, check, new_test, run_on_host};
 
 #[track_caller]
 fn assert_refuses(deed: &str, code: fn()) {
@@ -193,20 +193,6 @@ fn a_channel_between_hosts_is_refused() {
         });
     }));
     assert_says(message.as_deref(), &["REFUSED  app0 wakes a task of another host"]);
-}
-
-#[test]
-fn a_loop_that_lets_no_time_pass_fails() {
-    let message = run_on_host(async || {
-        tokio::spawn(echo());
-        tokio::time::sleep(SECOND).await;
-        let mut stream = TcpStream::connect("127.0.0.1:7").await?;
-        loop {
-            stream.write_u8(1).await?;
-            stream.read_u8().await?;
-        }
-    });
-    assert_says(message.as_deref(), &["a loop without a pause"]);
 }
 
 #[test]

@@ -71,7 +71,7 @@ impl Watch {
 
 impl Kernel {
     pub(in crate::simulation) fn open_for_runtime(&mut self, descriptor: Descriptor) -> Errno<RawFd> {
-        if self.phase == Phase::Booting {
+        if self.is_booting() {
             Ok(self.add_descriptor(descriptor))
         } else {
             Err(self.refuse(Refusal::Runtime))
@@ -93,7 +93,7 @@ impl Kernel {
         event: epoll_event,
     ) -> Errno<()> {
         // The runtime's own descriptors, for wake-ups and signals, never have an event.
-        if self.phase == Phase::Booting {
+        if self.is_booting() {
             return Ok(());
         }
         if fd < FIRST_FD {

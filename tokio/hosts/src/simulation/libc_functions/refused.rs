@@ -10,7 +10,7 @@ use rumormill_core::internal::write_without_lock;
 use super::memory::read_text;
 use super::{is_ours, refuse};
 use crate::simulation::current::{is_in_host, take_thread_announcement, with_kernel};
-use crate::simulation::kernel::Errno;
+use crate::simulation::kernel::{Errno, Limit};
 use crate::simulation::refusal::Refusal::{self, Missing};
 
 type Path = *const c_char;
@@ -25,7 +25,7 @@ const OUTPUTS: [&str; 3] = ["/dev/null", "/dev/stdout", "/dev/stderr"];
 
 functions! {
     fn pthread_create(thread: Opaque, attributes: Opaque, start: Opaque, argument: Opaque) -> c_int,
-        if is_in_host() && !take_thread_announcement() => refuse_with(EPERM, Refusal::Thread);
+        if is_in_host() => start_thread(|| real::pthread_create(thread, attributes, start, argument));
     fn fork() -> c_int,
         if is_in_host() => refuse(Refusal::Process);
     fn posix_spawn(id: Opaque, path: Path, files: Opaque, flags: Opaque, args: Opaque, env: Opaque) -> c_int,
@@ -56,13 +56,13 @@ functions! {
         if is_in_host() => refuse_with(0, Refusal::Sleep);
 
     fn open(path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if opens_for_change(path, flags) => refuse_file("open", path);
+        if is_in_host() => open_file("open", path, flags, || real::open(path, flags, mode));
     fn open64(path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if opens_for_change(path, flags) => refuse_file("open", path);
+        if is_in_host() => open_file("open", path, flags, || real::open64(path, flags, mode));
     fn openat(folder: c_int, path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if opens_for_change(path, flags) => refuse_file("openat", path);
+        if is_in_host() => open_file("openat", path, flags, || real::openat(folder, path, flags, mode));
     fn openat64(folder: c_int, path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if opens_for_change(path, flags) => refuse_file("openat", path);
+        if is_in_host() => open_file("openat", path, flags, || real::openat64(folder, path, flags, mode));
     fn mkdir(path: Path, mode: mode_t) -> c_int,
         if is_in_host() => refuse_new_folder(libc::AT_FDCWD, path);
     fn mkdirat(folder: c_int, path: Path, mode: mode_t) -> c_int,
@@ -141,6 +141,48 @@ fn refuse_with(result: c_int, refusal: Refusal) -> Errno<c_int> {
     refuse(refusal).or(Ok(result))
 }
 
+/// Starts the thread of `spawn_blocking`, and refuses any other.
+fn start_thread(start: impl FnOnce() -> c_int) -> Errno<c_int> {
+    if !take_thread_announcement() {
+        return refuse_with(EPERM, Refusal::Thread);
+    }
+
+    let error = start();
+    if error != 0 {
+        with_kernel(|kernel| kernel.stop_at(Limit::Threads));
+    }
+    Ok(error)
+}
+
+/// Opens a real file, unless that may change it.
+///
+/// # Safety
+/// The path must be null or a string of C.
+unsafe fn open_file(
+    call: &'static str,
+    path: Path,
+    flags: c_int,
+    open: impl FnOnce() -> c_int,
+) -> Errno<c_int> {
+    // SAFETY: the caller promises that.
+    unsafe {
+        if opens_for_change(path, flags) {
+            return refuse_file(call, path);
+        }
+    }
+
+    let fd = open();
+    if fd >= 0 {
+        return Ok(fd);
+    }
+
+    let error = std::io::Error::last_os_error().raw_os_error().unwrap_or(EPERM);
+    if matches!(error, libc::EMFILE | libc::ENFILE) {
+        with_kernel(|kernel| kernel.stop_at(Limit::OpenFiles));
+    }
+    Err(error)
+}
+
 /// Ends the test program as failed. The call can neither return nor unwind, and its own status could pass
 /// for the success of all tests.
 fn refuse_exit(status: c_int) -> ! {
@@ -175,7 +217,7 @@ pub(super) unsafe fn refuse_file(call: &'static str, path: Path) -> Errno<c_int>
 unsafe fn opens_for_change(path: Path, flags: c_int) -> bool {
     let may_change = flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != libc::O_RDONLY;
     // SAFETY: the caller promises that.
-    may_change && is_in_host() && unsafe { read_text(path) }.is_some_and(|path| !OUTPUTS.contains(&&*path))
+    may_change && unsafe { read_text(path) }.is_some_and(|path| !OUTPUTS.contains(&&*path))
 }
 
 /// Returns whether a host is calling, with a regular file that is neither stdout nor stderr.

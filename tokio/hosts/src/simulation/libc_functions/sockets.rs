@@ -43,9 +43,9 @@ functions! {
             DONE
         };
     fn fcntl(fd: c_int, command: c_int; argument: c_long) -> c_int,
-        if is_ours(fd) => control(fd, command, argument);
+        if is_ours(fd) || copies_for_runtime(command) => control(fd, command, argument);
     fn fcntl64(fd: c_int, command: c_int; argument: c_long) -> c_int,
-        if is_ours(fd) => control(fd, command, argument);
+        if is_ours(fd) || copies_for_runtime(command) => control(fd, command, argument);
     fn ioctl(fd: c_int, command: c_ulong; argument: *mut c_void) -> c_int,
         if is_ours(fd) => control_device(fd, command, argument);
 
@@ -146,8 +146,15 @@ unsafe fn write_events(poll: c_int, buffer: *mut epoll_event, max_count: c_int) 
     Ok(events.len())
 }
 
+/// Returns whether a new runtime copies the socket on which tokio hears of signals. No host gets a signal,
+/// and with a real copy for each, parallel tests would run out of descriptors.
+fn copies_for_runtime(command: c_int) -> bool {
+    command == libc::F_DUPFD_CLOEXEC && with_kernel(|kernel| kernel.is_booting()) == Some(true)
+}
+
 fn control(fd: c_int, command: c_int, argument: c_long) -> Errno<c_int> {
     match command {
+        _ if !is_ours(fd) => on_host(|kernel| kernel.open_for_runtime(Descriptor::Wakeup)),
         // std aborts unless this succeeds for each descriptor that it closes, wherever that happens.
         libc::F_GETFD => Ok(libc::FD_CLOEXEC),
         libc::F_SETFD => DONE,

@@ -1,0 +1,119 @@
+//! The limits of the simulator. They leave room for real programs, and beyond them a test has no verdict.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::process::Command;
+
+use rumormill_hosts::Test;
+use rumormill_hosts::internal::run_calmly;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::UdpSocket;
+use tokio::task::{spawn_blocking, yield_now};
+
+use crate::sockets::{ANY_PORT, connect_pair};
+use crate::{assert_says, check, new_test, run_on_host};
+
+const UNKNOWN: &str = "UNKNOWN  A run has reached a limit of the simulator: app";
+
+/// Returns true in a process that runs only this test. Otherwise it starts one, and checks that it passes.
+/// The shell runs `setup` before it.
+fn is_in_own_process(test: &str, setup: &str) -> bool {
+    if std::env::var_os("OWN_PROCESS").is_some() {
+        return true;
+    }
+
+    let script = format!("{setup} && exec \"$0\" --test-threads 1 --exact limits::{test}");
+    let program = std::env::current_exe().expect("a test has a path");
+    let output = Command::new("sh").args(["-c", &script]).arg(program).env("OWN_PROCESS", "1").output();
+    assert_says(str::from_utf8(&output.expect("a shell exists").stdout).ok(), &["ok. 1 passed"]);
+    false
+}
+
+#[test]
+fn much_work_without_a_break_passes() {
+    let code = async || {
+        for _ in 0..21_000 {
+            yield_now().await;
+        }
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
+fn a_task_that_never_waits_is_named() {
+    let test = new_test("busy", |sim| {
+        let main = async || {
+            tokio::spawn(async {
+                loop {
+                    yield_now().await;
+                }
+            });
+            std::future::pending().await
+        };
+        sim.host("app", main).eventually(async |(): &mut ()| Ok(()));
+    });
+    assert_says(check(test, 1).as_deref(), &[UNKNOWN, "200,000 polls", "limits.rs", "closed channel"]);
+}
+
+#[test]
+fn a_loop_that_lets_no_time_pass_is_stopped() {
+    let message = run_on_host(async || {
+        let (mut client, mut server) = connect_pair().await?;
+        loop {
+            client.write_u8(1).await?;
+            server.read_u8().await?;
+        }
+    });
+    assert_says(message.as_deref(), &[UNKNOWN, "50,000 packets", "a loop without a pause"]);
+}
+
+#[test]
+fn empty_reads_of_many_sockets_are_no_loop() {
+    let code = async || {
+        for _ in 0..101 {
+            let socket = UdpSocket::bind(ANY_PORT).await?.into_std()?;
+            assert!((0..100).all(|_| socket.recv(&mut [0]).is_err()));
+        }
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
+fn files_that_are_too_large_end_the_test() {
+    // The call is stopped before it touches this memory.
+    let code = async || Ok(rumormill_node::fs::File::create("log")?.write_all(&vec![0; 1 << 30])?);
+    assert_says(run_on_host(code).as_deref(), &[UNKNOWN, "1GB of files", "smaller files"]);
+}
+
+/// With tokio's feature `signal`, each real runtime holds one.
+#[test]
+fn hosts_hold_no_real_descriptors() {
+    if is_in_own_process("hosts_hold_no_real_descriptors", "ulimit -n 24") {
+        let test = Test::new("many", |sim| {
+            sim.hosts("node", 30, async |_| Ok(())).eventually(async |()| Ok(()));
+        });
+        assert_eq!(run_calmly(test), None);
+    }
+}
+
+#[test]
+fn a_lack_of_real_descriptors_ends_the_test() {
+    if is_in_own_process("a_lack_of_real_descriptors_ends_the_test", "ulimit -n 24") {
+        let message = run_on_host(async || {
+            let files: std::io::Result<Vec<_>> = (0..24).map(|_| File::open("Cargo.toml")).collect();
+            Ok(files.map(drop)?)
+        });
+        assert_says(message.as_deref(), &[UNKNOWN, "too many open files", "`ulimit -n`"]);
+    }
+}
+
+#[test]
+fn a_lack_of_threads_ends_the_test() {
+    // No thread can have a stack of this size.
+    if is_in_own_process("a_lack_of_threads_ends_the_test", "export RUST_MIN_STACK=1000000000000000") {
+        let message = run_on_host(async || Ok(spawn_blocking(|| {}).await?));
+        assert_says(message.as_deref(), &[UNKNOWN, "cannot start a thread", "`ulimit -u`"]);
+    }
+}
