@@ -151,6 +151,7 @@ fn a_saved_failure_whose_only_write_now_fails_still_shows_the_fix() {
 
         // A store without a set would show the element twice.
         let operations = neighbours.best.scenario.operations.unwrap();
-        assert_eq!(operations.iter().filter(|sent| sent.request == operations[0].request).count(), 1);
+        let has_element = |text: &str| serde_json::from_str::<Json>(text).unwrap()["element"] == 3;
+        assert_eq!(operations.iter().filter(|sent| has_element(&sent.request.0)).count(), 1);
     }
 }

@@ -255,7 +255,7 @@ impl<'a> Flow<'a> {
 
     /// Returns the end of the connection, if an accepted message had not arrived by then although it had to.
     pub(super) fn find_lossy_end(&self) -> Option<Time> {
-        self.connection.end.filter(|_| self.config.complete && self.oldest_missing().is_some())
+        if self.config.complete && self.oldest_missing().is_some() { self.connection.end } else { None }
     }
 
     /// Returns a problem if a message that the channel must deliver has not arrived by the end of the run.

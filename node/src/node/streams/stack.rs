@@ -255,13 +255,13 @@ impl Stack {
 
     /// Answers a packet that belongs to no connection.
     fn answer_stray(&mut self, packet: &Packet, now: Time) {
-        match self.listeners.get(&packet.to.port()).filter(|_| packet.kind == PacketType::Open) {
-            Some(backlog) if backlog.is_full() => {}
-            Some(_) => {
+        match (packet.kind, self.listeners.get(&packet.to.port())) {
+            (PacketType::Open, Some(backlog)) if backlog.is_full() => {}
+            (PacketType::Open, Some(_)) => {
                 let initial_seq = self.take_initial_seq(now);
                 self.open((packet.to, packet.from), initial_seq, Some(packet), now);
             }
-            None => self.outbox.push_back(packet.to_reset()),
+            _ => self.outbox.push_back(packet.to_reset()),
         }
     }
 

@@ -34,11 +34,15 @@ pub(super) fn append(protocol: &dyn Protocol, saved: &Scenario) -> Option<Scenar
     set_rate(&mut calm, MAX_REQUESTS as f64 / SECONDS as f64);
     let mut drawn = explicit(protocol, &calm).operations?;
     // The judge may need each value to be sent only once.
-    let is_saved =
-        |drawn: &ExplicitOperation| saved.operations.iter().flatten().any(|old| old.request == drawn.request);
-    drawn.retain(|operation| operation.at > end && !is_saved(operation));
+    let sent: Vec<_> = saved.operations.iter().flatten().map(parse_request).collect();
+    drawn.retain(|operation| operation.at > end && !sent.contains(&parse_request(operation)));
     drawn.truncate(MAX_REQUESTS);
 
     longer.operations.get_or_insert_default().extend(drawn);
     Some(longer)
+}
+
+/// Returns the request in a form that does not depend on the layout of its text.
+fn parse_request(operation: &ExplicitOperation) -> Option<serde_json::Value> {
+    serde_json::from_str(&operation.request.0).ok()
 }
