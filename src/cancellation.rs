@@ -1,5 +1,5 @@
 //! Cancels runs of external programs on a signal, or when a search abandons them, since they may take
-//! minutes. Runs of built-in protocols are not cancelled.
+//! minutes. Runs of nodes in Rust only ask whether they are abandoned.
 
 use std::io;
 use std::path::PathBuf;

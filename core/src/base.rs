@@ -1,5 +1,6 @@
 //! Small types that everything else is built from. Those that a node needs come from `rumormill-node`.
 
+pub(crate) mod abandonment;
 pub mod bit_rate;
 pub(crate) mod bounds;
 pub mod figure;

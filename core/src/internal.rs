@@ -6,6 +6,7 @@ pub use rumormill_node::internal::{
     with_shown_labels,
 };
 
+pub use crate::base::abandonment::{check_abandonment, has_abandoned_run, spare_work, with_abandonment};
 pub use crate::base::bounds::round_up;
 pub use crate::base::json_difference::Extent;
 pub use crate::base::percentage::{format_percentage, parse_percentage};
@@ -20,7 +21,6 @@ pub use crate::node::kernel::{Kernel, KernelEvent, ThreadStall};
 pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
-pub use crate::run::execution::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
 pub use crate::run::execution::run_to_end::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::execution::supervision::report::{
     StuckHandler, report_stuck_handlers_with, write_without_lock,
@@ -137,7 +137,7 @@ pub use rumormill_node::internal::tcp::Peer as TcpHost;
 pub mod plan {
     pub use crate::run::search::plan::deal::{Deal, SEEDS_PER_CYCLE, SEEDS_PER_SHARD, Turn};
     pub use crate::run::search::plan::loads::{
-        BATCH_SIZES, Load, MAX_SIZE_KEY, choose_delay, find_open_settings,
+        BATCH_SIZES, Load, choose_delay, find_open_settings, find_size_path,
     };
     pub use crate::run::search::plan::mix::Strategy;
     pub use crate::run::search::plan::omissions::Omission;
@@ -147,7 +147,7 @@ pub mod plan {
         calibrate, choose_outage,
     };
     pub use crate::run::search::plan::{Case, FAILOVER_SHARE, Plan, Scenarios, run_scripts};
-    pub use crate::run::search::walks::LateOmission;
+    pub use crate::run::search::walks::{IdleCost, LateOmission};
 }
 
 /// The warnings of a run by their kind.
@@ -163,7 +163,7 @@ pub mod hosts {
     pub use crate::run::testing::notes::print_note;
     #[cfg(any(test, feature = "proptest"))]
     pub use crate::run::testing::strategy::hosts::{
-        FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
+        Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };
     pub use crate::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
     pub use crate::workload::citation::cite_sources;

@@ -18,6 +18,7 @@ use rumormill_node::internal::files::FileDisk;
 use rumormill_node::internal::{RarePathSwitch, ambient_values_at, begin_ambient, with_rare_paths};
 use serde::Serialize;
 
+use crate::base::abandonment::check_abandonment_after;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
@@ -402,7 +403,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     fn process_events(&mut self) -> RunOutcome {
         self.start_nodes();
         while self.now < self.bounds.stops_at {
-            if self.counters.events >= self.bounds.max_events {
+            if self.counters.events >= self.bounds.max_events || check_abandonment_after(self.counters.events)
+            {
                 // A payload that cannot be serialized stops the run by lowering the limit.
                 return match self.serialization_check.error() {
                     Some(error) => RunOutcome::Stranded(error),

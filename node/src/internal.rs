@@ -32,6 +32,7 @@ pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wa
 pub use crate::node::wire::round_trip::{RESERVED_TYPES, mark_variant, number_variant};
 use crate::node::{Context, Node, QueuedEffect};
 pub use crate::node::{streams, tcp};
+pub use crate::workload::convergence::random_data::with_key_count;
 
 pub mod files {
     pub use crate::node::file_support::order::{OrderedEffects, offer_sync_timer, pin_calls};

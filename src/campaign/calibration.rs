@@ -66,7 +66,7 @@ pub(super) fn calibrate(hunt: &Hunt<'_>, count_run: &dyn Fn(MeasuredRun)) -> Res
     // The timeout of a command follows from the time limit, which the hunt changes.
     settings.load.timeout = Some(scenario.timeout);
 
-    // A run of nodes in Rust cannot be abandoned, so a wrong guess would cost time.
+    // Trials of nodes in Rust are mostly too short to repay a guess.
     let jobs = if hunt.subject.program.is_some() { hunt.batch.jobs.unwrap_or_else(core_count) } else { 1 };
     let run = |trial: &Trial| trial.run(hunt, &settings);
 

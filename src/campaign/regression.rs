@@ -4,7 +4,7 @@
 //! It knows no option. A neighbour that fails is saved like any other failure.
 
 use std::path::PathBuf;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use rumormill_core::internal::retest::{
@@ -22,7 +22,7 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::packets::new_timeline;
 use crate::report::outcome::to_outcome;
-use crate::results::progress::{ProgressBar, ProgressOutput, now};
+use crate::results::progress::now;
 use crate::results::tally::Tally;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
@@ -31,6 +31,10 @@ use crate::subject::{Subject, require_start};
 use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
+mod progress;
+
+pub(crate) use progress::Progress;
+
 /// Real time after which no further neighbour begins by default, for a system whose file has no anchors.
 const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
 
@@ -38,7 +42,7 @@ const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
 pub(crate) struct Retester {
     /// What the neighbours of one failure may use.
     pub(crate) effort: Effort,
-    pub(crate) progress: ProgressOutput,
+    pub(crate) progress: Arc<Mutex<Progress>>,
     pub(crate) interrupt: Interrupt,
     /// Is held while a neighbour is saved, so that no two get the same name.
     pub(crate) saving: Mutex<()>,
@@ -87,9 +91,10 @@ impl Retester {
         let (run, timeline) = self.run_interruptible(move || run_as_saved(protocol, logged, &own))?;
         require_start(&run.summary)?;
 
-        let Retester { effort, progress, .. } = *self;
+        let effort = self.effort;
+        let progress = Arc::clone(&self.progress);
         let mut retest = self.run_interruptible(move || {
-            let searched = try_neighbours(protocol, &file, &run, served_types.as_deref(), effort, progress);
+            let searched = try_neighbours(protocol, &file, &run, served_types.as_deref(), effort, &progress);
             searched.unwrap_or(Retest {
                 scenario: file.scenario,
                 summary: run.summary,
@@ -124,20 +129,19 @@ fn try_neighbours(
     own: &AnsweredRun,
     saved_types: Option<&[String]>,
     effort: Effort,
-    output: ProgressOutput,
+    progress: &Mutex<Progress>,
 ) -> Option<Retest> {
     let is_timed = effort.runs.is_none() && file.scenario.system.is_some() && file.anchors.is_none();
     let time_limit = is_timed.then_some(TIME_FOR_SYSTEM);
     let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
     let known_warnings: Vec<_> = list_relevant(&own.summary).iter().map(|warning| warning.kind).collect();
 
-    let mut progress = ProgressBar::with_limits(output, "runs", None, 0, time_limit);
+    lock(progress).begin_file(time_limit);
     let mut tally = Tally::default();
     let mut served: IndexSet<_> = own.summary.programs.served_types.iter().cloned().collect();
     let mut is_late = false;
     let searched = retest(protocol, file, own, effort, &mut |trial, RunCount { made, planned }| {
-        progress.set_total(planned);
-        progress.show(made.min(planned), None);
+        lock(progress).count_run(planned);
 
         // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
         let mut outcome = to_outcome(&trial.scenario, &trial.summary);
@@ -150,7 +154,6 @@ fn try_neighbours(
         is_late = made >= MIN_RUNS_OF_SYSTEM && deadline.is_some_and(|deadline| now() >= deadline);
         !is_late
     })?;
-    drop(progress);
 
     let RunCount { made, planned } = searched.count;
     let mut neighbours = Neighbours {

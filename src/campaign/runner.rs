@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use rumormill_core::internal::with_abandonment;
 
 use crate::base::thread_pool::{core_count, run_in_order};
-use crate::cancellation::has_cancelled;
+use crate::cancellation::{IS_REQUESTED, has_cancelled};
 use crate::failure::Failure;
 use crate::results::progress::{ProgressBar, ProgressOutput, now};
 
@@ -24,7 +24,7 @@ pub(crate) struct EarlyStop {
     pub(crate) duration: Option<Duration>,
 }
 
-/// The times at which runs of programs are abandoned.
+/// The times at which runs are abandoned.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Deadlines {
     /// For the runs without which there is no result.
@@ -50,7 +50,7 @@ pub(crate) struct Batch<'a> {
     pub(crate) runs_per_seed: u64,
     pub(crate) jobs: Option<usize>,
     pub(crate) stop: EarlyStop,
-    /// With these, runs of programs are abandoned: at their deadline, or when an earlier seed has ended the
+    /// With these, runs are abandoned: at their deadline, at a signal, or when an earlier seed has ended the
     /// batch. Without them, every run that has begun is finished.
     pub(crate) abandonment: Option<Deadlines>,
     /// No run starts once this flag is set.
@@ -139,7 +139,9 @@ impl<'a> Batch<'a> {
                     let abandon_at = if number - first < runs_per_seed { first_runs } else { later_runs };
                     let end = Arc::clone(&end);
                     let is_unwanted = move || {
-                        number >= end.load(Ordering::Relaxed) || abandon_at.is_some_and(|at| now() >= at)
+                        IS_REQUESTED.load(Ordering::Relaxed)
+                            || number >= end.load(Ordering::Relaxed)
+                            || abandon_at.is_some_and(|at| now() >= at)
                     };
                     with_abandonment(is_unwanted, || run(number))?
                 }

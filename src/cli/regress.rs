@@ -8,7 +8,7 @@
 use std::borrow::Cow;
 use std::io::Write;
 use std::path::Path;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::retest::{Effort, TrialVerdict};
 use rumormill_core::internal::{
@@ -29,8 +29,9 @@ use super::{CliResult, Failure, print, shell_word, shell_words};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::printable;
 use crate::base::thread_pool::core_count;
+use crate::base::thread_pool::lock;
 use crate::campaign::known::excuse_known_failures;
-use crate::campaign::regression::{Neighbours, Retest, Retester};
+use crate::campaign::regression::{Neighbours, Progress, Retest, Retester};
 use crate::campaign::runner::{Batch, BatchEnd};
 use crate::campaign::save::sanitize_file_name;
 use crate::interrupt::Interrupt;
@@ -255,8 +256,7 @@ fn run_files(
                 runs: args.neighbours,
                 jobs: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
             },
-            // With several files, the line of progress counts those.
-            progress: if files.len() == 1 { progress_output() } else { ProgressOutput::Silent },
+            progress: Arc::new(Mutex::new(Progress::new(progress_output(), files.len()))),
             saving: Mutex::default(),
             interrupt: Interrupt::install()?,
         },
@@ -270,9 +270,9 @@ fn run_files(
     let mut results = Vec::new();
     let run = |index: u64| {
         let file = &files[index as usize];
-        Ok(regression
-            .run_file(index, file)
-            .unwrap_or_else(|failure| FileResult::of_error(&file.name, &failure)))
+        let result = regression.run_file(index, file);
+        lock(&regression.retester.progress).end_file();
+        Ok(result.unwrap_or_else(|failure| FileResult::of_error(&file.name, &failure)))
     };
 
     let on_result = |result| {
@@ -281,7 +281,8 @@ fn run_files(
     };
 
     let is_failure = |result: &FileResult| result.case.outcome == Outcome::Fail;
-    let (end, _) = Batch { unit: "files", ..batch }.run(run, is_failure, on_result)?;
+    let (end, _) = Batch { progress: ProgressOutput::Silent, ..batch }.run(run, is_failure, on_result)?;
+    lock(&regression.retester.progress).end();
 
     // A command that names a program must not pass without running it.
     if has_program

@@ -20,7 +20,7 @@ pub(crate) enum ProgressOutput {
 pub(crate) struct ProgressBar {
     /// The unit of the counts, such as "seeds".
     unit: &'static str,
-    /// `None` if only the time limits the runs.
+    /// `None` if it is not known.
     total: Option<u64>,
     time_limit: Option<Duration>,
     /// Number of runs that were already stored at the start. They do not count towards the speed.
@@ -99,10 +99,13 @@ impl ProgressBar {
         let total = self.total.map_or_else(String::new, |total| format!(" of {total}"));
         let failed = failures.map_or_else(String::new, |failures| format!(", {failures} failed"));
         let remark = if self.remark.is_empty() { String::new() } else { format!("{}; ", self.remark) };
-        format!(
-            "{done}{total} {unit}{failed}; {remark}{rate} {unit}/s, {} to go",
-            format_seconds(by_count.min(by_time))
-        )
+        let text = format!("{done}{total} {unit}{failed}; {remark}{rate} {unit}/s");
+        let seconds_left = by_count.min(by_time);
+        if seconds_left.is_finite() {
+            format!("{text}, {} to go", format_seconds(seconds_left))
+        } else {
+            text
+        }
     }
 }
 

@@ -1,7 +1,6 @@
 //! Builds a simulator and runs it to its end, whatever its nodes do: break an invariant, panic or loop.
 //! It knows nothing of verdicts.
 
-pub(crate) mod abandonment;
 pub(crate) mod build;
 pub(crate) mod panics;
 pub(crate) mod run_to_end;

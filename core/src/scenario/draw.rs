@@ -144,7 +144,8 @@ impl Scenario {
         inner: &NodeSet,
     ) -> (Vec<Operation<W::Request>>, Option<ClientAssignment>) {
         let key = Key::new(self.seed, "ops");
-        let mut operations = W::draw(load, &Members::all(self.nodes), self.client_count(), key);
+        let mut operations =
+            self.with_drawn_keys(|| W::draw(load, &Members::all(self.nodes), self.client_count(), key));
         self.gather_batches(operations.iter_mut().map(|operation| &mut operation.at));
 
         let weights = groups::ClientWeights::for_scenario(self, inner);

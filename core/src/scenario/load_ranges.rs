@@ -6,6 +6,7 @@
 
 use std::borrow::Cow;
 
+use rumormill_node::internal::with_key_count;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,16 +15,14 @@ use super::draw::parse_config;
 use super::{Choice, MAX_CLIENTS, MAX_DRAWN_OPERATIONS, Scenario};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
-use crate::workload::Workload;
+use crate::workload::{Workload, convergence};
 
 /// The least and the greatest value of a setting.
 type Bounds = [u32; 2];
 
 const CONCURRENCY: &str = "concurrency";
 const BATCH: &str = "batch";
-
-/// The keys that are no settings of the workload.
-const OWN_KEYS: [&str; 2] = [CONCURRENCY, BATCH];
+const KEY_COUNT: &str = "key_count";
 
 /// Maximum time between two requests of a batch, in nanoseconds.
 const MAX_BATCH_GAP_NANOS: u64 = 500_000;
@@ -43,7 +42,7 @@ pub struct LoadRanges {
     /// Replaces the workload's operations per second.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rate: Option<Bounds>,
-    /// Replaces the number of keys of transactions.
+    /// Replaces the number of keys of transactions, or that of the different values in the updates of `convergence`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key_count: Option<Bounds>,
     /// Replaces the maximum length of transactions.
@@ -61,7 +60,7 @@ impl LoadRanges {
             (CONCURRENCY, self.concurrency),
             (BATCH, self.batch),
             ("rate", self.rate),
-            ("key_count", self.key_count),
+            (KEY_COUNT, self.key_count),
             ("max_txn_length", self.max_txn_length),
             ("max_writes_per_key", self.max_writes_per_key),
         ];
@@ -128,6 +127,22 @@ impl Scenario {
         }
     }
 
+    /// Calls `draw_requests` with the number of keys that this seed has drawn for random updates, if any.
+    pub(super) fn with_drawn_keys<T>(&self, draw_requests: impl FnOnce() -> T) -> T {
+        match self.load_ranges.and_then(|ranges| ranges.key_count) {
+            Some(bounds) => with_key_count(draw(self.seed, KEY_COUNT, bounds), draw_requests),
+            None => draw_requests(),
+        }
+    }
+
+    fn is_workload_setting(&self, key: &str) -> bool {
+        match key {
+            CONCURRENCY | BATCH => false,
+            KEY_COUNT => self.workload.name != convergence::NAME,
+            _ => true,
+        }
+    }
+
     /// Moves the send times of requests together into batches, if `load_ranges.batch` is set.
     /// `times` must be ascending, and stays so. The first request of a batch keeps its time, and each other
     /// one follows its predecessor within `MAX_BATCH_GAP_NANOS`.
@@ -153,14 +168,14 @@ impl Scenario {
         if self.load_ranges.is_none() {
             return Cow::Borrowed(&self.workload);
         }
-        let settings = self.varied_settings().filter(|(key, _)| !OWN_KEYS.contains(key));
+        let settings = self.varied_settings().filter(|(key, _)| self.is_workload_setting(key));
         Cow::Owned(with_settings(&self.workload, settings))
     }
 
     /// Checks that the workload has each varied setting, and accepts its bounds.
     /// The workload's defaults must be filled in.
     pub(super) fn load_ranges_error<W: Workload>(&self) -> Option<ScenarioError> {
-        let settings = self.load_ranges?.settings().filter(|(key, _)| !OWN_KEYS.contains(key));
+        let settings = self.load_ranges?.settings().filter(|(key, _)| self.is_workload_setting(key));
         for (key, bounds) in settings {
             for value in bounds {
                 if let Some(text) = self.setting_error::<W>(key, value) {

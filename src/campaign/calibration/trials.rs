@@ -37,14 +37,7 @@ pub(super) struct Trials<'scope, 'env> {
 impl Trial {
     pub(super) fn run(&self, hunt: &Hunt<'_>, settings: &Settings) -> TrialResult {
         let scenario = self.to_scenario(hunt, settings)?;
-        let nodes = settings.nodes;
-        let sorter = hunt.to_sorter();
-        let run = move || MeasuredRun::of_trial(sorter, &scenario, nodes);
-        match hunt.subject.program {
-            // A signal ends such a run by itself.
-            Some(_) => run().map(Some),
-            None => hunt.interrupt.run_interruptible(run)?.transpose(),
-        }
+        MeasuredRun::of_trial(hunt.to_sorter(), &scenario, settings.nodes).map(Some)
     }
 
     /// Makes the run once more to log it, if the hunt logs anything.

@@ -1,6 +1,6 @@
 //! The limits on the real time of a hunt, all of which follow from `--for` and `--budget`.
 //!
-//! After `--for`, no further seed begins. After a grace period, the runs of programs are abandoned, because
+//! After `--for`, no further seed begins. After a grace period, the runs are abandoned, because
 //! one of them can take as long as the whole hunt. Shrinking then has `--budget`, and after a margin every
 //! run ends. This module reads no clock: its callers pass the time.
 
@@ -34,7 +34,7 @@ pub(crate) struct TimeLimits {
     pub(crate) budget: Budget,
     /// Whether the seeds have no end, so that only a time can stop the hunt.
     pub(crate) has_endless_seeds: bool,
-    /// Whether the nodes are programs. Runs of nodes in Rust cannot be cut short.
+    /// Whether the nodes are programs. Only their runs have a deadline during the shrinking.
     pub(crate) has_programs: bool,
 }
 
@@ -111,7 +111,7 @@ impl TimeLimits {
     /// Returns whether the limits also hold for the first runs.
     /// Only a time that the user has chosen may leave a hunt without a result.
     fn is_strict(self) -> bool {
-        self.has_programs && self.given_duration.is_some_and(|given| given >= MIN_STRICT_DURATION)
+        self.given_duration.is_some_and(|given| given >= MIN_STRICT_DURATION)
     }
 
     /// Returns the time for the calibration and the seeds together, if it is limited.
@@ -192,11 +192,10 @@ mod tests {
     }
 
     #[test]
-    fn the_first_runs_are_completed_unless_programs_were_given_a_second_or_more() {
+    fn the_first_runs_are_completed_unless_they_were_given_a_second_or_more() {
         for limits in [
             TimeLimits { given_duration: None, ..of_programs() },
             TimeLimits { given_duration: Some(Duration::from_millis(999)), ..of_programs() },
-            TimeLimits { has_programs: false, ..of_programs() },
         ] {
             assert!(limits.run_deadlines().later_runs.is_some(), "{limits:?}");
             assert!(!limits.is_too_late_for_first_runs(at(100_000)), "{limits:?}");

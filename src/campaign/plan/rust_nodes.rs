@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use rumormill_core::internal::OpenSettings;
-use rumormill_core::internal::plan::{Case, MAX_SIZE_KEY, Omission, Plan, Scenarios, Strategy};
+use rumormill_core::internal::plan::{Case, IdleCost, Omission, Plan, Scenarios, Strategy, find_size_path};
 
 use crate::campaign::save::has_key;
 use crate::campaign::settings::NodeKind;
@@ -51,9 +51,13 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
             time_limit: planner.require_open_length().is_ok(),
             interval: given.faults.interval.is_none(),
             delay: given.faults.delay.is_none(),
-            max_size: !given.replaces(MAX_SIZE_KEY)
-                && !given.scenario_file.as_ref().is_some_and(|file| has_key(file, MAX_SIZE_KEY)),
+            size: given.transactions.key_count.is_none()
+                && find_size_path(&given.workload).is_some_and(|path| {
+                    !given.replaces(&path)
+                        && !given.scenario_file.as_ref().is_some_and(|file| has_key(file, &path))
+                }),
         },
+        idle_cost: IdleCost::Low,
     };
 
     let plan = Plan::from_scenarios(planner.hunt.subject.protocol, scenarios);

@@ -13,6 +13,7 @@ mod causes;
 mod current;
 mod ending;
 mod exit;
+mod idle_meter;
 mod judge;
 mod kernel;
 #[expect(unsafe_code, reason = "it defines functions of the C library")]

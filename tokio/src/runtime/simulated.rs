@@ -5,6 +5,7 @@
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 use std::pin::pin;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, LazyLock, mpsc};
 use std::task::{Context, Waker};
 use std::time::Duration;
@@ -241,8 +242,10 @@ impl Simulated {
         // If a closure waits for a task, this never ends. The watchdog then names the cause.
         let wait = BlockingWait::of_this_thread();
         wait.set(Some(self.shared.thread.clone()));
+        self.shared.is_working.store(true, Ordering::Relaxed);
         _ = self.permits.send(());
         _ = done.recv();
+        self.shared.is_working.store(false, Ordering::Relaxed);
         wait.set(None);
     }
 

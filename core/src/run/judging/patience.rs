@@ -30,11 +30,12 @@ const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 /// Returns the time to settle if the user has evidently chosen it.
 ///
 /// A scenario does not say whether the user or a hunt has set `settle`. But a hunt never shortens the
-/// default, and lengthens it only for programs, so any other change comes from the user.
+/// default, and lengthens it only for programs, so any other change comes from the user. A test of
+/// hosts has no such setting.
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
     let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
     let is_chosen = scenario.settle < DEFAULT_SETTLE || (scenario.settle > DEFAULT_SETTLE && !is_of_programs);
-    if is_chosen { Some(scenario.settle) } else { None }
+    if is_chosen && !scenario.is_of_hosts() { Some(scenario.settle) } else { None }
 }
 
 /// Returns whether more time may remove the failure of a run. That is so if all its problems are eventual.

@@ -295,8 +295,7 @@ impl Recovery {
         let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
         if self.has_duplicates && !is_interrupted {
             let text = format!(
-                "not checked: whether the nodes answer in the end. The workload has no final request, so \
-                 earlier ones were repeated, and then: {}",
+                "not checked: whether the nodes answer in the end. Earlier requests were repeated, and then: {}",
                 first.text
             );
             self.warning = Some((text, WarningKind::of(&"failure after a duplicate")));

@@ -1,7 +1,7 @@
 //! Makes runs side by side for a search in which each result decides what to run next.
 //!
 //! The search names the run that it needs, and those that it will probably need then. It never waits for a
-//! wrong guess: that run is [abandoned](crate::run::abandonment). This module does not know what a run is.
+//! wrong guess: that run is [abandoned](crate::base::abandonment). This module does not know what a run is.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use rumormill_node::internal::with_shown_labels;
 
+use crate::base::abandonment::with_abandonment;
 use crate::base::thread_pool::STACK_BYTES;
-use crate::run::execution::abandonment::with_abandonment;
 
 /// The longest wait for a result, after which a search can look at its time limit.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -114,7 +114,7 @@ impl<I, T> Drop for Lookahead<'_, '_, I, T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::execution::abandonment::check_abandonment;
+    use crate::base::abandonment::check_abandonment;
 
     /// Runs with an odd number end only if they are abandoned.
     fn run(number: &u32) -> u32 {

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use super::lasting_outage::{LastingOutage, OutageChoice};
 use super::protocol::Protocol;
-use super::walks::{ChosenWalk, FailingWalk, OpenSettings, Walks};
+use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, Walks};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
@@ -56,6 +56,8 @@ pub struct Scenarios {
     pub variants: Vec<Scenario>,
     /// What the user has left to the search.
     pub open: OpenSettings,
+    /// It decides the shares of the strategies.
+    pub idle_cost: IdleCost,
 }
 
 /// What a seed runs.
@@ -210,7 +212,9 @@ impl Scenarios {
             // Faults then also meet the first steps, such as the first election.
             scenario.nemesis.as_mut()?.delay = Span::ZERO;
         }
-        Walks::new(&scenario, self.open, batch_number)
+        let mut walks = Walks::new(&scenario, self.open, batch_number)?;
+        walks.idle_cost = self.idle_cost;
+        Some(walks)
     }
 }
 

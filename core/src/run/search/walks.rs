@@ -13,6 +13,7 @@ use std::ops::Range;
 use super::explicit::explicit_without_run;
 use super::protocol::Protocol;
 use super::shrink::times::{set_storm_end, storm_end};
+use crate::base::abandonment::{has_abandoned_run, spare_work};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
@@ -43,7 +44,7 @@ pub use omissions::LateOmission;
 use rarity::Rarity;
 pub use shortening::FailingWalk;
 use size::WalkSize;
-pub use size::{OpenSettings, SMALL_BATCH_COUNT};
+pub use size::{IdleCost, OpenSettings, SMALL_BATCH_COUNT};
 use walker::Guide;
 pub(crate) use walker::Walker;
 
@@ -70,6 +71,7 @@ pub struct Walks {
     /// The scenario without its nemesis. Its requests are the upper limit of a walk.
     scenario: Scenario,
     size: WalkSize,
+    pub(super) idle_cost: IdleCost,
     kinds: Vec<NemesisKind>,
     moves: Vec<Move>,
     /// The moves with which a stretch may begin.
@@ -190,6 +192,7 @@ impl Walks {
             storm_end: load_start + length,
             scenario,
             size,
+            idle_cost: IdleCost::Low,
             wait_seconds,
             kinds,
             moves,
@@ -218,11 +221,14 @@ impl Walks {
         let mut forgiven = Forgiven::default();
         let mut event_count = 0;
         let mut walk_count = 0;
-        while event_count < self.size.batch_events() {
+        while event_count < self.size.batch_events(self.idle_cost) {
             let key = Key::new(self.scenario.seed, "walk").with(walk_count);
             let mut walker =
                 Walker::new(&walks, key, Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX });
             let screening = runs.screen_walk(&mut walker)?;
+            if has_abandoned_run() {
+                break;
+            }
             walk_count += 1;
             event_count += START_EVENTS + screening.event_count;
 
@@ -235,6 +241,7 @@ impl Walks {
                     let scenario = walk.to_scenario(protocol, &self.scenario);
                     let summary = protocol.run_for(&scenario, &[]);
                     if summary.verdict == Verdict::Fail {
+                        spare_work();
                         forgiven.merge(forgiven_in_best);
                         let failing =
                             FailingWalk::new(&walks, recipe, walk.count_faults(), &scenario, &summary);

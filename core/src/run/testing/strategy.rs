@@ -51,6 +51,7 @@ use super::determinism::check_scenario;
 use super::durable::assert_durable;
 use super::notes::print_note;
 use super::test_failure::{FailureMessage, describe_failure, describe_unknown, explain, type_in_code};
+use crate::base::abandonment::has_abandoned_run;
 use crate::base::text::printable;
 use crate::base::thread_pool::lock;
 use crate::node::Node;
@@ -72,7 +73,9 @@ use crate::scenario::failure_text::{ScenarioText, VIEW};
 use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::{FaultClass, Verdict, Workload};
 
+mod allowance;
 mod assertions;
+mod cores;
 pub(crate) mod hosts;
 mod verdicts;
 mod without_walks;
@@ -99,9 +102,12 @@ pub struct Storms {
     /// Only a test with walks has a plan, and counts its cases.
     plan: OnceLock<Plan>,
     cases: Mutex<Cases>,
-    /// Returns the run without faults that belongs to the case of a seed. Only tests of hosts have those.
-    draw_calm: Option<fn(&Scenario, u64) -> Scenario>,
+    /// Only tests of hosts have long runs without faults.
+    draw_calm: Option<DrawCalm>,
 }
+
+/// Gets the usual scenario and a seed, and returns the run without faults that belongs to its case, if any.
+type DrawCalm = fn(&Scenario, u64) -> Option<Scenario>;
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
 /// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
@@ -311,10 +317,10 @@ impl Storms {
     fn run_seed(&self, seed: u64) -> JudgedCase {
         let Storm { protocol, ref scenario, .. } = self.template;
         let mut case = JudgedCase::run(protocol, self.plan(), scenario, seed);
-        if let Some(draw_calm) = self.draw_calm
-            && case.verdict != StormVerdict::Fails
+        if case.verdict != StormVerdict::Fails
+            && let Some(calm) = self.draw_calm.and_then(|draw_calm| draw_calm(scenario, seed))
         {
-            case.absorb(self.run_once(draw_calm(scenario, seed)));
+            case.absorb(self.run_once(calm));
         }
         case
     }
@@ -322,7 +328,7 @@ impl Storms {
     fn run_once(&self, scenario: Scenario) -> JudgedCase {
         let _quiet = QuietThread::begin();
         let summary = self.template.protocol.run_for(&scenario, &[]);
-        JudgedCase::new(self.template.protocol, scenario, &summary, Addition::Faults(0))
+        JudgedCase::new(self.template.protocol, scenario, &summary, Addition::Walk)
     }
 
     /// Counts the runs that have measured the nodes, if they matter, and returns the first that has failed.
@@ -389,8 +395,13 @@ impl Storms {
     }
 
     fn assert_deterministic(&self, scenario: &Scenario) {
-        if self.checks_determinism {
-            let warning = or_panic(check_scenario(self.template.protocol, self.template.ambient, scenario));
+        if !self.checks_determinism {
+            return;
+        }
+
+        let result = check_scenario(self.template.protocol, self.template.ambient, scenario);
+        if !has_abandoned_run() {
+            let warning = or_panic(result);
             let other_bytes = &mut lock(&self.cases).other_bytes;
             *other_bytes = other_bytes.take().or(warning);
         }

@@ -125,8 +125,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             // Single-step by lowering the event limit, so that `run` needs no per-event hook.
             self.bounds.max_events = max_events.min(self.counters.events + 1);
             let outcome = self.process_events();
-            let is_step_limit =
-                matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
+            let is_step_limit = matches!(outcome, RunOutcome::MaxEvents(_))
+                && (self.bounds.max_events..max_events).contains(&self.counters.events);
             self.check_after_event();
             self.bounds.max_events = max_events;
 

@@ -83,7 +83,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Some(LackOfSpace { free_bytes, refuses_appends: full.refuses_appends, has_hit: false });
         }
 
-        if files.hit_by.is_none() && self.now > files.excused_until {
+        let has_faults = faults.syncs.is_some() || faults.space.is_some();
+        if !has_faults && files.hit_by.is_none() && self.now > files.excused_until {
             files.disk.forget_errors();
         }
 

@@ -92,6 +92,10 @@ impl Segment {
         Segment { packet, is_handled: false }
     }
 
+    pub fn as_packet(&self) -> &Packet {
+        &self.packet
+    }
+
     /// Returns the packet if it is one of UDP that has not been handled. A stack has no socket for it.
     pub fn as_datagram(&self) -> Option<&Packet> {
         let is_udp = self.packet.is_datagram() || self.packet.kind == PacketType::Unreachable;

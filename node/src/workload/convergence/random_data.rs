@@ -3,6 +3,8 @@
 //!
 //! Seeds of users' tests depend on the order and the ranges of these draws.
 
+use std::cell::Cell;
+
 use serde::de::value::U32Deserializer;
 use serde::de::{
     DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, MapAccess, SeqAccess,
@@ -12,8 +14,9 @@ use serde_json::{Error, Result};
 
 use crate::base::rng::Stream;
 
-/// Number of different numbers, and of different letters.
-const VALUE_COUNT: u64 = 8;
+/// Number of different numbers, and of different strings, unless a scenario has another.
+const USUAL_KEY_COUNT: u64 = 8;
+const LETTER_COUNT: u64 = 26;
 /// Maximum number of elements of a list or a map.
 const MAX_ELEMENTS: u64 = 3;
 /// Maximum number of fields, elements and variants in a value. It ends the draw of a recursive type.
@@ -21,11 +24,35 @@ const MAX_PARTS: u32 = 200;
 /// Maximum number of draws for one value. A type may reject some, as `NonZeroU8` does.
 const MAX_ATTEMPTS: usize = 100;
 
-/// Draws a value. The error is that of the last attempt.
+thread_local! {
+    /// `Update::draw` has no parameter for it.
+    static KEY_COUNT: Cell<u64> = const { Cell::new(USUAL_KEY_COUNT) };
+}
+
+/// Calls `work`, in which updates have up to so many different numbers and strings.
+pub fn with_key_count<T>(count: u32, work: impl FnOnce() -> T) -> T {
+    struct Guard(u64);
+
+    impl Drop for Guard {
+        fn drop(&mut self) {
+            KEY_COUNT.set(self.0);
+        }
+    }
+
+    let _guard = Guard(KEY_COUNT.replace(count.into()));
+    work()
+}
+
+/// Draws a value. A type that rejects those of the present range gets the usual one.
 pub(super) fn draw<T: DeserializeOwned>(rng: &mut Stream) -> Result<T> {
+    draw_among(KEY_COUNT.get(), rng).or_else(|_| draw_among(USUAL_KEY_COUNT, rng))
+}
+
+/// The error is that of the last attempt.
+fn draw_among<T: DeserializeOwned>(key_count: u64, rng: &mut Stream) -> Result<T> {
     let mut attempts = 0;
     loop {
-        let result = T::deserialize(&mut RandomData { rng, parts_left: MAX_PARTS });
+        let result = T::deserialize(&mut RandomData { rng, key_count, parts_left: MAX_PARTS });
         attempts += 1;
         if result.is_ok() || attempts == MAX_ATTEMPTS {
             return result;
@@ -35,12 +62,29 @@ pub(super) fn draw<T: DeserializeOwned>(rng: &mut Stream) -> Result<T> {
 
 struct RandomData<'a> {
     rng: &'a mut Stream,
+    key_count: u64,
     parts_left: u32,
 }
 
 impl RandomData<'_> {
-    fn letter(&mut self) -> char {
-        char::from(b'a' + self.rng.below(VALUE_COUNT) as u8)
+    /// Draws a number of a type with so many bits.
+    fn unsigned(&mut self, bit_count: u32) -> u64 {
+        self.rng.below(self.key_count.min(1 << bit_count))
+    }
+
+    fn signed(&mut self, bit_count: u32) -> i64 {
+        self.unsigned(bit_count) as i64 - self.key_count.min(1 << bit_count) as i64 / 2
+    }
+
+    /// Draws one of the first words in the order "a" to "z", "aa", "ba" and so on.
+    fn word(&mut self, count: u64) -> String {
+        let mut word = String::new();
+        let mut rest = Some(self.rng.below(count));
+        while let Some(number) = rest {
+            word.push(char::from(b'a' + (number % LETTER_COUNT) as u8));
+            rest = (number / LETTER_COUNT).checked_sub(1);
+        }
+        word
     }
 
     fn length(&mut self) -> usize {
@@ -63,34 +107,43 @@ macro_rules! forward {
     )*};
 }
 
+/// Implements the methods for the integers with so many bits.
+macro_rules! integers {
+    ($($unsigned:ident $signed:ident $bit_count:literal),*) => {$(
+        fn $unsigned<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+            visitor.visit_u64(self.unsigned($bit_count))
+        }
+
+        fn $signed<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+            visitor.visit_i64(self.signed($bit_count))
+        }
+    )*};
+}
+
 impl<'de> Deserializer<'de> for &mut RandomData<'_> {
     type Error = Error;
 
-    forward!(deserialize_any deserialize_ignored_any deserialize_identifier => deserialize_u64);
-    forward!(deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u128 => deserialize_u64);
-    forward!(deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i128 => deserialize_i64);
-    forward!(deserialize_f32 deserialize_f64 => deserialize_i64);
-    forward!(deserialize_char deserialize_str => deserialize_string);
+    integers!(deserialize_u8 deserialize_i8 8, deserialize_u16 deserialize_i16 16, deserialize_u32 deserialize_i32 32);
+    forward!(deserialize_any deserialize_ignored_any deserialize_identifier => deserialize_u32);
+    forward!(deserialize_u64 deserialize_u128 => deserialize_u32);
+    forward!(deserialize_i64 deserialize_i128 deserialize_f32 deserialize_f64 => deserialize_i32);
+    forward!(deserialize_str => deserialize_string);
     forward!(deserialize_bytes => deserialize_byte_buf);
 
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         visitor.visit_bool(self.rng.below(2) == 1)
     }
 
-    fn deserialize_u64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
-        visitor.visit_u64(self.rng.below(VALUE_COUNT))
-    }
-
-    fn deserialize_i64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
-        visitor.visit_i64(self.rng.below(VALUE_COUNT) as i64 - VALUE_COUNT as i64 / 2)
+    fn deserialize_char<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        visitor.visit_string(self.word(self.key_count.min(LETTER_COUNT)))
     }
 
     fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
-        visitor.visit_string(self.letter().to_string())
+        visitor.visit_string(self.word(self.key_count))
     }
 
     fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
-        visitor.visit_byte_buf(vec![self.letter() as u8])
+        visitor.visit_byte_buf(self.word(self.key_count).into_bytes())
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
@@ -108,7 +161,7 @@ impl<'de> Deserializer<'de> for &mut RandomData<'_> {
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value> {
         // Such a name asks serde_json for raw JSON, as `Value` does.
         if name.starts_with('$') {
-            let number = serde_json::Value::from(self.rng.below(VALUE_COUNT));
+            let number = serde_json::Value::from(self.rng.below(self.key_count));
             return number.deserialize_newtype_struct(name, visitor);
         }
         visitor.visit_newtype_struct(self.part()?)

@@ -1,9 +1,10 @@
 //! What besides a fault may explain an unknown outcome. Only the hosts see these things, so they note them for
 //! the judge, which knows the faults.
 
-use std::collections::VecDeque;
-use std::ops::Range;
+use std::collections::{BTreeMap, VecDeque};
 
+use rumormill_node::NodeId;
+use rumormill_node::internal::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
@@ -11,15 +12,14 @@ use serde::{Deserialize, Serialize};
 const FLOOD_STEPS: usize = 40;
 const FLOOD_TIME: Span = Span::from_secs(2);
 
-/// The times for which a step may have waited for a timeout that slow packets can cause without any fault.
-/// A packet takes 3 ms on average, and one in a million takes over 40 ms.
-const SHORT_TIMEOUTS: Range<Span> = Span::from_millis(20)..Span::from_millis(200);
+/// The shortest timeout that slow packets can cause without any fault. A packet takes 3 ms on average.
+const MIN_CHANCE_TIMEOUT: Span = Span::from_millis(20);
 
-/// Time without a step after which a right server may have closed the connection of a host.
+/// Time without a step or without data after which a right server may have closed a connection.
 const IDLE_TIME: Span = Span::from_millis(500);
 
 /// Maximum time that a step takes if a closed connection makes it fail.
-const QUICK_STEP: Span = Span::from_secs(1);
+pub(super) const QUICK_STEP: Span = Span::from_secs(1);
 
 /// How long the packets of a run may take without a fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
@@ -37,7 +37,13 @@ pub(super) struct Causes {
     recent_steps: VecDeque<Time>,
     /// When there was last a flood, a restart after an error, or a write that met a tiny buffer.
     pub(super) disturbed_at: Option<Time>,
+    /// When each connection has last carried data from one end to the other.
+    used_at: BTreeMap<(Endpoint, Endpoint), Time>,
+    has_closed_idle_connection: bool,
 }
+
+/// A host and one of its ports.
+type Endpoint = (NodeId, u16);
 
 impl Causes {
     pub(super) fn note_step(&mut self, now: Time) {
@@ -49,10 +55,27 @@ impl Causes {
             self.disturbed_at = Some(now);
         }
     }
-}
 
-/// Returns whether a step that took so long may have failed by chance, after its host was idle for `idle_time`.
-pub(super) fn is_by_chance(duration: Span, idle_time: Span, latency: Latency) -> bool {
-    let may_be_late = latency == Latency::Unbounded && SHORT_TIMEOUTS.contains(&duration);
-    may_be_late || (idle_time >= IDLE_TIME && duration <= QUICK_STEP)
+    /// Notes a packet that a host has got.
+    pub(super) fn note_packet(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
+        let direction = ((from, packet.from.port()), (to, packet.to.port()));
+        match packet.kind {
+            PacketType::Open | PacketType::Accept | PacketType::Data => {
+                _ = self.used_at.insert(direction, now)
+            }
+            PacketType::Close | PacketType::Reset => {
+                let used_at = self.used_at.remove(&direction);
+                self.has_closed_idle_connection |= used_at.is_some_and(|at| now.since(at) >= IDLE_TIME);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether a step that took so long may have failed by chance, after its host was idle for
+    /// `idle_time`.
+    pub(super) fn is_by_chance(&self, duration: Span, idle_time: Span, latency: Latency) -> bool {
+        let may_be_late = latency == Latency::Unbounded && duration >= MIN_CHANCE_TIMEOUT;
+        let may_be_idle = idle_time >= IDLE_TIME || self.has_closed_idle_connection;
+        may_be_late || (may_be_idle && duration <= QUICK_STEP)
+    }
 }

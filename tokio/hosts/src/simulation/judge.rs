@@ -2,7 +2,7 @@
 //! cause, every host has ended its run, and some step has succeeded.
 
 use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::{Forgivable, forgive};
+use rumormill_core::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
 use rumormill_core::prelude::*;
 use rumormill_core::text::truncate_chars;
 use rumormill_core::workload::Verdict;
@@ -26,7 +26,8 @@ pub(super) fn judge(
     let registers = judge_registers(history, events, context);
     let mut problems = Vec::new();
     problems.extend(find_failure(history, events, context));
-    if registers.strict == Verdict::Fail {
+    if registers.strict == Verdict::Fail && !has_abandoned_run() {
+        spare_work();
         problems.extend_from_slice(&registers.problems);
         lock(&session.first_failure).get_or_insert(registers.problems[0].text.clone());
         note_readers(session, history);

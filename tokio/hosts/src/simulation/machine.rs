@@ -161,6 +161,9 @@ impl Machine {
 
     fn run_tasks(&mut self, ctx: &mut Context<'_, Self>, spawn: impl FnOnce(Rc<Process>)) {
         let Some(program) = &mut self.program else { return };
+        if self.run.has_failed.get() {
+            return;
+        }
         if self.run.sim.faults.contains(&NetworkFault::Split) {
             let mut disturbance = Disturbance::new(ctx);
             disturbance.whole_write_bytes = WHOLE_WRITE_BYTES;
@@ -230,7 +233,8 @@ impl Machine {
     }
 
     fn has_events(&self) -> bool {
-        self.program.as_ref().is_some_and(|program| lock(&program.kernel).has_events())
+        !self.run.has_failed.get()
+            && self.program.as_ref().is_some_and(|program| lock(&program.kernel).has_events())
     }
 
     /// Runs the tasks if a socket has changed for them. Most acknowledgements change none.
@@ -260,7 +264,7 @@ impl Machine {
     }
 
     fn has_ended(&self, me: NodeId) -> bool {
-        self.run.duties[me.index()].get() == Duty::Nothing
+        self.run.has_failed.get() || self.run.duties[me.index()].get() == Duty::Nothing
     }
 
     /// Lets the process do its part in the end of the run, if that is due.
@@ -283,6 +287,7 @@ impl Machine {
 
     fn to_final_response(&self, me: NodeId, now: Time) -> Response {
         if let Some(exit) = &self.last_exit
+            && !self.run.has_failed.get()
             && !exit.has_recovered(now)
         {
             return Response::NotYet(exit.failure.clone());
@@ -349,14 +354,16 @@ impl Node for Machine {
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         if request.step == END_OF_RUN {
-            self.run.is_ending.set(true);
+            self.run.begin_ending(ctx.host_time());
             self.final_calls.push(call);
             ctx.set_timer(Timer::Report, REPORT_DELAY);
             self.begin_ending(ctx);
             if self.has_ended(ctx.me()) {
                 self.answer_final_calls(ctx);
             }
-        } else if self.program.as_ref().is_some_and(|program| program.process.admit(request)) {
+        } else if !self.run.has_failed.get()
+            && self.program.as_ref().is_some_and(|program| program.process.admit(request))
+        {
             self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
         } else {
             ctx.reply(call, Response::Skipped);
@@ -364,9 +371,11 @@ impl Node for Machine {
     }
 
     fn on_message(&mut self, from: NodeId, Packet(segment): Packet, ctx: &mut Context<'_, Self>) {
+        self.run.count_event(ctx.host_time());
         if from == ctx.me() {
             self.count_own_packet(ctx.host_time());
         }
+        self.run.causes.borrow_mut().note_packet(from, ctx.me(), segment.as_packet(), ctx.host_time());
 
         match (segment.as_datagram(), &self.program) {
             (Some(datagram), Some(program)) => lock(&program.kernel).deliver_datagram(from, datagram.clone()),
@@ -376,6 +385,7 @@ impl Node for Machine {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        self.run.count_event(ctx.host_time());
         match timer {
             Timer::Wake => {
                 if let Some(program) = &mut self.program {

@@ -3,7 +3,7 @@
 use std::ops::{ControlFlow, Range};
 
 use rumormill_core::base::thread_pool::run_in_order;
-use rumormill_core::internal::hosts::{SearchEnd, run_quietly};
+use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
 use rumormill_core::run::of;
 
 use super::machine::Machine;
@@ -32,8 +32,7 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
 pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
     let session = Session::open(test);
     run_quietly(|| {
-        let SearchEnd::Fail(run) =
-            search_runs(&session, &new_search(&session), budget, session.test.seed.unwrap_or(0))
+        let SearchEnd::Fail(run) = search_runs(&session, &new_search(&session), Allowance::start(budget))
         else {
             return None;
         };

@@ -15,7 +15,6 @@ use rumormill_node::time::Time;
 use rumormill_tokio::internal::HostRuntime;
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
-use super::causes::is_by_chance;
 use super::judge::to_problem;
 use super::packet::Packet;
 use super::run::Run;
@@ -276,11 +275,12 @@ impl Process {
             Err(error) => {
                 counts.counts_of(self.role().name, name).unknowns += 1;
                 self.judge_error(name, Some(id), &error);
+                let causes = self.run.causes.borrow();
                 let unknown = Unknown {
                     failure: Failure { id: Some(id), ..Failure::new(FailureKind::Uncaused, name, &error) },
                     period: began..ended,
-                    disturbed_at: self.run.causes.borrow().disturbed_at,
-                    is_by_chance: is_by_chance(ended.since(began), idle_time, self.run.latency),
+                    disturbed_at: causes.disturbed_at,
+                    is_by_chance: causes.is_by_chance(ended.since(began), idle_time, self.run.latency),
                 };
 
                 let mut unknown = error.is_unknown.then(|| Box::new(unknown));

@@ -8,12 +8,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::{has_abandoned_run, spare_work};
 use rumormill_core::workload::HistoryIndex;
 use rumormill_node::internal::files::count_calls;
 use rumormill_node::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::causes::{Causes, Latency};
+use super::idle_meter::IdleMeter;
 use super::session::{Outline, Session};
 use super::step_counts::StepCounts;
 use crate::Sim;
@@ -83,10 +85,13 @@ pub(super) struct Run {
     /// The failures of a `main` that may belong to a crash loop.
     pub(super) early_exit_count: Cell<u64>,
     pub(super) is_ending: Cell<bool>,
+    /// Whether a closure has certainly failed the run. No task runs after that.
+    pub(super) has_failed: Cell<bool>,
     pub(super) duties: Vec<Cell<Duty>>,
     /// The time of the current handler.
     pub(super) now: Cell<Time>,
     position_count: Cell<u64>,
+    idle_meter: Cell<IdleMeter>,
 }
 
 impl Run {
@@ -117,17 +122,35 @@ impl Run {
             open_step_count: Cell::new(0),
             early_exit_count: Cell::new(0),
             is_ending: Cell::new(false),
+            has_failed: Cell::new(false),
             duties,
             now: Cell::new(Time::ZERO),
             position_count: Cell::new(0),
+            idle_meter: Cell::default(),
+        }
+    }
+
+    pub(super) fn count_event(&self, now: Time) {
+        self.idle_meter.update(|meter| meter.count(now));
+    }
+
+    /// Begins the [end](super::ending) of the run, unless it has begun.
+    pub(super) fn begin_ending(&self, now: Time) {
+        if !self.is_ending.replace(true) && self.is_calm {
+            *lock(&self.session.measured_idle_cost) = Some(self.idle_meter.get().count(now).to_cost());
         }
     }
 
     /// Tells the session of a failure, unless a crash may still undo a call on files before it.
     /// The end of a walk is not that of a whole run, so it counts only where no repetition can confirm it.
     pub(super) fn note_failure(&self, text: String) {
-        if count_calls() == 0 && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs) {
+        if count_calls() == 0
+            && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs)
+            && !has_abandoned_run()
+        {
+            spare_work();
             lock(&self.session.first_failure).get_or_insert(text);
+            self.has_failed.set(true);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Retests the saved failures of a test, as far as they still describe its hosts and faults.
 
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
 use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
@@ -16,9 +16,11 @@ use crate::role::END_OF_RUN;
 use crate::{Budget, NetworkFault};
 
 /// The runs with other timing that each file gets at least, and for each case of the test's budget.
-/// With a budget of seconds, all files together get that time.
 const MIN_RUNS: u64 = 20;
 const RUNS_PER_CASE: u64 = 10;
+
+/// With a budget of seconds, all files together get half of that time, but each at least so many runs.
+const MIN_TIMED_RUNS: u64 = 3;
 
 /// Maximum length of a fault that is no long outage.
 const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
@@ -26,13 +28,12 @@ const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 /// Returns the number of failures that are fixed. The error is the message for the first one that is not.
 pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, String> {
     let started_at = Instant::now();
-    let keep_going = |run_count| {
-        run_count < MIN_RUNS
-            || match budget {
-                Budget::Cases(count) => run_count < RUNS_PER_CASE * u64::from(count),
-                Budget::Seconds(seconds) => started_at.elapsed().as_secs() < seconds.into(),
-                _ => false,
-            }
+    let keep_going = |run_count| match budget {
+        Budget::Cases(count) => run_count < MIN_RUNS.max(RUNS_PER_CASE * u64::from(count)),
+        Budget::Seconds(seconds) => {
+            run_count < MIN_TIMED_RUNS || started_at.elapsed() < Duration::from_secs(seconds.into()) / 2
+        }
+        _ => run_count < MIN_RUNS,
     };
 
     let folder = std::env::current_dir().unwrap_or_default().join(to_host_folder(&session.test.name));
@@ -89,7 +90,7 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
 
     let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
     for fault in NetworkFault::ALL.into_iter().filter(|fault| !outline.faults.contains(fault)) {
-        if allowed_then.contains(&json!(fault.as_kind())) && has_fault(file, fault) {
+        if allowed_then.contains(&json!(fault.as_kind())) && needs_fault(file, fault, outline) {
             return Some(format!("the test no longer allows its fault `NetworkFault::{fault:?}`"));
         }
     }
@@ -104,8 +105,8 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
     None
 }
 
-/// Returns whether a saved run has a fault of this kind.
-fn has_fault(file: &Value, kind: NetworkFault) -> bool {
+/// Returns whether a saved run has something that only a fault of this kind could cause in the test.
+fn needs_fault(file: &Value, kind: NetworkFault, outline: &Outline) -> bool {
     let list = |key: &str| file[key].as_array().into_iter().flatten();
     let has_deviation = |name: &str| list("deviations").any(|deviation| !deviation[name].is_null());
     let has = |pointer: &str| list("faults").any(|fault| fault["fault"].pointer(pointer).is_some());
@@ -114,13 +115,18 @@ fn has_fault(file: &Value, kind: NetworkFault) -> bool {
         serde_json::from_value(fault["for"].clone()).is_ok_and(|length: Span| length > LONGEST_SHORT_OUTAGE)
     };
 
+    // Both of these make packets late.
+    let allows_delays =
+        [NetworkFault::Partition, NetworkFault::Slow].iter().any(|it| outline.faults.contains(it));
+    let needs_delays = has_deviation("delay") && !allows_delays;
+
     match kind {
-        NetworkFault::Partition => has("/partition") || has("/cut") || has("/hold"),
+        NetworkFault::Partition => has("/partition") || has("/cut") || has("/hold") || needs_delays,
         NetworkFault::LongOutage => list("faults").any(is_long),
         NetworkFault::Flaky => {
             has("/link/loss") || has("/link/duplicate") || has_deviation("lose") || has_deviation("duplicate")
         }
-        NetworkFault::Slow => has("/link/latency") || has_deviation("delay"),
+        NetworkFault::Slow => has("/link/latency") || needs_delays,
         NetworkFault::Reset => has("/reset"),
         NetworkFault::Split => has("/split") || has_path("small buffers") || has_path("split segments"),
         NetworkFault::SilentDrop => has("/silent_drop"),

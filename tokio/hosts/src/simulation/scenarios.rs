@@ -4,7 +4,7 @@
 //! so the seeds have several paces instead.
 
 use rumormill_core::internal::hosts::HOST_WORKLOAD;
-use rumormill_core::internal::plan::Scenarios;
+use rumormill_core::internal::plan::{IdleCost, Scenarios};
 use rumormill_core::internal::{OpenSettings, with_random_rare_paths};
 use rumormill_core::run::{of, read};
 use rumormill_core::scenario::Scenario;
@@ -22,6 +22,9 @@ pub(super) const PROTOCOL: &str = "hosts";
 
 /// The usual times between two faults, in milliseconds. Only the last pace has long outages.
 const PACES: [u64; 4] = [1_000, 100, 300, 3_000];
+/// Those that costly hosts get, each as often as it should be drawn. They mostly have elections, which short
+/// faults do not outlast.
+const COSTLY_PACES: [u64; 6] = [1_000, 1_000, 1_000, 1_000, 300, 3_000];
 /// The length of a load, in such intervals, and the steps in each.
 const INTERVALS_PER_RUN: u64 = 20;
 const STEPS_PER_INTERVAL: f64 = 6.0;
@@ -32,6 +35,15 @@ const CALM_STEPS: u64 = 40;
 
 /// The loads of the later runs without faults, as steps per second and seconds. None of them is a flood.
 const LONG_CALM_LOADS: [(f64, u64); 4] = [(10.0, 10), (10.0, 30), (10.0, 30), (4.0, 100)];
+
+/// The one load of such runs for costly hosts, and the number of cases that share a run.
+const COSTLY_CALM_LOAD: (f64, u64) = (15.0, 10);
+const CASES_PER_COSTLY_CALM_RUN: u64 = 8;
+
+/// The time between the load and the end of a run: for costly hosts, and in the run that measures the cost.
+/// Hosts that need longer to recover get it.
+const COSTLY_SETTLE: Span = Span::from_secs(1);
+const MEASURING_SETTLE: Span = Span::from_secs(2);
 
 /// The number of events at which a run fails. Long waits end at an eighth of it.
 const MAX_EVENTS: u64 = 2_000_000;
@@ -46,7 +58,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
-    json!({
+    let mut json = json!({
         "name": test.name,
         "nodes": outline.hosts.len(),
         "protocol": { PROTOCOL: config },
@@ -56,7 +68,11 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         "timeout": REQUEST_TIMEOUT,
         "max_events": MAX_EVENTS,
         "start_date": start_date,
-    })
+    });
+    if session.idle_cost() == IdleCost::High {
+        json["settle"] = json!(COSTLY_SETTLE);
+    }
+    json
 }
 
 fn to_scenario(json: &Value) -> Scenario {
@@ -71,14 +87,25 @@ pub(super) fn to_calm(session: &Session, seed: u64) -> Scenario {
     with_calm_paths(json, seed)
 }
 
-/// Returns the long run without faults that belongs to a case. Its latency is bounded, so that even the
-/// shortest timeout needs a cause.
-pub(super) fn to_long_calm(usual: &Scenario, seed: u64) -> Scenario {
-    let (rate, seconds) = LONG_CALM_LOADS[seed as usize % LONG_CALM_LOADS.len()];
-    let mut json = to_json(&Session::find(&usual.name), rate, Span::from_secs(seconds));
+/// Returns the very first run, whose end shows what idle time costs.
+pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
+    Scenario { settle: MEASURING_SETTLE, ..to_calm(session, seed) }
+}
+
+/// Returns the long run without faults that belongs to a case, if it has one. Its latency is bounded, so that
+/// even the shortest timeout needs a cause.
+pub(super) fn to_long_calm(usual: &Scenario, seed: u64) -> Option<Scenario> {
+    let session = Session::find(&usual.name);
+    let (rate, seconds) = match session.idle_cost() {
+        IdleCost::Low => LONG_CALM_LOADS[seed as usize % LONG_CALM_LOADS.len()],
+        IdleCost::High if seed % CASES_PER_COSTLY_CALM_RUN == 1 => COSTLY_CALM_LOAD,
+        IdleCost::High => return None,
+    };
+
+    let mut json = to_json(&session, rate, Span::from_secs(seconds));
     json["protocol"][PROTOCOL]["latency"] = json!(Latency::Bounded);
     json["network"]["latency"] = json!({ "uniform": { "min": "100us", "max": "6ms" } });
-    with_calm_paths(json, seed)
+    Some(with_calm_paths(json, seed))
 }
 
 fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
@@ -95,9 +122,13 @@ pub(super) fn forbid_late_errors(scenario: &Scenario) -> Scenario {
     to_scenario(&json)
 }
 
-/// Returns a run with random faults at the first pace.
+/// Returns a run with random faults. That of costly hosts is short.
 pub(super) fn to_stormy(session: &Session, seed: u64) -> Scenario {
-    with_random_rare_paths(Scenario { seed, ..to_paced(session, PACES[0]) })
+    let pace = match session.idle_cost() {
+        IdleCost::Low => PACES[0],
+        IdleCost::High => PACES[1],
+    };
+    with_random_rare_paths(Scenario { seed, ..to_paced(session, pace) })
 }
 
 fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
@@ -124,7 +155,12 @@ fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
 
 /// Returns what the search draws from.
 pub(super) fn to_plan(session: &Session) -> Scenarios {
-    let variants = PACES.map(|interval| to_paced(session, interval)).to_vec();
-    let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, max_size: false };
-    Scenarios { usual: variants[0].clone(), variants, open }
+    let idle_cost = session.idle_cost();
+    let paces = match idle_cost {
+        IdleCost::Low => &PACES[..],
+        IdleCost::High => &COSTLY_PACES,
+    };
+    let variants: Vec<_> = paces.iter().map(|interval| to_paced(session, *interval)).collect();
+    let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
+    Scenarios { usual: variants[0].clone(), variants, open, idle_cost }
 }

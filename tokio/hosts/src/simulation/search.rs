@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{
-    FailingRun, HostSearch, Repetition, SearchEnd, print_note, repeat_run, run_quietly,
+    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, print_note, repeat_run, run_quietly,
 };
+use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::internal::{IS_OPTIMISED, find_differing_event, show_role_names};
 use rumormill_core::run::of;
 use rumormill_core::scenario::Scenario;
@@ -24,8 +25,8 @@ use crate::{Budget, Fault, NetworkFault, Test};
 
 const CALM_RUN_COUNT: u64 = 4;
 
-/// If a budget of seconds has allowed fewer runs than this, so many further cases follow. They include each
-/// strategy of the search.
+/// If a budget of seconds has allowed fewer runs than this, and they prove nothing, so many further cases follow.
+/// Otherwise a busy machine could fail a test.
 const MIN_RUNS: u64 = 100;
 const FURTHER_CASES: u32 = 6;
 
@@ -49,12 +50,13 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 /// The message with which it fails.
 pub fn check(test: Test, budget: Budget) -> Result<String, String> {
     let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
-    let session = Session::open(test);
+    let allowance = Allowance::start(budget);
+    let session = Session::open(test.seed(seed));
     let search = new_search(&session);
     let result = std::thread::scope(|scope| {
         let (_running, ended) = mpsc::channel();
-        scope.spawn(|| report_progress(&session, &search, ended));
-        run_quietly(|| check_stages(&session, &search, budget, seed))
+        scope.spawn(|| report_progress(&session, &search, seed, ended));
+        run_quietly(|| check_stages(&session, &search, budget, allowance))
     });
     let result = match session.refusal.get() {
         Some(refusal) => Err(refusal.clone()),
@@ -64,17 +66,25 @@ pub fn check(test: Test, budget: Budget) -> Result<String, String> {
     result.map_err(|message| format!("{message}  search  `.seed({seed})` makes the same runs\n"))
 }
 
-/// Prints a line now and then, because a single run of busy hosts can take far longer than the budget.
-fn report_progress(session: &Session, search: &HostSearch, ended: mpsc::Receiver<()>) {
+/// Prints a line now and then, from which a test that is stopped can be repeated.
+fn report_progress(session: &Session, search: &HostSearch, seed: u64, ended: mpsc::Receiver<()>) {
     while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let runs = format_count(search.count_runs(), "run");
         let advice = if IS_OPTIMISED { "" } else { "; `cargo test --release` is much faster" };
-        print_note(&format!("`{}` is still running, after {runs}{advice}", session.test.name));
+        print_note(&format!(
+            "`{}` with the seed {seed} is still running, after {runs}{advice}",
+            session.test.name
+        ));
     }
 }
 
 /// Returns the note of a pass, or the message of a failure.
-fn check_stages(session: &Session, search: &HostSearch, budget: Budget, seed: u64) -> Result<String, String> {
+fn check_stages(
+    session: &Session,
+    search: &HostSearch,
+    budget: Budget,
+    allowance: Allowance,
+) -> Result<String, String> {
     if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
         return Err(describe_lack("it has no budget. Write one such as `Budget::Seconds(10)`"));
     }
@@ -88,20 +98,15 @@ fn check_stages(session: &Session, search: &HostSearch, budget: Budget, seed: u6
         lock(&session.first_failure).take();
     }
 
-    match search_runs(session, search, budget, seed) {
+    let seed = session.seed();
+    match search_runs(session, search, allowance) {
         SearchEnd::Pass => {}
         SearchEnd::Fail(run) => return Err(describe_failure(session, &run)),
         SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, search, &scenario)),
     }
 
-    if let Some(lack) = lock(&session.counts).find_lack() {
+    if let Some(lack) = find_lack(session) {
         return Err(describe_lack(&lack));
-    }
-    if lock(&session.counts).has_unchecked_registers() {
-        return Err(describe_lack(
-            "no read of a register has found a value. Let one step call `begin_write`, and another \
-             `record_read` with the same key",
-        ));
     }
 
     let note = describe_pass(session, search, seed, fixed_count);
@@ -115,27 +120,52 @@ fn check_stages(session: &Session, search: &HostSearch, budget: Budget, seed: u6
 }
 
 pub(super) fn new_search(session: &Session) -> HostSearch {
-    let plan = scenarios::to_plan(session);
-    HostSearch::new(storms::<Machine>(&plan.usual.to_concise_json()), plan, scenarios::to_long_calm)
+    let usual = scenarios::to_plan(session).usual;
+    HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_long_calm)
 }
 
-pub(super) fn search_runs(session: &Session, search: &HostSearch, budget: Budget, seed: u64) -> SearchEnd {
-    let cycle = Key::new(seed, "hosts").stream().next_word() as u32;
-    for number in 0..CALM_RUN_COUNT {
-        if let Some(run) =
-            search.try_run(scenarios::to_calm(session, u64::from(cycle) * CALM_RUN_COUNT + number))
-        {
-            return SearchEnd::Fail(Box::new(run));
-        }
+pub(super) fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
+    let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
+    if let Some(run) = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT) {
+        return SearchEnd::Fail(Box::new(run));
     }
 
+    search.plan(scenarios::to_plan(session));
     lock(&session.counts).forget_steps();
-    let end = search.run(budget, cycle);
-    let is_too_short = matches!(budget, Budget::Seconds(_)) && search.count_runs() < MIN_RUNS;
+    let end = search.run(allowance, cycle);
+    let is_too_short = allowance.is_timed() && search.count_runs() < MIN_RUNS && find_lack(session).is_some();
     if matches!(end, SearchEnd::Pass) && is_too_short {
-        return search.run(Budget::Cases(FURTHER_CASES), cycle.wrapping_add(1));
+        return search.run(Allowance::start(Budget::Cases(FURTHER_CASES)), cycle.wrapping_add(1));
     }
     end
+}
+
+/// Makes the first runs, and returns one that fails. They also decide what idle time costs.
+fn try_calm_runs(
+    session: &Session,
+    search: &HostSearch,
+    allowance: Allowance,
+    seed: u64,
+) -> Option<FailingRun> {
+    let try_run = |scenario| allowance.spend(|| search.try_run(scenario)).flatten();
+
+    // A saved failure may have measured it, too. A run that does not even reach its end is costly.
+    lock(&session.measured_idle_cost).take();
+    let failing = try_run(scenarios::to_measuring(session, seed));
+    session.idle_cost.get_or_init(|| lock(&session.measured_idle_cost).unwrap_or(IdleCost::High));
+
+    failing.or_else(|| {
+        (1..CALM_RUN_COUNT).find_map(|number| try_run(scenarios::to_calm(session, seed + number)))
+    })
+}
+
+/// Returns why the steps so far prove nothing, if so.
+fn find_lack(session: &Session) -> Option<String> {
+    const NO_READS: &str = "no read of a register has found a value. Let one step call `begin_write`, and \
+        another `record_read` with the same key";
+
+    let counts = lock(&session.counts);
+    counts.find_lack().or_else(|| counts.has_unchecked_registers().then(|| NO_READS.to_owned()))
 }
 
 /// Fails unless a run passes or has no verdict, and has the same events when it is repeated.
@@ -168,11 +198,19 @@ fn describe_failure(session: &Session, run: &FailingRun) -> String {
     }
 
     // A right system may be that busy, too.
-    if of::<Machine>().run_for(&run.scenario, &[]).problems.iter().any(|it| it.kind == "max_events") {
+    let problems = of::<Machine>().run_for(&run.scenario, &[]).problems;
+    if problems.iter().any(|it| it.kind == "max_events") {
         return describe_lack(
             "a run was stopped after millions of packets and timers. Look for a loop without a pause, choose \
              longer timers, or rule out `NetworkFault::LongOutage`",
         );
+    }
+
+    // The test may be stopped before its report.
+    if let Some(problem) = problems.first() {
+        let opening =
+            format!("`{}` with the seed {} is shrinking a failure", session.test.name, session.seed());
+        print_note(&format!("{opening}: {}", printable(&problem.text)));
     }
 
     let deadline = Instant::now() + SHRINK_TIME;

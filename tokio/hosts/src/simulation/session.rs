@@ -9,6 +9,7 @@ use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::scenario::Date;
 
 use super::refusal::Hint;
@@ -32,6 +33,10 @@ pub(super) struct Session {
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
     pub(super) first_failure: Mutex<Option<String>>,
     pub(super) hints: Mutex<BTreeSet<Hint>>,
+    /// What the latest of the first runs has measured.
+    pub(super) measured_idle_cost: Mutex<Option<IdleCost>>,
+    /// The cost by which the search chooses its scenarios. Its first run decides it.
+    pub(super) idle_cost: OnceLock<IdleCost>,
 }
 
 /// A [`Sim`] without its closures.
@@ -95,12 +100,22 @@ impl Session {
             refusal: OnceLock::new(),
             first_failure: Mutex::default(),
             hints: Mutex::default(),
+            measured_idle_cost: Mutex::default(),
+            idle_cost: OnceLock::new(),
         });
 
         let name = &session.test.name;
         let sessions = HAS_CLOSED.wait_while(lock(&SESSIONS), |sessions| sessions.contains_key(name));
         sessions.unwrap_or_else(PoisonError::into_inner).insert(name.clone(), Arc::clone(&session));
         OpenSession(session)
+    }
+
+    pub(super) fn idle_cost(&self) -> IdleCost {
+        self.idle_cost.get().copied().unwrap_or_default()
+    }
+
+    pub(super) fn seed(&self) -> u64 {
+        self.test.seed.unwrap_or(0)
     }
 
     pub(super) fn find(name: &str) -> Arc<Session> {

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use rumormill_core::prelude::*;
 
+use super::causes::QUICK_STEP;
 use super::workload::{Event, Events, FailureKind, History, Response, Unknown, find_success};
 
 /// Time after the last fault from which an unknown outcome is late. TCP retransmits far sooner.
@@ -45,14 +46,18 @@ impl<'a> Unknowns<'a> {
     /// Later ones may be its consequences.
     pub(super) fn find_uncaused(&self) -> Option<(NodeId, &'a Unknown, FailureKind)> {
         let &(node, first) = self.outcomes.first()?;
-        let has_cause = first.is_by_chance || self.list_causes(first).next().is_some();
-        (!has_cause).then_some((node, first, FailureKind::Uncaused))
+        self.list_causes(first).next().is_none().then_some((node, first, FailureKind::Uncaused))
     }
 
     /// Returns the outcomes that came long after all their causes, although their host has had a success since.
     pub(super) fn list_late(&self) -> Vec<(NodeId, &'a Unknown, FailureKind)> {
         let mut late = Vec::new();
-        for &(node, unknown) in self.outcomes.iter().filter(|(_, unknown)| !unknown.is_by_chance) {
+        for &(node, unknown) in &self.outcomes {
+            // A quick error may follow any idle time, however long ago the last fault was.
+            if unknown.is_by_chance && unknown.period.end.since(unknown.period.start) < QUICK_STEP {
+                continue;
+            }
+
             let last_start = self.list_causes(unknown).map(|cause| cause.start).max();
             let last_end = self.list_causes(unknown).map(|cause| cause.end).max();
             if let (Some(start), Some(end)) = (last_start, last_end)
@@ -65,11 +70,14 @@ impl<'a> Unknowns<'a> {
         late
     }
 
-    /// Returns the faults and disturbances that have begun before a step has ended.
+    /// Returns the faults and disturbances that have begun before a step has ended. The first outcome is one
+    /// of them if it may have come by chance.
     fn list_causes(&self, unknown: &Unknown) -> impl Iterator<Item = Range<Time>> {
         let end = unknown.period.end;
         let faults = self.faults.iter().filter(move |fault| fault.start <= end).cloned();
-        faults.chain(unknown.disturbed_at.map(|at| at..at))
+        let chance =
+            self.outcomes.first().filter(|(_, first)| first.is_by_chance).map(|(_, first)| first.period.end);
+        faults.chain(unknown.disturbed_at.into_iter().chain(chance).map(|at| at..at))
     }
 
     fn has_success(&self, node: NodeId, period: Range<Time>) -> bool {

@@ -7,8 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread;
 
-use rumormill_node::internal::{BlockingThread, forward_panic};
-use rumormill_node::internal::{find_exit_handler, set_exit_handler};
+use rumormill_node::internal::{BlockingThread, find_exit_handler, forward_panic, set_exit_handler};
 use tokio::runtime::Builder;
 
 use super::SocketHooks;
@@ -50,6 +49,8 @@ impl Failure {
 /// What a runtime shares with other threads.
 pub(super) struct Shared {
     is_clock_held: AtomicBool,
+    /// Whether the blocking thread works through its queue. It cannot end meanwhile, except with the process.
+    pub(super) is_working: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<()>>,
     pub(super) allowed_panics: AllowedPanics,
@@ -66,6 +67,7 @@ impl Shared {
     ) -> Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
+            is_working: AtomicBool::new(false),
             permits: Mutex::new(permits),
             allowed_panics,
             sockets,
@@ -98,10 +100,16 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
     let owner = Arc::clone(shared);
     let enter_files = share_files();
     let exit_handler = find_exit_handler();
-    builder.on_thread_stop(|| set_exit_handler(None));
     builder.on_thread_start(move || {
         enter_files();
-        set_exit_handler(exit_handler.clone());
+        if let Some(report_exit) = exit_handler.clone() {
+            let owner = Arc::clone(&owner);
+            set_exit_handler(Some(Arc::new(move || {
+                if owner.is_working.load(Ordering::Relaxed) {
+                    report_exit();
+                }
+            })));
+        }
         OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
         if let Ok(folder) = Path::new("/proc/thread-self").canonicalize() {
             _ = owner.thread.0.set(folder);

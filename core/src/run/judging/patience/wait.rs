@@ -10,7 +10,7 @@ use crate::run::judging::Summary;
 use crate::run::judging::pipeline::{Entries, SettledCluster};
 use crate::run::judging::recovery::{PastFaults, Recovery};
 use crate::run::judging::warnings::{WarningKind, add_warnings};
-use crate::scenario::Scenario;
+use crate::scenario::{DEFAULT_SETTLE, Scenario};
 use crate::workload::forgiven::Forgivable;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Verdict};
@@ -116,6 +116,10 @@ impl Wait<'_> {
                     "to demand that sooner, set `settle`"
                 };
                 let text = if self.scenario.is_of_hosts() {
+                    // Busy hosts settle only briefly, which saves events, and demands nothing more of them.
+                    if wrong_at < summary.storm_end + DEFAULT_SETTLE {
+                        return Recovery::default();
+                    }
                     format!("the hosts were slow to recover: their last steps and checks succeeded {needed}")
                 } else {
                     format!("the nodes were right only after a wait: they needed {needed}; {remark}")

@@ -45,6 +45,11 @@ impl<'a> Course<'a> {
         Course { scenario, past, members, survivors, history }
     }
 
+    /// Returns whether some nodes may have left, and the others are no majority.
+    pub(super) fn has_lost_majority_by_leaving(&self) -> bool {
+        self.history.iter().any(|entry| entry.may_have_left) && 2 * self.survivors.len() <= self.members.len()
+    }
+
     /// Returns the words with which a sentence about the check begins.
     pub(super) fn name_moment(&self) -> &'static str {
         if self.past.has_faults() { "after the faults" } else { "after the load" }

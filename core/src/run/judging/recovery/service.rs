@@ -155,8 +155,12 @@ impl<'a, 'c> Service<'a, 'c> {
             return Err(CheckError::Overloaded);
         }
 
-        // Whether a further type is served may depend on the data, so the load proves nothing about it.
         let (text, citation) = self.describe_outage(attempts);
+        if self.course.has_lost_majority_by_leaving() {
+            return Err(CheckError::Inconclusive(format!("{text}. Half of the nodes were asked to leave")));
+        }
+
+        // Whether a further type is served may depend on the data, so the load proves nothing about it.
         let request = attempts[0].request;
         let is_known_to_work = !matches!(request, PlannedRequest::Further(_))
             && self.rounds.cluster.best_reply_of_run(request) == Some(Reply::Service);

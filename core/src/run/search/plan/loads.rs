@@ -9,13 +9,15 @@ use super::scenario_trials::ScenarioTrials;
 use super::trials::{Calibration, calibrate};
 use crate::base::time::{Span, Time};
 use crate::run::search::shrink::times::{set_storm_end, storm_end};
-use crate::run::search::walks::OpenSettings;
 use crate::run::search::walks::size::{set_key, set_rate};
+use crate::run::search::walks::{IdleCost, OpenSettings};
 use crate::scenario::document::Document;
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::script::scale;
-use crate::workload::Workload as _;
 use crate::workload::channel::Channel;
+use crate::workload::kafka::Kafka;
+use crate::workload::txn::{ListAppend, RwRegister};
+use crate::workload::{Workload as _, convergence};
 
 /// The bounds of the number of requests that are sent almost at once.
 /// So they overlap in most runs, whatever their rate.
@@ -30,11 +32,15 @@ const MIN_DELAYS: f64 = 4.0;
 /// The factor by which a chosen load may exceed a limit on events that was written for the default one.
 const EVENTS_FACTOR: u64 = 10;
 
-/// The key that limits the messages of `channel`.
-pub const MAX_SIZE_KEY: &str = "workload.channel.max_size";
-
-/// Its values for the first variants, which have the lowest open rates. They exceed usual windows and frames.
+/// The longest messages of `channel` in the first variants, which have the lowest open rates. They exceed usual
+/// windows and frames.
 const LARGE_SIZES: [u32; 2] = [200_000, 20_000];
+
+/// The numbers of keys in use in those variants, for transactions and logs.
+const KEY_COUNTS: [u32; 2] = [2, 30];
+
+/// The bounds of the number of keys in half of the variants of `convergence`. Trees and tables then split.
+const MANY_KEYS: [u32; 2] = [64, 4_096];
 
 /// For how long clients send requests, and how many.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -91,7 +97,7 @@ pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
         time_limit: is_open(&format!("workload.{workload}.time_limit")) && !has_listed_events,
         interval: is_open("nemesis.interval"),
         delay: is_open("nemesis.delay"),
-        max_size: is_open(MAX_SIZE_KEY),
+        size: find_size_path(workload).is_some_and(|path| is_open(&path)),
     }
 }
 
@@ -99,7 +105,7 @@ pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
 pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
     let ScenarioTrials { given, open, .. } = *trials;
     let Some(nemesis) = &given.nemesis else {
-        return Scenarios { usual: given.clone(), variants: Vec::new(), open };
+        return Scenarios { usual: given.clone(), variants: Vec::new(), open, idle_cost: IdleCost::Low };
     };
 
     let mut pace = Pace::default();
@@ -129,23 +135,47 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
     };
 
     let usual = Load::usual(interval, nemesis.delay, given_time_limit, cost);
-    Scenarios { usual: with_load(usual), variants: usual.list_variants().map(with_load).into(), open }
+    let variants = usual.list_variants().map(with_load).into();
+    Scenarios { usual: with_load(usual), variants, open, idle_cost: IdleCost::Low }
 }
 
-/// Gives some variants long messages, if the workload has a size that is open.
-/// A network with limits was written for the usual sizes, and longer messages would only overload it.
+/// Returns the setting of a workload that says how large its data is, with the values that searches also try.
+fn find_size_setting(workload: &str) -> Option<(&'static str, [u32; 2])> {
+    match workload {
+        Channel::NAME => Some(("max_size", LARGE_SIZES)),
+        Kafka::NAME | ListAppend::NAME | RwRegister::NAME => Some(("key_count", KEY_COUNTS)),
+        _ => None,
+    }
+}
+
+/// Returns the path of that setting in a scenario.
+pub fn find_size_path(workload: &str) -> Option<String> {
+    find_size_setting(workload).map(|(key, _)| format!("workload.{workload}.{key}"))
+}
+
+/// Gives some variants longer messages or another number of keys, if the scenario leaves that open.
+/// A network with limits was written for the usual sizes, and more data would only overload it.
 pub(super) fn vary_sizes(scenarios: &mut Scenarios) {
-    let Scenario { workload, network, nemesis, .. } = &scenarios.usual;
-    let has_limits = network.bandwidth.is_some() || network.longest.is_some();
-    if !scenarios.open.max_size || workload.name != Channel::NAME || has_limits || nemesis.is_none() {
+    let Scenarios { usual, variants, open, .. } = scenarios;
+    let has_limits = usual.network.bandwidth.is_some() || usual.network.longest.is_some();
+    let has_key_count = usual.load_ranges.is_some_and(|ranges| ranges.key_count.is_some());
+    let setting = if open.size { find_size_setting(&usual.workload.name) } else { None };
+    let has_random_updates = usual.workload.name == convergence::NAME && usual.operations.is_none();
+    if has_limits || has_key_count || usual.nemesis.is_none() || (setting.is_none() && !has_random_updates) {
         return;
     }
 
-    if scenarios.variants.is_empty() {
-        scenarios.variants = vec![scenarios.usual.clone(); FACTORS.len()];
+    if variants.is_empty() {
+        *variants = vec![usual.clone(); FACTORS.len()];
     }
-    for (variant, size) in scenarios.variants.iter_mut().zip(LARGE_SIZES) {
-        set_key(variant, &format!("max_size={size}"));
+    if let Some((key, values)) = setting {
+        for (variant, value) in variants.iter_mut().zip(values) {
+            set_key(variant, &format!("{key}={value}"));
+        }
+    } else {
+        for variant in variants.iter_mut().skip(1).step_by(2) {
+            variant.load_ranges.get_or_insert_default().key_count = Some(MANY_KEYS);
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use super::Scenarios;
 use super::deal::{Deal, Turn};
 use crate::run::search::lasting_outage::LastingOutage;
 use crate::run::search::protocol::Protocol;
-use crate::run::search::walks::SMALL_BATCH_COUNT;
+use crate::run::search::walks::{IdleCost, SMALL_BATCH_COUNT};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Nemesis, NemesisKind};
 use crate::sim::script::effect::Absence;
@@ -50,19 +50,20 @@ impl Strategy {
         let has_only_long_outages =
             usual.nemesis.iter().any(|nemesis| nemesis.kinds_to_mix() == [NemesisKind::LongOutage]);
         let has_churn = usual.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Churn));
+        let is_costly = scenarios.idle_cost == IdleCost::High;
 
         match self {
             Strategy::Walks | Strategy::Failovers if is_limited => Err("max_faults is given; leave it out"),
-            Strategy::Walks if has_walks => Ok(80),
+            Strategy::Walks if has_walks => Ok(if is_costly { 50 } else { 80 }),
             Strategy::Walks => Err("they can use none of the faults, or the delay leaves no time"),
 
-            Strategy::Failovers if to_failovers(usual).is_some() => Ok(8),
+            Strategy::Failovers if to_failovers(usual).is_some() => Ok(if is_costly { 30 } else { 8 }),
             Strategy::Failovers => Err("no fault of the hunt may take a replica away"),
 
             Strategy::Nemesis if has_walks && has_only_long_outages => Err("walks take its place"),
             // No other strategy changes the members.
             Strategy::Nemesis if has_churn => Ok(80),
-            Strategy::Nemesis if has_walks => Ok(5),
+            Strategy::Nemesis if has_walks => Ok(if is_costly { 10 } else { 5 }),
             Strategy::Nemesis => Ok(28),
 
             Strategy::LastingOutages if !LastingOutage::is_possible(protocol, usual) => {

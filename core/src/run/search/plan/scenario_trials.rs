@@ -2,6 +2,7 @@
 
 use super::pace::RequestLog;
 use super::trials::{Observation, Outage, Redundancy, Trial, TrialEnd, TrialRunner, choose_outage};
+use crate::base::abandonment::has_abandoned_run;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::run::judging::Summary;
@@ -10,7 +11,7 @@ use crate::run::search::protocol::Protocol;
 use crate::run::search::unknown_runs::is_too_small;
 use crate::run::search::walks::OpenSettings;
 use crate::run::search::walks::size::find_rate;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, default_max_events};
 use crate::sim::fault::scope::FaultScope;
 use crate::sim::reactive::busiest::BusiestFinder;
 use crate::sim::reactive::steering::Steering;
@@ -39,6 +40,8 @@ impl ScenarioTrials<'_> {
             operations: None,
             faults: trial.outage.iter().map(|(_, fault)| fault.clone()).collect(),
             deviations: Vec::new(),
+            // A lower limit was meant for the scenario's own length.
+            max_events: given.max_events.max(default_max_events()),
             ..given.clone()
         };
 
@@ -70,6 +73,9 @@ impl TrialRunner for ScenarioTrials<'_> {
         let mut messages = MessageObserver(&mut finder);
         let mut observers = MultiObserver(vec![&mut log, &mut messages]);
         let summary = self.protocol.run_steered(&scenario, &Steering::default(), &mut observers);
+        if has_abandoned_run() {
+            return None;
+        }
 
         let end = if summary.verdict == Verdict::Fail {
             TrialEnd::Failed

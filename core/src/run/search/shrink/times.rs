@@ -26,7 +26,7 @@ pub(crate) fn storm_end(scenario: &Scenario) -> Option<Time> {
 }
 
 /// Returns the first multiple of `unit_millis` after `time`.
-pub(super) fn round_up(time: Time, unit_millis: u64) -> Time {
+pub(crate) fn round_up(time: Time, unit_millis: u64) -> Time {
     round_down(time, unit_millis) + Span::from_millis(unit_millis)
 }
 

@@ -10,6 +10,7 @@ use rumormill_node::internal::files::has_files;
 use rumormill_node::internal::{AmbientKind, take_wall_clock_read};
 
 use super::{Screening, Walk, Walker};
+use crate::base::abandonment::check_abandonment_after;
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
@@ -396,7 +397,8 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         if self.stepper.has_changed_nodes() {
             self.cluster.sim.check_after_event();
         }
-        let is_used_up = self.stepper.event_count() >= self.shared.setup.max_events;
+        let event_count = self.stepper.event_count();
+        let is_used_up = event_count >= self.shared.setup.max_events || check_abandonment_after(event_count);
         self.is_broken = is_used_up || self.cluster.sim.is_stopped();
         !self.is_broken
     }

@@ -15,6 +15,9 @@ pub const SMALL_BATCH_COUNT: u64 = SMALL_BATCH_EVENTS.len() as u64;
 /// The events of any other batch. They cost a few times as much as the whole run that follows it.
 const BATCH_EVENTS: u64 = 30_000;
 
+/// The same if idle time is costly. Whole runs then get about half of all events.
+const SHORT_BATCH_EVENTS: u64 = 4_000;
+
 /// The sizes that the later batches take in turn.
 const CYCLE: [WalkSize; 7] = {
     use WalkSize::{Loaded, Usual, Waiting};
@@ -44,8 +47,19 @@ pub struct OpenSettings {
     pub interval: bool,
     /// The time before its first fault.
     pub delay: bool,
-    /// The length of the messages of `channel`.
-    pub max_size: bool,
+    /// The length of the messages of `channel`, or the number of keys of transactions and logs.
+    pub size: bool,
+}
+
+/// What the virtual time of a cluster costs while nothing happens to it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum IdleCost {
+    /// Next to nothing, or it was not measured.
+    #[default]
+    Low,
+    /// Heartbeats or timers make most events. The steps of a walk are then mostly idle ones, and faults that
+    /// last for a failover find more.
+    High,
 }
 
 /// How long the walks of a batch are.
@@ -71,10 +85,14 @@ impl WalkSize {
         }
     }
 
-    pub(super) fn batch_events(self) -> u64 {
+    pub(super) fn batch_events(self, idle_cost: IdleCost) -> u64 {
+        let most = match idle_cost {
+            IdleCost::Low => BATCH_EVENTS,
+            IdleCost::High => SHORT_BATCH_EVENTS,
+        };
         match self {
-            WalkSize::Small { batch_events } => batch_events,
-            WalkSize::Usual | WalkSize::Waiting | WalkSize::Loaded => BATCH_EVENTS,
+            WalkSize::Small { batch_events } => batch_events.min(most),
+            WalkSize::Usual | WalkSize::Waiting | WalkSize::Loaded => most,
         }
     }
 

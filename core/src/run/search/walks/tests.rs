@@ -136,7 +136,7 @@ fn walk_once(walks: &Walks) -> (Scenario, Vec<(Time, NodeId, u64)>) {
 
 #[test]
 fn the_scenario_of_a_walk_of_any_size_has_the_same_inputs() {
-    let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, max_size: true };
+    let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: true };
     let mut late_kinds = BTreeSet::new();
     for changes in [
         json!({}),

@@ -7,13 +7,14 @@ use super::cluster::WalkedCluster;
 use super::habits::Habits;
 use super::moves::{Ending, Move, Targets, draw_background};
 use super::rarity::Rarity;
-use super::size::WalkSize;
+use super::size::{IdleCost, WalkSize};
 use super::style::{Style, draw_share};
 use super::{Walk, Walks};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
+use crate::run::search::shrink::times::round_up;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
@@ -25,6 +26,9 @@ mod stretches;
 /// The time without faults that a scenario gains at its end, as a share of its stretches.
 /// Nodes that have backed off during an outage need it.
 const RECOVERY_SHARE: f64 = 0.125;
+
+/// The unit to which the end of a load is rounded up if it follows the last fault soon, in milliseconds.
+const END_UNIT_MILLIS: u64 = 100;
 
 /// The greatest probability of a turn after a step. Otherwise a rare step would never go undisturbed.
 const MAX_TURN_CHANCE: f64 = 0.7;
@@ -188,7 +192,15 @@ impl<'a> Walker<'a> {
         let end = course.next_instant(cluster);
         course.end_faults(end, cluster, &|_| true);
         cluster.end_late_messages(end);
-        lock(&course.walk).storm_end = to_storm_end(course.walks, course.stretched);
+
+        let planned_end = to_storm_end(course.walks, course.stretched);
+        lock(&course.walk).storm_end = match course.walks.idle_cost {
+            IdleCost::Low => planned_end,
+            IdleCost::High => {
+                let recovery_time = course.walks.unit + scale(course.stretched, RECOVERY_SHARE);
+                planned_end.min(round_up(end + recovery_time, END_UNIT_MILLIS))
+            }
+        };
         end
     }
 

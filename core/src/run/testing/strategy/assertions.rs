@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 use std::panic::Location;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
 
 use proptest::prelude::RngExt as _;
 use proptest::strategy::ValueTree as _;
@@ -11,8 +11,11 @@ use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
 
+use super::allowance::Allowance;
+use super::cores::CORES;
 use super::verdicts::{JudgedCase, StormVerdict};
 use super::{Storm, Storms};
+use crate::base::abandonment::with_abandonment;
 use crate::base::text::{format_count, printable};
 use crate::base::thread_pool::{core_count, lock, run_in_order, run_on_worker};
 use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
@@ -22,7 +25,7 @@ use crate::run::testing::test_failure::FailureMessage;
 use crate::workload::Verdict;
 
 /// The number of cases that are added at a time, while too few have a verdict.
-const FURTHER_CASES: u64 = 4;
+const FURTHER_CASES: u32 = 4;
 
 /// How long [`Storms::assert_pass_within`] searches.
 /// It goes on for longer only while too few of its cases have a verdict.
@@ -31,7 +34,8 @@ const FURTHER_CASES: u64 = 4;
 pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
-    /// The cases that begin within this many seconds of real time. A slow or busy machine tries fewer.
+    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer. Runs that are
+    /// still under way a second later are abandoned, except those of the first, small case.
     Seconds(u32),
 }
 
@@ -65,7 +69,12 @@ impl Storms {
         assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
 
         let failure = run_on_worker(|| {
-            let case = self.count_trials().or_else(|| self.search_cycle(None, budget))?;
+            // If the time ends during the trials, the plan has the default pace.
+            let allowance = Allowance::start(budget);
+            allowance.spend(|| self.plan());
+            let case = self.count_trials().or_else(|| self.search_cycle(None, allowance))?;
+            self.announce(&case);
+
             let mut tree = self.to_tree(case);
             tree.simplify();
             Some(FailureMessage { test: None, ..tree.current().describe() })
@@ -100,45 +109,32 @@ impl Storms {
     }
 
     /// Searches on all cores, from the first seed of a cycle on. By default proptest draws that cycle.
-    pub(super) fn search_cycle(&self, cycle: Option<u32>, budget: Budget) -> Option<JudgedCase> {
-        let config = contextualize_config(Config { cases: 0, ..Config::default() });
-        let budget = if config.cases > 0 { Budget::Cases(config.cases) } else { budget };
-        let cycle = cycle.unwrap_or_else(|| TestRunner::new(config).rng().random());
-        self.search(u64::from(cycle) * SEEDS_PER_CYCLE, budget, core_count())
+    pub(super) fn search_cycle(&self, cycle: Option<u32>, allowance: Allowance) -> Option<JudgedCase> {
+        let draw_cycle = || TestRunner::new(contextualize_config(Config::default())).rng().random();
+        self.search(u64::from(cycle.unwrap_or_else(draw_cycle)) * SEEDS_PER_CYCLE, allowance, core_count())
     }
 
     /// Runs consecutive seeds on `jobs` threads, and returns the first case that ends the test, if any.
-    #[expect(clippy::disallowed_methods, reason = "the clock decides only how many seeds are run")]
-    fn search(&self, first_seed: u64, budget: Budget, jobs: usize) -> Option<JudgedCase> {
-        let started_at = Instant::now();
-        let is_in_budget = |seed: &u64| match budget {
-            Budget::Cases(count) => seed - first_seed < u64::from(count),
-            Budget::Seconds(seconds) => started_at.elapsed() < Duration::from_secs(seconds.into()),
-        };
-
-        let case_count = AtomicU64::new(0);
-        let mut count = |mut case: JudgedCase| {
-            case_count.fetch_add(1, Ordering::Relaxed);
-            lock(&self.cases).add(&mut case);
-            if case.ends_test() {
-                return ControlFlow::Break(case);
-            }
-
-            // These are a small walk, and the first whole run.
-            if [0, SMALL_BATCH_COUNT].contains(&(case.scenario.seed - first_seed)) {
-                self.assert_deterministic(&case.scenario);
-            }
-            ControlFlow::Continue(())
-        };
-
-        let seeds = (first_seed..).take_while(is_in_budget);
-        let run = |(): &mut (), seed| Some(self.run_seed(seed));
-        let mut ending = run_in_order(seeds, &mut vec![(); jobs], run, &mut count);
+    /// The first seed is small, and runs to its end however long that takes.
+    fn search(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
+        let mut batch = Batch { storms: self, first_seed, next_seed: first_seed, jobs };
+        let mut ending = batch.run(allowance);
         while ending.is_none() && !lock(&self.cases).may_pass() {
-            let seed = first_seed + case_count.load(Ordering::Relaxed);
-            ending = run_in_order(seed..seed + FURTHER_CASES, &mut vec![(); jobs], run, &mut count);
+            ending = batch.run(Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
         ending
+    }
+
+    /// Says at once that a case has failed, because the test may be stopped while it is shrunk.
+    fn announce(&self, case: &JudgedCase) {
+        if let (StormVerdict::Fails, Some(problem)) = (case.verdict, &case.problem) {
+            let name = printable(&self.template.scenario.name);
+            let seed = case.scenario.seed;
+            print_note(&format!(
+                "`{name}` is shrinking a failure of the seed {seed}: {}",
+                printable(problem)
+            ));
+        }
     }
 
     /// Says in one line what a test that has passed has tried and left out. Its warnings follow.
@@ -155,6 +151,63 @@ impl Storms {
             text += &format!("; it does not try {omissions}");
         }
         text + &cases.describe_caveats()
+    }
+}
+
+/// The seeds of one search.
+struct Batch<'a> {
+    storms: &'a Storms,
+    first_seed: u64,
+    next_seed: u64,
+    jobs: usize,
+}
+
+impl Batch<'_> {
+    /// Runs the next seeds, and returns the first case that ends the test, if any.
+    ///
+    /// A failure makes later seeds needless. With a budget of seconds, it does not wait for earlier ones either.
+    fn run(&mut self, allowance: Allowance) -> Option<JudgedCase> {
+        let Batch { storms, first_seed, next_seed: start, jobs } = *self;
+        let failed_seed = Arc::new(AtomicU64::new(u64::MAX));
+        let may_begin = |seed: &u64| {
+            *seed < failed_seed.load(Ordering::Relaxed)
+                && (*seed == start || allowance.allows_case(seed - start))
+        };
+
+        let share = CORES.share();
+        let run = |(): &mut (), seed: u64| {
+            let _turn = share.await_turn(seed);
+            let shared = Arc::clone(&failed_seed);
+            let is_unwanted = move || match shared.load(Ordering::Relaxed) {
+                u64::MAX => seed != first_seed && allowance.is_over(),
+                failed => seed > failed || allowance.is_timed(),
+            };
+
+            let case = with_abandonment(is_unwanted, || storms.run_seed(seed));
+            if case.as_ref().is_some_and(JudgedCase::ends_test) {
+                failed_seed.fetch_min(seed, Ordering::Relaxed);
+            }
+            Some((seed, case))
+        };
+
+        let count = |(seed, case): (u64, Option<JudgedCase>)| {
+            self.next_seed = seed + 1;
+            let Some(mut case) = case else { return ControlFlow::Continue(()) };
+            lock(&storms.cases).add(&mut case);
+            if case.ends_test() {
+                failed_seed.fetch_min(seed, Ordering::Relaxed);
+                return ControlFlow::Break(case);
+            }
+
+            // These are a small walk, and the first whole run.
+            match seed - first_seed {
+                0 => storms.assert_deterministic(&case.scenario),
+                SMALL_BATCH_COUNT => _ = allowance.spend(|| storms.assert_deterministic(&case.scenario)),
+                _ => {}
+            }
+            ControlFlow::Continue(())
+        };
+        run_in_order((start..).take_while(may_begin), &mut vec![(); jobs], run, count)
     }
 }
 
@@ -187,8 +240,9 @@ mod tests {
         for (anti_entropy, fails) in [("\"1s\"", false), ("null", true)] {
             let [alone, together] = [1, 4].map(|jobs| {
                 let storms = to_storms(anti_entropy);
-                let failure =
-                    storms.search(700, Budget::Cases(6), jobs).map(|case| case.scenario.to_concise_json());
+                let failure = storms
+                    .search(700, Allowance::start_exactly(Budget::Cases(6)), jobs)
+                    .map(|case| case.scenario.to_concise_json());
                 let cases = lock(&storms.cases);
                 (failure, cases.tally.clone(), cases.walk_count)
             });
@@ -198,12 +252,12 @@ mod tests {
     }
 
     #[test]
-    fn a_test_without_time_still_runs_cases_and_says_what_it_has_left_out() {
+    fn a_test_without_time_still_runs_a_case_and_says_what_it_has_left_out() {
         let storms = to_storms("\"1s\"");
-        assert!(storms.search(0, Budget::Seconds(0), 2).is_none());
+        assert!(storms.search(0, Allowance::start_exactly(Budget::Seconds(0)), 2).is_none());
 
         let line = storms.describe_pass();
-        assert!(line.starts_with("`x` passed 4 cases with "), "{line}");
+        assert!(line.starts_with("`x` passed 1 case with "), "{line}");
         assert!(line.contains("does not try skew (add to nemesis.kinds) · the bounds in `expect`"), "{line}");
     }
 }

@@ -1,8 +1,9 @@
 //! The search, the shrinking and the retest of a property test as separate steps, for `rumormill-hosts`.
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
+pub use super::allowance::Allowance;
 use super::verdicts::StormVerdict;
-use super::{Budget, Storms};
+use super::{DrawCalm, Storms};
 use crate::base::text::printable;
 use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
@@ -66,15 +67,14 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
 pub struct HostSearch(Storms);
 
 impl HostSearch {
-    /// Prepares a search of these scenarios. `draw_calm` gets the usual one and the seed of a case, and
-    /// returns a run without faults that the case also makes.
-    pub fn new(
-        storms: Storms,
-        scenarios: Scenarios,
-        draw_calm: fn(&Scenario, u64) -> Scenario,
-    ) -> HostSearch {
-        let plan = Plan::from_scenarios(storms.template.protocol, scenarios).into();
-        HostSearch(Storms { plan, draw_calm: Some(draw_calm), ..storms.once() })
+    /// Prepares a search whose cases also make the runs of `draw_calm`.
+    pub fn new(storms: Storms, draw_calm: DrawCalm) -> HostSearch {
+        HostSearch(Storms { draw_calm: Some(draw_calm), ..storms.once() })
+    }
+
+    /// Sets what the cases draw from. Call it once, before they run.
+    pub fn plan(&self, scenarios: Scenarios) {
+        self.0.plan.get_or_init(|| Plan::from_scenarios(self.0.template.protocol, scenarios));
     }
 
     /// Makes one run before the search, and returns it if it fails.
@@ -84,8 +84,8 @@ impl HostSearch {
     }
 
     /// Searches on all cores, from the first seed of a cycle on.
-    pub fn run(&self, budget: Budget, cycle: u32) -> SearchEnd {
-        let Some(case) = self.0.search_cycle(Some(cycle), budget) else { return SearchEnd::Pass };
+    pub fn run(&self, allowance: Allowance, cycle: u32) -> SearchEnd {
+        let Some(case) = self.0.search_cycle(Some(cycle), allowance) else { return SearchEnd::Pass };
         if case.verdict == StormVerdict::Fails {
             SearchEnd::Fail(Box::new(FailingRun { scenario: case.scenario, walk: case.failing_walk }))
         } else {
@@ -96,7 +96,7 @@ impl HostSearch {
     /// Returns the number of whole runs and walks so far.
     pub fn count_runs(&self) -> u64 {
         let cases = lock(&self.0.cases);
-        cases.tally.runs + cases.walk_count
+        cases.count + cases.walk_count
     }
 
     /// Returns the lines with the warnings of the runs, the `others`, and what was forgiven.

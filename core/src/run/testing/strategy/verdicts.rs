@@ -3,6 +3,7 @@
 //! A test goes on until that rule holds for all its cases so far, or is clearly broken. So any budget ends
 //! with enough verdicts.
 
+use crate::base::abandonment::spare_work;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
@@ -44,6 +45,8 @@ pub(super) struct JudgedCase {
     pub(super) scenario: Scenario,
     pub(super) verdict: StormVerdict,
     pub(super) failing_walk: Option<FailingWalk>,
+    /// The text of its first problem, if any.
+    pub(super) problem: Option<String>,
     /// The number of further runs that it stands for.
     walk_count: u64,
     warnings: Vec<WarningGroup>,
@@ -111,6 +114,9 @@ impl JudgedCase {
         let mut warnings = list_counted_in_search(&scenario, summary, addition);
         reword_for_test(&mut warnings);
 
+        if summary.verdict == Verdict::Fail {
+            spare_work();
+        }
         if summary.verdict != Verdict::Pass {
             scenario = explicit_schedule(protocol, &scenario);
         }
@@ -126,6 +132,7 @@ impl JudgedCase {
             scenario,
             verdict,
             failing_walk: None,
+            problem: summary.problems.first().map(|problem| problem.text.clone()),
             walk_count: 0,
             warnings,
             forgiven,
@@ -160,6 +167,8 @@ impl JudgedCase {
 pub(super) struct Cases {
     pub(super) tally: Tally,
     pub(super) walk_count: u64,
+    /// The number of all cases. The tally may begin anew.
+    pub(super) count: u64,
     /// The warning that two runs with one seed have sent other bytes.
     pub(super) other_bytes: Option<String>,
     /// The first run that was forgiven a late error.
@@ -180,6 +189,7 @@ impl Cases {
         };
         let JudgedCase { ref warnings, forgiven, .. } = *case;
         self.tally.add(CountedRun { verdict, unknown_cause, unknown_text: "", warnings, forgiven });
+        self.count += 1;
         self.walk_count += case.walk_count;
         if case.has_late_error {
             self.late_error.get_or_insert_with(|| case.scenario.clone());

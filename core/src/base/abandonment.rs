@@ -1,4 +1,4 @@
-//! Ends runs of programs whose results are no longer wanted. Runs of nodes in Rust never ask, and so go on.
+//! Ends runs whose results are no longer wanted. A simulation then stops as if its events were used up.
 //!
 //! The condition belongs to a thread, because a run asks in the middle of a step of a process, and may make
 //! further runs itself.
@@ -6,6 +6,9 @@
 //! Nothing that an abandoned run has shown may be cached.
 
 use std::cell::RefCell;
+
+/// The number of events after which a simulation asks again.
+const EVENTS_PER_CHECK: u64 = 32;
 
 struct Condition {
     is_unwanted: Box<dyn Fn() -> bool>,
@@ -25,7 +28,7 @@ impl Drop for RestoreOnDrop {
     }
 }
 
-/// Calls `work`, and ends its runs of programs on this thread once `is_unwanted` returns true.
+/// Calls `work`, and ends its runs on this thread once `is_unwanted` returns true.
 /// Returns `None` if a run was ended in this way, and otherwise the result of `work`.
 pub fn with_abandonment<T>(is_unwanted: impl Fn() -> bool + 'static, work: impl FnOnce() -> T) -> Option<T> {
     let condition = Condition { is_unwanted: Box::new(is_unwanted), has_ended_run: false };
@@ -35,12 +38,29 @@ pub fn with_abandonment<T>(is_unwanted: impl Fn() -> bool + 'static, work: impl 
 }
 
 /// Returns whether the run on this thread must end now. If so, all further ones of the same work must, too.
+#[inline(never)]
 pub fn check_abandonment() -> bool {
     CONDITION.with_borrow_mut(|condition| {
         let Some(condition) = condition else { return false };
         condition.has_ended_run = condition.has_ended_run || (condition.is_unwanted)();
         condition.has_ended_run
     })
+}
+
+/// Like [`check_abandonment`] for a simulation that has had so many events. Most calls cost next to nothing.
+#[inline(always)]
+pub(crate) fn check_abandonment_after(event_count: u64) -> bool {
+    event_count.is_multiple_of(EVENTS_PER_CHECK) && check_abandonment()
+}
+
+/// Lets the present work go on to its end, because it has found a failure. It is too late for that if a run
+/// was already ended.
+pub fn spare_work() {
+    CONDITION.with_borrow_mut(|condition| {
+        if let Some(condition) = condition {
+            condition.is_unwanted = Box::new(|| false);
+        }
+    });
 }
 
 /// Returns whether a run of the present work was ended. What it has shown must then not be kept.

@@ -1,0 +1,65 @@
+//! The budget of a test that has begun: which cases may still begin, and when runs are abandoned.
+//!
+//! The clock decides only which runs are made, and never what happens in one.
+
+use std::time::{Duration, Instant};
+
+use proptest::test_runner::{Config, contextualize_config};
+
+use super::Budget;
+use crate::base::abandonment::with_abandonment;
+
+/// The time after a budget of seconds in which the runs that are under way may still end.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// A budget, and the time at which its test has begun.
+#[derive(Clone, Copy, Debug)]
+pub struct Allowance {
+    budget: Budget,
+    started_at: Instant,
+}
+
+#[expect(clippy::disallowed_methods, reason = "no run can see this clock")]
+impl Allowance {
+    /// Begins to spend a budget, or the one of the variable `PROPTEST_CASES`.
+    pub fn start(budget: Budget) -> Allowance {
+        let cases = contextualize_config(Config { cases: 0, ..Config::default() }).cases;
+        Allowance::start_exactly(if cases > 0 { Budget::Cases(cases) } else { budget })
+    }
+
+    pub(super) fn start_exactly(budget: Budget) -> Allowance {
+        Allowance { budget, started_at: Instant::now() }
+    }
+
+    /// Returns whether the result of the test may depend on the speed of the machine.
+    pub fn is_timed(self) -> bool {
+        matches!(self.budget, Budget::Seconds(_))
+    }
+
+    /// Returns whether a further case may begin after so many.
+    pub(super) fn allows_case(self, case_count: u64) -> bool {
+        match self.budget {
+            Budget::Cases(count) => case_count < u64::from(count),
+            Budget::Seconds(_) => !self.is_exceeded_by(Duration::ZERO),
+        }
+    }
+
+    /// Returns whether the runs that are under way must end.
+    pub(super) fn is_over(self) -> bool {
+        self.is_exceeded_by(GRACE)
+    }
+
+    fn is_exceeded_by(self, margin: Duration) -> bool {
+        match self.budget {
+            Budget::Cases(_) => false,
+            Budget::Seconds(seconds) => {
+                self.started_at.elapsed() >= Duration::from_secs(seconds.into()) + margin
+            }
+        }
+    }
+
+    /// Calls `work`. Returns `None` if the time was over before its runs had ended.
+    pub fn spend<T>(self, work: impl FnOnce() -> T) -> Option<T> {
+        with_abandonment(move || self.is_over(), work)
+    }
+}
