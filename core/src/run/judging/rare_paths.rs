@@ -40,7 +40,12 @@ pub fn describe_untried_paths(names: impl IntoIterator<Item = &'static str>) -> 
 }
 
 /// Returns a warning for each listed path about which no node has asked, because its name may be misspelt.
+/// No user writes the paths of hosts.
 pub(crate) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<String> {
+    if scenario.is_of_hosts() {
+        return Vec::new();
+    }
+
     let asked: Vec<&str> = rare_path_uses(summary).iter().map(|path| path.name).collect();
     let mut warnings = Vec::new();
     for name in scenario.protocol.list_rare_paths().into_keys() {

@@ -156,6 +156,36 @@ fn an_unknown_outcome_needs_a_fault_or_an_idle_connection_before_it() {
 }
 
 #[test]
+fn a_server_may_close_an_idle_connection_of_a_busy_client() {
+    let test = new_test("shards", |sim| {
+        let serve = async |_| -> Result {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                let mut stream = listener.accept().await?.0;
+                tokio::spawn(async move {
+                    while let Ok(Ok(byte)) = timeout(SECOND, stream.read_u8()).await {
+                        _ = stream.write_u8(byte).await;
+                    }
+                });
+            }
+        };
+        rule_out_faults(sim).hosts("db", 2, serve).without_faults([Fault::Pause]);
+
+        let connect = async |_| {
+            Ok(([TcpStream::connect("db0:7").await?, TcpStream::connect("db1:7").await?], Instant::now()))
+        };
+        let clients = sim.clients("app", 1, connect).without_faults([Fault::Pause]).reconnect();
+        clients.step("ask", async |(streams, since), _| {
+            // The first runs, in which nothing is an excuse, never get to the second connection.
+            let stream = &mut streams[usize::from(since.elapsed() > 3 * SECOND)];
+            stream.write_u8(1).await.or_unknown()?;
+            stream.read_u8().await.map(drop).or_unknown()
+        });
+    });
+    assert_passes_without_warning(&report(test, 3));
+}
+
+#[test]
 fn a_server_may_shed_a_flood() {
     let test = new_test("flood", |sim| {
         sim.without_faults([NetworkFault::Partition, NetworkFault::Flaky, NetworkFault::Slow]);

@@ -2,6 +2,7 @@
 
 #![cfg(can_simulate)]
 
+mod costs;
 mod excuses;
 mod files;
 mod limits;
