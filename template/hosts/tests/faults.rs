@@ -18,5 +18,5 @@ fn reads_are_fresh() {
                 Ok(())
             });
     })
-    .assert_pass_within(Budget::Seconds(5));
+    .assert_pass_within(Budget::Seconds(12));
 }

@@ -266,7 +266,10 @@ fn a_step_that_succeeds_only_without_faults_does_not_pass() {
         // The first runs have no faults.
         static RUN_COUNT: AtomicU64 = AtomicU64::new(0);
         let is_calm = RUN_COUNT.fetch_add(1, Ordering::Relaxed) <= 4;
-        sim.host("app", async move || Ok(is_calm))
+        // In the others, a restart is the cause of each error.
+        let must_fail = Cell::new(!is_calm);
+        sim.host("app", async move || if must_fail.take() { Err("once".into()) } else { Ok(is_calm) })
+            .restart()
             .step("easy", async |_, _| Ok(()))
             .step("hard", async |is_calm, _| if *is_calm { Ok(()) } else { Err("no").or_unknown() })
             .eventually(async |is_calm| {
