@@ -5,6 +5,7 @@
 
 use core::net::SocketAddr;
 
+mod aborts;
 mod connection;
 mod connections;
 mod faults;

@@ -148,6 +148,11 @@ impl Stack {
         self.waiting_datagram_count = Some(0);
     }
 
+    /// Lets the peer of each connection that fails here learn of that, even if the reset is lost or TCP has none.
+    pub fn repeat_resets(&mut self) {
+        self.connections.aborts.get_or_insert_default();
+    }
+
     /// Frees a port, and resets the streams that were not accepted.
     pub fn stop_listening(&mut self, port: u16) {
         for id in self.listeners.remove(&port).unwrap_or_default().sockets {
@@ -221,6 +226,9 @@ impl Stack {
 
     /// Continues the connections of the node's previous process.
     pub fn adopt(&mut self, previous: &mut Stack) {
+        if let Some(aborts) = previous.connections.aborts.take() {
+            self.connections.aborts = Some(aborts);
+        }
         self.connections.adopt(std::mem::take(&mut previous.connections));
         self.faults.dropped.append(&mut previous.faults.dropped);
     }
@@ -240,6 +248,7 @@ impl Stack {
             return;
         }
 
+        let is_reset = packet.kind == PacketType::Reset;
         self.connections.expire_time_waits(now.as_nanos());
         match self.connections.receive(packet, now.as_nanos(), &mut self.faults, &mut self.outbox) {
             Arrival::Handled => {}
@@ -251,6 +260,10 @@ impl Stack {
             }
         }
         self.exchange(now);
+
+        if is_reset && let Some(aborts) = &mut self.connections.aborts {
+            aborts.remove(endpoints);
+        }
     }
 
     /// Answers a packet that belongs to no connection.

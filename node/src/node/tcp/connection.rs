@@ -538,6 +538,11 @@ impl<E: SocketEnd> Connection<E> {
         self.deadline = self.timers.arm(self.awaited(), &self.settings.timeouts, 0);
     }
 
+    /// Returns whether it has failed after a packet of its peer, which may then take it for established.
+    pub(super) fn may_leave_peer_half_open(&self) -> bool {
+        matches!(self.phase, Phase::Failed(_)) && self.expected_seq > 0 && !is_within_node(self.endpoints)
+    }
+
     /// Aborts the connection, and sends the peer a reset.
     pub fn reset(&mut self, failure: Failure, outbox: &mut VecDeque<Packet>) {
         outbox.push_back(self.build_packet(PacketType::Reset));

@@ -7,6 +7,7 @@ use core::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 
+use super::aborts::Aborts;
 use super::connection::{Connection, Phase};
 use super::packet::{Packet, PacketType};
 use super::slots::{Slot, Slots};
@@ -30,6 +31,8 @@ pub struct Connections<E> {
     expiries: VecDeque<(u64, Key)>,
     /// For each host, when data last arrived from it or at it. Only a limit on silence needs this.
     progress: BTreeMap<IpAddr, u64>,
+    /// `Some` if peers must learn of each connection that fails.
+    pub(crate) aborts: Option<Aborts>,
 }
 
 /// What remains of a connection that this side has closed first.
@@ -81,6 +84,7 @@ impl<E> Default for Connections<E> {
             time_waits: BTreeMap::new(),
             expiries: VecDeque::new(),
             progress: BTreeMap::new(),
+            aborts: None,
         }
     }
 }
@@ -88,6 +92,10 @@ impl<E> Default for Connections<E> {
 impl<E: SocketEnd> Connections<E> {
     /// Adds a connection in place of any other with its endpoints.
     pub fn insert(&mut self, connection: Connection<E>) {
+        if let Some(aborts) = &mut self.aborts {
+            aborts.remove(connection.endpoints);
+        }
+
         let key = to_key(connection.endpoints);
         if let Some(old) = self.open.insert(key, self.slots.insert(connection)) {
             self.slots.remove(old);
@@ -247,6 +255,11 @@ impl<E: SocketEnd> Connections<E> {
                 self.time_waits.insert(key, Box::new(wait));
                 self.expiries.push_back((expires_at, key));
             }
+            if let Some(aborts) = &mut self.aborts
+                && connection.may_leave_peer_half_open()
+            {
+                aborts.add(connection.build_packet(PacketType::Keepalive), now);
+            }
 
             self.open.remove(&key);
             let connection = self.slots.remove(slot);
@@ -254,12 +267,19 @@ impl<E: SocketEnd> Connections<E> {
                 transitions.push(Transition::Ended(id, connection));
             }
         }
+
+        if let Some(aborts) = &mut self.aborts {
+            aborts.send_due_probes(now, outbox);
+        }
         has_changed
     }
 
     /// Returns the time of the next retransmission or probe.
     pub fn first_deadline(&self) -> Option<u64> {
-        self.slots.first_deadline()
+        let Some(probe) = self.aborts.as_ref().and_then(Aborts::deadline) else {
+            return self.slots.first_deadline();
+        };
+        Some(self.slots.first_deadline().map_or(probe, |first| first.min(probe)))
     }
 
     /// Restarts all timers at time 0.
