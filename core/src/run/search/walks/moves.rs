@@ -130,6 +130,7 @@ impl Move {
             NemesisKind::SlowSync => vec![Move::SlowSync],
             NemesisKind::FullDisk => vec![Move::FillDisk],
             NemesisKind::Skew
+            | NemesisKind::ClockStep
             | NemesisKind::Disk
             | NemesisKind::Reset
             | NemesisKind::SilentDrop
