@@ -25,7 +25,7 @@ use tokio::sync::oneshot;
 
 use crate::envelope::{Content, Rpc};
 use crate::host::Effect;
-use crate::runtime::{Runtime, Spawner, Turn};
+use crate::runtime::{MAX_LAG, Runtime, SLOW_TASKS, Spawner, Turn};
 use crate::streams::{flush_stack, send_held};
 use crate::{AsyncNode, AsyncRole, Envelope, Host, RequestOf};
 
@@ -186,7 +186,8 @@ impl<A: AsyncNode> Async<A> {
             now,
             host_time: ctx.host_time(),
             seed: ctx.rng().next_word(),
-            is_slow: &mut || ctx.rare_path("slow tasks"),
+            max_lag: MAX_LAG,
+            may_lag: &mut |_| ctx.rare_path(SLOW_TASKS),
         };
         let delay = self.runtime.run(turn, || {
             if const { has_files::<Self>() } {

@@ -3,12 +3,21 @@
 use rumormill_node::node::{Context, Node};
 use rumormill_node::time::Span;
 
-use crate::runtime::Turn;
+pub use crate::runtime::MAX_LAG;
 pub use crate::runtime::simulated::SocketHooks;
 use crate::runtime::simulated::{self, Simulated};
+use crate::runtime::{SLOW_TASKS, Turn};
 
 /// A simulated runtime whose tasks may use `tokio::net`.
 pub struct HostRuntime(Simulated);
+
+/// The time for which slow tasks wait although they are ready.
+pub struct Lags {
+    /// Its limit.
+    pub max_length: Span,
+    /// The length of the one that the handler has begun, or zero.
+    pub begun: Span,
+}
 
 impl HostRuntime {
     pub fn start<N: Node>(
@@ -25,12 +34,24 @@ impl HostRuntime {
     }
 
     /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
-    pub fn run<N: Node>(&mut self, deliver: &mut dyn FnMut(), ctx: &mut Context<'_, N>) -> Option<Span> {
+    pub fn run<N: Node>(
+        &mut self,
+        deliver: &mut dyn FnMut(),
+        lags: &mut Lags,
+        ctx: &mut Context<'_, N>,
+    ) -> Option<Span> {
         let turn = Turn {
             now: ctx.monotonic_now(),
             host_time: ctx.host_time(),
             seed: ctx.rng().next_word(),
-            is_slow: &mut || ctx.rare_path("slow tasks"),
+            max_lag: lags.max_length,
+            may_lag: &mut |length| {
+                let is_slow = ctx.rare_path(SLOW_TASKS);
+                if is_slow {
+                    lags.begun = length;
+                }
+                is_slow
+            },
         };
         self.0.run(turn, deliver)
     }

@@ -18,7 +18,7 @@ use super::host::{NodeState, QueuedInput};
 use super::network::{Network, Override};
 use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
-use crate::base::id::NodeId;
+use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::node::kernel::KernelEvent;
 use crate::node::{EventOf, Node};
@@ -102,15 +102,33 @@ impl FaultSchedule {
     }
 }
 
-/// Returns whether the role of a node allows a fault that stops it. Searches need not know that rule, and
+/// Returns whether the role of a node allows a fault of that node. Searches need not know that rule, and
 /// the shrinker removes the faults that hit nothing.
 fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,
         FaultKind::Crash(_) => allowed.crash,
+        FaultKind::Skew(_) => allowed.skew,
+        FaultKind::ClockStep(_) => allowed.clock_step,
+        FaultKind::Disk(_) => allowed.disk,
+        FaultKind::FullDisk(_) => allowed.full_disk,
         _ => false,
     })
+}
+
+/// Returns a fault of clocks or disks without the nodes whose roles rule it out. Others stay as they are.
+fn spare_roles(fault: &Fault, roles: &RoleLayout) -> Fault {
+    let mut narrowed = fault.clone();
+    let nodes = match &mut narrowed.fault {
+        FaultKind::Skew(skew) => &mut skew.nodes,
+        FaultKind::ClockStep(step) => &mut step.nodes,
+        FaultKind::Disk(disks) => &mut disks.nodes,
+        FaultKind::FullDisk(full) => &mut full.nodes,
+        _ => return narrowed,
+    };
+    *nodes = NodeSet::from_nodes(nodes.iter().filter(|node| may_hit(&fault.fault, roles, *node)));
+    narrowed
 }
 
 /// What faults change besides the hosts. It has no node type, so its code is compiled once.
@@ -223,7 +241,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash);
         }
 
-        self.fault_targets().begin(index, &fault);
+        let narrowed = RoleLayout::of::<N>(&self.config).map(|roles| spare_roles(&fault, &roles));
+        self.fault_targets().begin(index, narrowed.as_ref().unwrap_or(&fault));
         // The hosts of programs watch these faults themselves.
         if const { !N::IS_EXTERNAL }
             && (fault.fault.as_tcp_fault().is_some() || matches!(fault.fault, FaultKind::FullDisk(_)))

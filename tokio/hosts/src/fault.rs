@@ -10,10 +10,21 @@ pub enum Fault {
     Kill,
     /// The machine loses power, and starts again. Its peers are not told, and unsynced data may be lost.
     Crash,
+    /// The wall clock is up to 5 s wrong, and all clocks and timers run at half to twice the correct speed.
+    ClockSkew,
+    /// The wall clock steps forward or back by 1 s to 9 hours, and later returns. `Instant` is not affected.
+    ClockStep,
+    /// Syncs of files are slow, or fail with `EIO`. After a failed sync the machine also loses power.
+    FailingDisk,
+    /// A write to a file is cut short, and the next one fails with `StorageFull`.
+    FullDisk,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Fault; 3] = [Fault::Pause, Fault::Kill, Fault::Crash];
+    pub(crate) const ALL: [Fault; 7] = {
+        use Fault::*;
+        [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk]
+    };
 
     /// Returns its name among the kinds of a nemesis.
     pub(crate) fn as_kind(self) -> &'static str {
@@ -21,6 +32,10 @@ impl Fault {
             Fault::Pause => "pause",
             Fault::Kill => "kill",
             Fault::Crash => "crash",
+            Fault::ClockSkew => "skew",
+            Fault::ClockStep => "clock-step",
+            Fault::FailingDisk => "disk",
+            Fault::FullDisk => "full-disk",
         }
     }
 }
@@ -31,28 +46,31 @@ impl Fault {
 pub enum NetworkFault {
     /// Some hosts cannot reach others for a while, in one direction or in both.
     Partition,
-    /// A partition or a fault of a host lasts for minutes. This needs `Partition`.
+    /// A partition or a fault of a host lasts for minutes, or until TCP gives up. This needs `Partition`.
     LongOutage,
     /// Packets are lost or duplicated. TCP hides that, but takes longer.
     Flaky,
     /// Packets are delayed, and overtake each other.
     Slow,
-    /// One end of a TCP connection resets it. The other end notices that unless the packet is lost.
+    /// One end of a TCP connection resets it. The other end notices that unless it is a `LostReset`.
     Reset,
     /// On a TCP connection, a read, or a write of more than 2 KiB, takes only a part of the bytes.
     Split,
     /// One TCP connection loses all further packets, as when a NAT forgets it. Only this fault is off by
     /// default.
     SilentDrop,
+    /// One end resets a TCP connection or gives it up, and another fault keeps the news from the other end.
+    /// Only a heartbeat or a timeout finds such a connection, so rule this out if the code promises neither.
+    LostReset,
 }
 
 impl NetworkFault {
-    pub(crate) const ALL: [NetworkFault; 7] = {
+    pub(crate) const ALL: [NetworkFault; 8] = {
         use NetworkFault::*;
-        [Partition, LongOutage, Flaky, Slow, Reset, Split, SilentDrop]
+        [Partition, LongOutage, Flaky, Slow, Reset, Split, SilentDrop, LostReset]
     };
 
-    /// Returns its name among the kinds of a nemesis.
+    /// Returns its name among the kinds of a nemesis, and in saved failures. No nemesis draws `LostReset`.
     pub(crate) fn as_kind(self) -> &'static str {
         match self {
             NetworkFault::Partition => "partition",
@@ -62,6 +80,7 @@ impl NetworkFault {
             NetworkFault::Reset => "reset",
             NetworkFault::Split => "split",
             NetworkFault::SilentDrop => "silent-drop",
+            NetworkFault::LostReset => "lost-reset",
         }
     }
 }

@@ -12,6 +12,7 @@
 mod causes;
 mod current;
 mod ending;
+mod endurance;
 mod exit;
 mod idle_meter;
 mod judge;

@@ -2,7 +2,7 @@
 //!
 //! It relies on behaviour which tokio does not promise, so each process checks that once.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 use std::pin::pin;
 use std::sync::atomic::Ordering;
@@ -11,7 +11,7 @@ use std::task::{Context, Waker};
 use std::time::Duration;
 
 use rumormill_node::internal::BlockingWait;
-use rumormill_node::rng::{Key, Stream};
+use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics};
@@ -19,17 +19,19 @@ use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, Runtime
 use super::Turn;
 
 mod budget;
+mod order;
 mod panics;
 mod tasks;
 mod threads;
 
 use budget::{MAX_LEFT, lower_budget, spend_budget};
+use order::Order;
 use panics::{AllowedPanics, PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
 use tasks::{Origin, Tasks};
 use threads::{Failure, Shared, check_blocking_task, control_threads};
 
-/// One in this many handlers disturbs the order of its tasks. Not all do, because it needs more polls.
-const DISTURBED_SHARE: u64 = 4;
+/// Minimum time for which slow tasks wait.
+const MIN_LAG: Span = Span::from_nanos(100_000);
 /// Number of polls that take a millisecond of virtual time, so that a busy wait ends.
 const POLLS_PER_MILLISECOND: usize = 200;
 /// Maximum time for which tasks may be ready without a break, in milliseconds.
@@ -47,8 +49,6 @@ static BUDGET: LazyLock<Option<u64>> = LazyLock::new(|| {
 });
 
 thread_local! {
-    /// The generator that disturbs the order of tasks in this handler.
-    static DISTURBANCE: RefCell<Option<Stream>> = const { RefCell::new(None) };
     /// Where the task that was polled last has been spawned.
     static LAST_TASK: Cell<Option<&'static Location<'static>>> = const { Cell::new(None) };
 }
@@ -67,6 +67,25 @@ pub struct SocketHooks {
     pub adopt_thread: Box<dyn Fn() + Send + Sync>,
 }
 
+/// What a handler does with its ready tasks.
+#[derive(Clone, Copy, PartialEq)]
+enum Style {
+    Usual,
+    Shuffle,
+    /// One task stops midway until all others are idle, and may lag behind later inputs, too.
+    Hold,
+    /// All tasks may lag, so that they start together with those of later inputs.
+    Gather,
+}
+
+/// Tasks that are ready, but wait. Real tasks take time, so the next input may find them half done.
+#[derive(Clone, Copy)]
+struct Lag {
+    /// `None` if all tasks wait.
+    task: Option<tokio::task::Id>,
+    until: Time,
+}
+
 /// A runtime whose time and choices follow from its handlers.
 pub(crate) struct Simulated {
     /// This is dropped first, which releases the blocking thread, because the runtime waits for that.
@@ -77,6 +96,9 @@ pub(crate) struct Simulated {
     tasks: Tasks,
     now: Time,
     busy_milliseconds: u32,
+    lag: Option<Lag>,
+    /// Whether the last lag that was asked for was granted.
+    is_slow: bool,
 }
 
 impl Simulated {
@@ -106,7 +128,10 @@ impl Simulated {
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
             .unhandled_panic(allowed_panics.to_policy())
             .on_before_task_poll(|task| begin_poll(task.id(), task.spawned_at()))
-            .on_after_task_poll(|_| end_poll())
+            .on_after_task_poll(|task| {
+                order::end_poll(task.id());
+                end_poll();
+            })
             .on_task_terminate(|task| {
                 tasks::note_end(task.id());
                 check_blocking_task(task.spawned_at());
@@ -118,8 +143,17 @@ impl Simulated {
         let tokio = builder.build_local_event_loop(LocalOptions::default()).expect("it needs no real I/O");
 
         let metrics = tokio.handle().metrics();
-        let runtime =
-            Simulated { permits, tokio, metrics, shared, tasks: Tasks::default(), now, busy_milliseconds: 0 };
+        let runtime = Simulated {
+            permits,
+            tokio,
+            metrics,
+            shared,
+            tasks: Tasks::default(),
+            now,
+            busy_milliseconds: 0,
+            lag: None,
+            is_slow: false,
+        };
         runtime.hold_clock();
         runtime
     }
@@ -155,22 +189,10 @@ impl Simulated {
             deliver();
         };
 
-        let sleep = if turn.seed.is_multiple_of(DISTURBED_SHARE) {
-            let mut rng = Key::new(turn.seed, "slow").stream();
-            DISTURBANCE.set(Some(Key::new(turn.seed, "order").stream()));
-            // Real tasks take time, so the next input may find them half done.
-            match self.poll_tasks(1 + rng.below(4) as usize, begin) {
-                Some(Duration::ZERO) if (turn.is_slow)() => {
-                    return Some(rng.span(Span::from_nanos(100_000), Span::from_millis(2)));
-                }
-                Some(Duration::ZERO) => self.poll_tasks(POLLS_PER_MILLISECOND, &mut || {}),
-                sleep => sleep,
-            }
-        } else {
-            DISTURBANCE.set(None);
-            self.poll_tasks(POLLS_PER_MILLISECOND, begin)
-        };
-
+        let sleep = self.take_turn(turn, begin);
+        if let Some(lag) = self.lag {
+            return Some(lag.until.since(self.now).max(MIN_DELAY));
+        }
         if sleep != Some(Duration::ZERO) {
             self.busy_milliseconds = 0;
             return sleep.map(|sleep| Span::from(sleep).max(MIN_DELAY));
@@ -181,6 +203,65 @@ impl Simulated {
             self.report_busy_task();
         }
         Some(Span::from_millis(1))
+    }
+
+    /// Calls `begin`, and runs the tasks in a drawn style. Returns the time until there is more work, or else
+    /// leaves a lag.
+    fn take_turn(&mut self, mut turn: Turn<'_>, begin: &mut dyn FnMut()) -> Option<Duration> {
+        let mut rng = Key::new(turn.seed, "order").stream();
+        let earlier = self.lag.take();
+        let style = rng.pick_one(self.list_styles(earlier));
+        let length = rng.span(MIN_LAG, turn.max_lag);
+        let now = self.now;
+
+        let gathering_end = match (style, earlier) {
+            (Style::Gather, Some(lag)) => Some(lag.until).filter(|until| now < *until),
+            (Style::Gather, None) => self.ask_for_lag(&mut turn, length),
+            (Style::Usual | Style::Shuffle | Style::Hold, _) => None,
+        };
+        if let Some(until) = gathering_end {
+            self.tick(0, begin);
+            self.lag = Some(Lag { task: None, until });
+            return None;
+        }
+
+        let held_lag = earlier.filter(|lag| lag.task.is_some());
+        let order = match style {
+            Style::Usual | Style::Gather => Order::Usual,
+            Style::Shuffle => Order::Shuffled(rng),
+            Style::Hold => held_lag.and_then(|lag| lag.task).map_or_else(|| Order::seek(rng), Order::hold),
+        };
+        let sleep = self.poll_tasks(order, begin);
+        let task = order::find_held_task();
+        if task.is_none() || sleep != Some(Duration::ZERO) {
+            return sleep;
+        }
+
+        self.lag = match held_lag {
+            Some(lag) => Some(lag).filter(|lag| now < lag.until),
+            None => self.ask_for_lag(&mut turn, length).map(|until| Lag { task, until }),
+        };
+        if self.lag.is_some() { None } else { self.poll_tasks(Order::Usual, &mut || {}) }
+    }
+
+    /// Returns the end of a lag of this length, if it is granted.
+    fn ask_for_lag(&mut self, turn: &mut Turn<'_>, length: Span) -> Option<Time> {
+        self.is_slow = (turn.may_lag)(length);
+        self.is_slow.then(|| self.now + length)
+    }
+
+    /// Returns the styles of which a handler draws one. Disturbances need more polls, so all handlers have
+    /// one only while lags are granted. The tasks of one input lag at most twice: first all together,
+    /// and then one of them.
+    fn list_styles(&self, lag: Option<Lag>) -> &'static [Style] {
+        use Style::{Gather, Hold, Shuffle, Usual};
+        match lag {
+            Some(Lag { task: Some(_), .. }) => &[Hold],
+            Some(Lag { task: None, .. }) => &[Usual, Shuffle, Hold, Hold, Gather, Gather],
+            None if self.busy_milliseconds > 0 => &[Usual, Usual, Usual, Shuffle],
+            None if self.is_slow => &[Hold, Hold, Hold, Gather],
+            None => &[Usual, Shuffle, Hold, Gather],
+        }
     }
 
     /// Reports tasks that have been ready for too long. Without simulated sockets, that is a panic.
@@ -198,10 +279,13 @@ impl Simulated {
         }
     }
 
-    /// Calls `begin`, and polls at most so many tasks. Returns the time until there is more work.
-    fn poll_tasks(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> Option<Duration> {
-        let mut poll_count = self.tick(max_polls, begin);
+    /// Calls `begin`, and polls tasks until none can go on, or a millisecond is used up. Returns the time until
+    /// there is more work, which is zero while a task is held.
+    fn poll_tasks(&mut self, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
+        order.apply();
+        let mut poll_count = self.tick(POLLS_PER_MILLISECOND, begin);
         loop {
+            let has_unblocked = self.metrics.blocking_queue_depth() > 0;
             while self.metrics.blocking_queue_depth() > 0 {
                 self.run_blocking_tasks();
             }
@@ -211,10 +295,11 @@ impl Simulated {
 
             let has_events = self.shared.sockets.as_ref().is_some_and(|sockets| (sockets.has_events)());
             let sleep = if has_events { Some(Duration::ZERO) } else { self.tokio.next_sleep() };
-            if sleep != Some(Duration::ZERO) || poll_count >= max_polls {
+            let waits_for_held_task = order::take_standstill() && !has_events && !has_unblocked;
+            if sleep != Some(Duration::ZERO) || poll_count >= POLLS_PER_MILLISECOND || waits_for_held_task {
                 return sleep;
             }
-            poll_count += self.tick(max_polls - poll_count, &mut || {}).max(1);
+            poll_count += self.tick(POLLS_PER_MILLISECOND - poll_count, &mut || {}).max(1);
         }
     }
 
@@ -273,16 +358,12 @@ fn advance_clock(elapsed: Span) {
     }
 }
 
-/// Notes that a task is polled, and may use up most of its cooperative budget. The task then yields at
-/// one of its next timers, channels or locks, even if that is ready, and goes to the end of the queue.
+/// Notes that a task is polled, and may lower its cooperative budget.
 fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
     PHASE.set(Phase::InTask(id));
     LAST_TASK.set(Some(spawned_at));
     tasks::note_activity(id, Origin::Spawn(spawned_at));
-
-    if let Some(left @ 0..=MAX_LEFT) = DISTURBANCE.with_borrow_mut(|rng| Some(rng.as_mut()?.below(4))) {
-        lower_budget(BUDGET.unwrap_or(0), left);
-    }
+    order::begin_poll(id, || BUDGET.unwrap_or(0));
 }
 
 /// Returns the budget of a task, if it can be lowered, and if the clock stands still while a task sleeps.
@@ -307,7 +388,7 @@ fn probe_tokio() -> Option<u64> {
         _ = sender.send(full);
     });
 
-    let is_clock_held = runtime.poll_tasks(POLLS_PER_MILLISECOND, &mut || {}) == Some(SLEEP);
+    let is_clock_held = runtime.poll_tasks(Order::Usual, &mut || {}) == Some(SLEEP);
     if is_clock_held { budget.try_recv().ok() } else { None }
 }
 

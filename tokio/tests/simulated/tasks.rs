@@ -1,5 +1,6 @@
 //! tokio's clock and scheduler, and what a crash does with tasks.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -86,6 +87,37 @@ fn with_slow_tasks_an_input_can_come_between_two_free_locks() {
     };
     assert_eq!(count_interrupted(0.0), 0);
     assert!(count_interrupted(0.75) > 0);
+}
+
+/// Sends 200 pairs of requests, 2 ms apart, and returns how often one has begun while another was at `gap`.
+fn count_overlaps(chance: f64, gap: impl AsyncFn() + Copy + 'static) -> u64 {
+    thread_local! {
+        static OPEN_COUNT: Cell<u64> = const { Cell::new(0) };
+        static OVERLAP_COUNT: Cell<u64> = const { Cell::new(0) };
+    }
+
+    let mut cluster = three_nodes().rare_path("slow tasks", chance).start();
+    for _ in 0..200 {
+        for pause in [ms(1), ms(30)] {
+            begin(&mut cluster, 0, async move |_| {
+                OVERLAP_COUNT.set(OVERLAP_COUNT.get() + OPEN_COUNT.get());
+                OPEN_COUNT.set(OPEN_COUNT.get() + 1);
+                gap().await;
+                OPEN_COUNT.set(OPEN_COUNT.get() - 1);
+            });
+            cluster.run_for(pause);
+        }
+    }
+    OVERLAP_COUNT.take()
+}
+
+#[test]
+fn with_slow_tasks_two_requests_overlap_at_a_yield_or_a_free_lock() {
+    let lock = async || drop(Mutex::new(()).lock().await);
+    assert_eq!(count_overlaps(0.0, yield_now), 0);
+    assert_eq!(count_overlaps(0.0, lock), 0);
+    assert!(count_overlaps(0.75, yield_now) >= 10);
+    assert!(count_overlaps(0.75, lock) >= 10);
 }
 
 #[test]

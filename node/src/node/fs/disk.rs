@@ -95,8 +95,7 @@ impl FileDisk {
 
     /// Returns whether a fault has given this incarnation an error, after which it may panic.
     pub fn excuses_panic(&self) -> bool {
-        let view = self.view.lock();
-        view.has_met_fault && !view.is_over_limit
+        self.view.lock().excuses_panic()
     }
 
     /// Lets the errors so far excuse no further panic.

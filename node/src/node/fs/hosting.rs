@@ -3,7 +3,6 @@
 
 use std::task::{Poll, Waker};
 
-use super::memory::View;
 use super::root::with_view;
 
 /// Returns the number of the running handler's calls that its disk has yet to perform.
@@ -41,9 +40,18 @@ pub fn wake_tasks() {
     }
 }
 
-/// Releases all locks on files, as the end of a process does even for handles that it has leaked.
-pub fn release_locks() {
-    with_view(View::release_locks);
+/// Returns whether a fault has given the process an error lately, after which it may stop.
+pub fn may_stop() -> bool {
+    with_view(|view| view.excuses_panic()).unwrap_or(false)
+}
+
+/// Releases all locks on files, even of handles that the process has leaked. Its errors then excuse
+/// nothing more.
+pub fn end_process() {
+    with_view(|view| {
+        view.release_locks();
+        view.has_met_fault = false;
+    });
 }
 
 /// Returns whether a call has panicked because the files exceed their limit in memory.

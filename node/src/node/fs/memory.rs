@@ -121,6 +121,10 @@ impl View {
         }
     }
 
+    pub(super) fn excuses_panic(&self) -> bool {
+        self.has_met_fault && !self.is_over_limit
+    }
+
     fn take_number(&mut self) -> u64 {
         self.last_number += 1;
         self.last_number

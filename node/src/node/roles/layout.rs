@@ -37,6 +37,14 @@ pub struct HostFaults {
     pub kill: bool,
     /// Whether it may lose power.
     pub crash: bool,
+    /// Whether its clocks may have an offset and another rate.
+    pub skew: bool,
+    /// Whether its wall clock may step.
+    pub clock_step: bool,
+    /// Whether its syncs may be slow or fail.
+    pub disk: bool,
+    /// Whether its disk may be full.
+    pub full_disk: bool,
 }
 
 /// Returns a layout with one role for each host, so that the shrinker removes none of them.

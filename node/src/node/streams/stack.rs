@@ -148,7 +148,7 @@ impl Stack {
         self.waiting_datagram_count = Some(0);
     }
 
-    /// Lets the peer of each connection that fails here learn of that, even if the reset is lost or TCP has none.
+    /// Lets the peer of each connection that fails here learn of that, even if no reset reaches it.
     pub fn repeat_resets(&mut self) {
         self.connections.aborts.get_or_insert_default();
     }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use rumormill_node::NodeId;
 use rumormill_node::internal::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
+use rumormill_tokio::internal::MAX_LAG;
 use serde::{Deserialize, Serialize};
 
 /// More than this many steps within this time are a flood, under which a right server may shed load.
@@ -35,7 +36,7 @@ pub(super) enum Latency {
 pub(super) struct Causes {
     /// The times of the latest steps of all hosts.
     recent_steps: VecDeque<Time>,
-    /// When there was last a flood, a restart after an error, or a write that met a tiny buffer.
+    /// When there was last a flood, a restart after an error, a long lag, or a write that met a tiny buffer.
     pub(super) disturbed_at: Option<Time>,
     /// When each connection has last carried data from one end to the other.
     used_at: BTreeMap<(Endpoint, Endpoint), Time>,
@@ -46,6 +47,13 @@ pub(super) struct Causes {
 type Endpoint = (NodeId, u16);
 
 impl Causes {
+    /// Notes that ready tasks are made to wait. A short lag does no more harm than a slow packet.
+    pub(super) fn note_lag(&mut self, length: Span, now: Time) {
+        if length > MAX_LAG {
+            self.disturbed_at = Some(now);
+        }
+    }
+
     pub(super) fn note_step(&mut self, now: Time) {
         self.recent_steps.push_back(now);
         if self.recent_steps.len() > FLOOD_STEPS

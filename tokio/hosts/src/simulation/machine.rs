@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use rumormill_core::base::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{
-    has_waiting_writers, offer_sync_timer, pin_calls, release_locks, wake_tasks,
+    end_process, has_waiting_writers, may_stop, offer_sync_timer, pin_calls, wake_tasks,
 };
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, SharedStack, Stack, StreamKernel, to_kernel_finder,
@@ -15,7 +15,7 @@ use rumormill_node::internal::streams::{
 use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, to_host_layout};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::{HostRuntime, SocketHooks};
+use rumormill_tokio::internal::{HostRuntime, Lags, SocketHooks};
 
 use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel};
 use super::ending::end_run;
@@ -108,18 +108,26 @@ impl Program {
                 spawn(Rc::clone(&self.process));
             }
         };
+        let mut lags = Lags { max_length: self.process.find_max_lag(), begun: Span::ZERO };
         let scope = HostScope::enter(&self.kernel);
-        let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, ctx)));
+        let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, &mut lags, ctx)));
         drop(scope);
         lock(&self.kernel).check_file_size();
 
         let run = &self.process.run;
+        run.causes.borrow_mut().note_lag(lags.begun, ctx.host_time());
         assert!(run.session.refusal.get().is_none(), "the test was refused");
         let delay = result.unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
             // This panic of tokio has only its text.
             if text.starts_with("cannot call `block_in_place`") {
                 lock(&self.kernel).refuse(Refusal::BlockInPlace);
+            }
+            if may_stop() {
+                let error =
+                    Error { text: text.to_owned(), place: self.process.role().place, is_unknown: false };
+                self.process.push(Effect::Exit(error));
+                return None;
             }
             run.note_failure(format!("{} panicked: {text}", ctx.me()));
             resume_unwind(panic)
@@ -211,7 +219,8 @@ impl Machine {
         pin_calls(ctx, None);
     }
 
-    /// Ends the process after its `main` has failed. Its connections close as after a kill.
+    /// Ends the process after its `main` has failed, or a task has panicked at an error of the disk.
+    /// Its connections close as after a kill.
     fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
         ctx.note(format_args!("exits: {}", error.text));
         let Some(program) = self.program.take() else { return };
@@ -220,7 +229,7 @@ impl Machine {
         self.last_exit = Some(exit);
         self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
 
-        if program.process.role().restarts {
+        if program.process.may_exit() {
             self.run.counts.borrow_mut().restart_count += 1;
             ctx.set_timer(Timer::Restart, RESTART_DELAY);
         }
@@ -228,7 +237,7 @@ impl Machine {
         let orphans = self.stack.lock().take_orphans();
         self.stack = SharedStack::new(orphans);
         program.kill();
-        release_locks();
+        end_process();
         self.flush(ctx);
     }
 
@@ -314,8 +323,9 @@ impl Machine {
 fn list_roles(config: &Config) -> RoleLayout {
     let outline = &Session::find(&config.test).outline;
     let hosts = outline.hosts.iter().map(|host| {
-        let [pause, kill, crash] = Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
-        (host.name, HostFaults { pause, kill, crash })
+        let [pause, kill, crash, skew, clock_step, disk, full_disk] =
+            Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
+        (host.name, HostFaults { pause, kill, crash, skew, clock_step, disk, full_disk })
     });
     to_host_layout(hosts, Machine::FILES)
 }
@@ -348,6 +358,9 @@ impl Node for Machine {
             final_calls: Vec::new(),
             own_packets: (Time::ZERO, 0),
         };
+        if !machine.run.sim.faults.contains(&NetworkFault::LostReset) {
+            machine.stack.lock().repeat_resets();
+        }
         machine.start_program(ctx);
         machine
     }

@@ -6,6 +6,7 @@ use rumormill_core::base::thread_pool::run_in_order;
 use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
 use rumormill_core::run::of;
 
+use super::endurance::try_outages;
 use super::machine::Machine;
 use super::scenarios;
 use super::search::{add_hints, new_search, search_runs};
@@ -32,9 +33,10 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
 pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
     let session = Session::open(test);
     run_quietly(|| {
-        let SearchEnd::Fail(run) = search_runs(&session, &new_search(&session), Allowance::start(budget))
-        else {
-            return None;
+        let run = match search_runs(&session, &new_search(&session), Allowance::start(budget)) {
+            SearchEnd::Fail(run) => run,
+            SearchEnd::Pass => try_outages(&session, budget).err()?,
+            SearchEnd::TooFewVerdicts(_) => return None,
         };
         Some(of::<Machine>().run_for(&run.scenario, &[]).problems.first()?.text.clone())
     })

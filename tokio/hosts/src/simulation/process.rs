@@ -9,12 +9,13 @@ use std::time::Duration;
 
 use rumormill_core::base::rounded::format_span;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::count_calls;
+use rumormill_node::internal::files::{count_calls, may_stop};
 use rumormill_node::node::Call;
-use rumormill_node::time::Time;
+use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::HostRuntime;
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
+use super::causes::Latency;
 use super::judge::to_problem;
 use super::packet::Packet;
 use super::run::Run;
@@ -22,12 +23,15 @@ use super::workload::{
     Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Reading, Request, Response, Success, Unknown,
 };
 use crate::role::{Action, RoleKind, RolePlan, State};
-use crate::{Error, Result, Step};
+use crate::{Error, Fault, Result, Step};
 
 /// Maximum number of open steps of a host: if they take turns, and if they overlap. Further ones are skipped,
 /// so that an outage leaves no backlog.
 const MAX_SERIAL_STEPS: usize = 3;
 const MAX_CONCURRENT_STEPS: usize = 16;
+
+/// Maximum time for which ready tasks wait where that must not cause a timeout.
+const MAX_BRIEF_LAG: Span = Span::from_millis(1);
 
 /// What a task asks of the simulator.
 pub(super) enum Effect {
@@ -36,7 +40,7 @@ pub(super) enum Effect {
     Emit(Event),
     /// The end of the run has come to this step or check.
     Retry(&'static str),
-    /// `main` has failed.
+    /// `main` has failed, or a task has panicked at an error of the disk.
     Exit(Error),
 }
 
@@ -81,6 +85,23 @@ impl Process {
         &self.run.sim.roles[self.run.sim.hosts[self.me.index()].role]
     }
 
+    /// Returns whether the process is started again if it ends now. Stopping is a correct response to an error
+    /// of the disk.
+    pub(super) fn may_exit(&self) -> bool {
+        self.role().restarts || may_stop()
+    }
+
+    /// Returns the longest time for which ready tasks may wait now.
+    pub(super) fn find_max_lag(&self) -> Span {
+        let is_warm = self.run.now.get().since(Time::ZERO) > self.run.sim.warmup.into();
+        let excuses_timeouts = !self.run.is_calm && self.run.latency == Latency::Unbounded;
+        if is_warm && excuses_timeouts && self.role().faults.contains(&Fault::Pause) {
+            self.run.max_lag
+        } else {
+            MAX_BRIEF_LAG
+        }
+    }
+
     fn host_index(&self) -> usize {
         self.run.sim.hosts[self.me.index()].index
     }
@@ -114,7 +135,7 @@ impl Process {
                 _ = self.has_main_returned.set(());
             }
             Err(error) => {
-                if !self.role().restarts {
+                if !self.may_exit() {
                     self.fail(Failure::new(FailureKind::Exit, "main", &error));
                 }
                 self.push(Effect::Exit(error));

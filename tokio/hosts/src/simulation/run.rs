@@ -11,7 +11,8 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::{has_abandoned_run, spare_work};
 use rumormill_core::workload::HistoryIndex;
 use rumormill_node::internal::files::count_calls;
-use rumormill_node::time::Time;
+use rumormill_node::time::{Span, Time};
+use rumormill_tokio::internal::MAX_LAG;
 use serde::{Deserialize, Serialize};
 
 use super::causes::{Causes, Latency};
@@ -31,6 +32,9 @@ pub(super) struct Config {
     pub(super) is_calm: bool,
     #[serde(default)]
     pub(super) latency: Latency,
+    /// The longest time for which ready tasks wait, if it is not the usual one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) max_lag: Option<Span>,
     /// The faults that the test allowed. Only a retest reads them.
     pub(super) network_faults: Vec<String>,
     #[serde(skip)]
@@ -77,6 +81,7 @@ pub(super) struct Run {
     pub(super) sim: Sim,
     pub(super) is_calm: bool,
     pub(super) latency: Latency,
+    pub(super) max_lag: Span,
     pub(super) counts: RefCell<StepCounts>,
     pub(super) causes: RefCell<Causes>,
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
@@ -116,6 +121,7 @@ impl Run {
             sim,
             is_calm: config.is_calm,
             latency: config.latency,
+            max_lag: config.max_lag.unwrap_or(MAX_LAG),
             counts: RefCell::default(),
             causes: RefCell::default(),
             used_ids: RefCell::default(),

@@ -130,5 +130,7 @@ fn needs_fault(file: &Value, kind: NetworkFault, outline: &Outline) -> bool {
         NetworkFault::Reset => has("/reset"),
         NetworkFault::Split => has("/split") || has_path("small buffers") || has_path("split segments"),
         NetworkFault::SilentDrop => has("/silent_drop"),
+        // Other faults cause it, and the retest shows what they do without it.
+        NetworkFault::LostReset => false,
     }
 }

@@ -45,6 +45,22 @@ const CASES_PER_COSTLY_CALM_RUN: u64 = 8;
 const COSTLY_SETTLE: Span = Span::from_secs(1);
 const MEASURING_SETTLE: Span = Span::from_secs(2);
 
+/// The steps per second of runs in which requests collide, and their number in each run.
+/// The slower load meets the tasks of timers more often.
+const COLLIDING_RATES: [f64; 2] = [100.0, 25.0];
+const COLLIDING_STEPS: f64 = 300.0;
+
+/// The steps of such a run for costly hosts, and the number of cases that share one.
+const COSTLY_COLLIDING_STEPS: f64 = 150.0;
+const CASES_PER_COSTLY_COLLIDING_RUN: u64 = 4;
+
+/// The longest lag in such a run, as the number of steps that begin meanwhile, and the chance of a lag.
+const STEPS_PER_LAG: f64 = 4.0;
+const LAG_CHANCE: f64 = 0.75;
+
+/// The steps of a run with a very long outage. About a tenth come before the outage.
+const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
+
 /// The number of events at which a run fails. Long waits end at an eighth of it.
 const MAX_EVENTS: u64 = 2_000_000;
 
@@ -55,6 +71,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         test: test.name.clone(),
         is_calm: false,
         latency: Latency::Unbounded,
+        max_lag: None,
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
@@ -92,20 +109,57 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
     Scenario { settle: MEASURING_SETTLE, ..to_calm(session, seed) }
 }
 
-/// Returns the long run without faults that belongs to a case, if it has one. Its latency is bounded, so that
-/// even the shortest timeout needs a cause.
-pub(super) fn to_long_calm(usual: &Scenario, seed: u64) -> Option<Scenario> {
-    let session = Session::find(&usual.name);
-    let (rate, seconds) = match session.idle_cost() {
-        IdleCost::Low => LONG_CALM_LOADS[seed as usize % LONG_CALM_LOADS.len()],
-        IdleCost::High if seed % CASES_PER_COSTLY_CALM_RUN == 1 => COSTLY_CALM_LOAD,
-        IdleCost::High => return None,
-    };
+/// Returns the run without faults that belongs to a case, if it has one.
+pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
+    let session = &Session::find(&usual.name);
+    match session.idle_cost() {
+        IdleCost::Low if seed.is_multiple_of(2) => {
+            let load = LONG_CALM_LOADS[(seed / 2) as usize % LONG_CALM_LOADS.len()];
+            Some(to_long_calm(session, load, seed / 2))
+        }
+        IdleCost::Low => Some(to_colliding(session, seed / 2)),
+        IdleCost::High if seed % CASES_PER_COSTLY_CALM_RUN == 1 => {
+            Some(to_long_calm(session, COSTLY_CALM_LOAD, seed))
+        }
+        IdleCost::High if seed % CASES_PER_COSTLY_COLLIDING_RUN == 3 => Some(to_colliding(session, seed)),
+        IdleCost::High => None,
+    }
+}
 
-    let mut json = to_json(&session, rate, Span::from_secs(seconds));
+/// Returns a long run whose latency is bounded, so that even the shortest timeout needs a cause.
+fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Scenario {
+    let mut json = to_json(session, rate, Span::from_secs(seconds));
     json["protocol"][PROTOCOL]["latency"] = json!(Latency::Bounded);
     json["network"]["latency"] = json!({ "uniform": { "min": "100us", "max": "6ms" } });
-    Some(with_calm_paths(json, seed))
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(!seed.is_multiple_of(2));
+    with_calm_paths(json, seed)
+}
+
+/// Returns a run in which steps begin together, and tasks stop midway until several more have arrived.
+pub(super) fn to_colliding(session: &Session, seed: u64) -> Scenario {
+    let (rate, step_count) = match session.idle_cost() {
+        IdleCost::Low => (COLLIDING_RATES[seed as usize % COLLIDING_RATES.len()], COLLIDING_STEPS),
+        IdleCost::High => (COLLIDING_RATES[0], COSTLY_COLLIDING_STEPS),
+    };
+    let to_span = |steps: f64| Span::from_millis((1_000.0 * steps / rate) as u64);
+
+    let mut json = to_json(session, rate, to_span(step_count));
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
+    json["protocol"][PROTOCOL]["max_lag"] = json!(to_span(STEPS_PER_LAG));
+    json["protocol"][PROTOCOL]["@rare_paths"] = json!({ "slow tasks": LAG_CHANCE });
+    Scenario { seed, ..to_scenario(&json) }
+}
+
+/// Returns a run of this length without steps and faults.
+pub(super) fn to_idle(session: &Session, length: Span) -> Scenario {
+    Scenario { settle: COSTLY_SETTLE, ..to_scenario(&to_json(session, 0.0, length)) }
+}
+
+/// Returns a run of this length, most of which is one partition, kill or pause.
+pub(super) fn to_very_long_outage(session: &Session, length: Span, seed: u64) -> Scenario {
+    let mut json = to_json(session, VERY_LONG_OUTAGE_STEPS / length.as_secs_f64(), length);
+    json["nemesis"] = json!({ "kinds": [NetworkFault::LongOutage.as_kind()] });
+    Scenario { seed, ..to_scenario(&json) }
 }
 
 fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
@@ -137,6 +191,7 @@ fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
     if Some(&interval_millis) != PACES.last() {
         faults.remove(&NetworkFault::LongOutage);
     }
+    faults.remove(&NetworkFault::LostReset);
     if outline.hosts.len() == 1 {
         faults.clear();
     }
@@ -146,6 +201,7 @@ fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
     let interval = Span::from_millis(interval_millis);
     let rate = STEPS_PER_INTERVAL / interval.as_secs_f64();
     let mut json = to_json(session, rate, Span::from_millis(INTERVALS_PER_RUN * interval_millis));
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
     if !kinds.is_empty() {
         kinds.extend(["swarm", "reactive"]);
         json["nemesis"] = json!({ "kinds": kinds, "interval": interval });

@@ -17,6 +17,7 @@ use rumormill_core::text::{format_count, printable};
 use rumormill_core::workload::Verdict;
 use rumormill_node::rng::Key;
 
+use super::endurance::{Endurance, try_outages};
 use super::machine::Machine;
 use super::refusal::Hint;
 use super::session::Session;
@@ -24,6 +25,7 @@ use super::{saved, scenarios};
 use crate::{Budget, Fault, NetworkFault, Test};
 
 const CALM_RUN_COUNT: u64 = 4;
+const COLLIDING_RUN_COUNT: u64 = 2;
 
 /// If a budget of seconds has allowed fewer runs than this, and they prove nothing, so many further cases follow.
 /// Otherwise a busy machine could fail a test.
@@ -109,7 +111,12 @@ fn check_stages(
         return Err(describe_lack(&lack));
     }
 
-    let note = describe_pass(session, search, seed, fixed_count);
+    let mut note = describe_pass(session, search, seed, fixed_count);
+    let endurance = try_outages(session, budget).map_err(|run| describe_failure(session, &run))?;
+    if endurance == Endurance::TooCostly {
+        note += "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)";
+    }
+
     let mut warnings = Vec::from_iter(check_repetition(session, &scenarios::to_stormy(session, seed))?);
     if lock(&session.first_failure).is_some() {
         return Err(describe_lost_failure(session));
@@ -121,13 +128,24 @@ fn check_stages(
 
 pub(super) fn new_search(session: &Session) -> HostSearch {
     let usual = scenarios::to_plan(session).usual;
-    HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_long_calm)
+    HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_faultless)
 }
 
 pub(super) fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
     let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
     if let Some(run) = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT) {
         return SearchEnd::Fail(Box::new(run));
+    }
+
+    let colliding_run_count = match session.idle_cost() {
+        IdleCost::Low => COLLIDING_RUN_COUNT,
+        IdleCost::High => 1,
+    };
+    for number in 0..colliding_run_count {
+        let scenario = scenarios::to_colliding(session, u64::from(cycle) * COLLIDING_RUN_COUNT + number);
+        if let Some(run) = allowance.spend(|| search.try_run(scenario)).flatten() {
+            return SearchEnd::Fail(Box::new(run));
+        }
     }
 
     search.plan(scenarios::to_plan(session));
@@ -253,14 +271,20 @@ fn describe_pass(session: &Session, search: &HostSearch, seed: u64, fixed_count:
         text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
     }
 
-    let mut untried = Vec::new();
+    // The faults that spare the same hosts are listed together.
+    let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for fault in Fault::ALL {
         let spared = outline.roles.iter().filter(|role| !role.faults.contains(&fault));
-        let names: Vec<_> = spared.map(|role| format!("`{}`", role.name)).collect();
-        if !names.is_empty() {
-            untried.push(format!("Fault::{fault:?} of {}", names.join(" or ")));
+        let names = spared.map(|role| format!("`{}`", role.name)).collect::<Vec<_>>().join(" or ");
+        match groups.iter_mut().find(|(others, _)| *others == names) {
+            Some((_, faults)) => faults.push(format!("{fault:?}")),
+            None if names.is_empty() => {}
+            None => groups.push((names, vec![format!("Fault::{fault:?}")])),
         }
     }
+
+    let mut untried: Vec<_> =
+        groups.iter().map(|(names, faults)| format!("{} of {names}", faults.join(", "))).collect();
     let of_network = NetworkFault::ALL.iter().filter(|fault| !outline.faults.contains(fault));
     untried.extend(of_network.map(|fault| format!("NetworkFault::{fault:?}")));
     if !untried.is_empty() {

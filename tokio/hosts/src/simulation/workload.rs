@@ -10,6 +10,7 @@ use rumormill_core::internal::RecoveryPlan;
 use rumormill_core::internal::hosts::HOST_WORKLOAD;
 use rumormill_core::prelude::*;
 use rumormill_core::workload::HistoryIndex;
+use rumormill_node::rng::Stream;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::judge;
@@ -26,6 +27,9 @@ const SHUFFLED_IDS: usize = 32;
 /// The ids of a run begin below this number. They seed the choices of steps, so runs must differ in them.
 /// They are also the values of registers, which some protocols keep in 16 bits.
 const FIRST_ID_BOUND: u64 = 20_000;
+
+/// The mean number of steps that begin together in a run with bursts.
+const MEAN_BURST_SIZE: u64 = 3;
 
 /// Time after which the simulator no longer waits for the response to a step.
 pub(super) const REQUEST_TIMEOUT: Span = Span::from_secs(30);
@@ -230,11 +234,39 @@ pub(super) struct Settings {
     pub(super) test: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) forbids_late_errors: bool,
+    /// Whether steps come in groups that begin at one instant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_bursts: bool,
 }
 
 impl AsRef<Load> for Settings {
     fn as_ref(&self) -> &Load {
         &self.load
+    }
+}
+
+/// Moves most operations to the time of the one before. Many also repeat its step, on any host that has that
+/// step, because most races are between two requests of one kind.
+fn form_bursts(operations: &mut [Operation<Request>], choices: &[(NodeId, &str)], rng: &mut Stream) {
+    for index in 1..operations.len() {
+        if rng.below(MEAN_BURST_SIZE) == 0 {
+            continue;
+        }
+
+        let Operation { at, node: previous_node, request: Request { step, .. }, .. } = operations[index - 1];
+        let operation = &mut operations[index];
+        operation.at = at;
+        if rng.below(3) == 0 {
+            let mut twins = choices.to_vec();
+            twins.retain(|(_, name)| *name == step);
+            // The steps of one host may take turns, so another host is preferred.
+            if twins.len() > 1 {
+                twins.retain(|(node, _)| *node != previous_node);
+            }
+            operation.node = rng.pick_one(&twins).0;
+            operation.client.0 = operation.node.0;
+            operation.request.step = step;
+        }
     }
 }
 
@@ -275,6 +307,9 @@ impl Workload for Steps {
             operation.node = node;
             operation.client.0 = node.0;
             operation.request = Request { step, id };
+        }
+        if settings.has_bursts {
+            form_bursts(&mut operations, &choices, &mut rng);
         }
         operations
     }

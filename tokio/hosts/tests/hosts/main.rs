@@ -2,11 +2,15 @@
 
 #![cfg(can_simulate)]
 
+mod clocks;
 mod costs;
+mod disk_errors;
 mod excuses;
 mod files;
 mod limits;
 mod linux;
+mod outages;
+mod races;
 mod refusals;
 mod reports;
 mod sabotage;

@@ -9,7 +9,7 @@ use std::task::{Context, Poll, Waker};
 use tokio::task::coop::{RestoreOnPending, poll_proceed};
 
 /// Maximum number of units to which a budget can be lowered.
-pub(super) const MAX_LEFT: u64 = 2;
+pub(super) const MAX_LEFT: u64 = 11;
 
 thread_local! {
     /// A unit after which [`MAX_LEFT`] were left.
