@@ -71,12 +71,16 @@ impl<'a> Unknowns<'a> {
     }
 
     /// Returns the faults and disturbances that have begun before a step has ended. The first outcome is one
-    /// of them if it may have come by chance.
+    /// of them if only chance explains it.
     fn list_causes(&self, unknown: &Unknown) -> impl Iterator<Item = Range<Time>> {
         let end = unknown.period.end;
         let faults = self.faults.iter().filter(move |fault| fault.start <= end).cloned();
-        let chance =
-            self.outcomes.first().filter(|(_, first)| first.is_by_chance).map(|(_, first)| first.period.end);
+        let is_only_by_chance = |first: &&Unknown| {
+            let follows_fault = self.faults.iter().any(|fault| fault.start <= first.period.end);
+            first.is_by_chance && !follows_fault
+        };
+        let first = self.outcomes.first().map(|(_, first)| *first);
+        let chance = first.filter(is_only_by_chance).map(|first| first.period.end);
         faults.chain(unknown.disturbed_at.into_iter().chain(chance).map(|at| at..at))
     }
 
