@@ -83,7 +83,7 @@ impl AsyncEnvelope<'_> {
 /// The place of a segment in a byte stream, from the header that `Segment` writes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct StreamPlace {
-    source_port: u64,
+    pub(crate) source_port: u64,
     pub(crate) port: u64,
     seq: u64,
 }
@@ -99,6 +99,15 @@ impl StreamPlace {
         let header = string_field(fields, "packet_header")?;
         let mut numbers = header.split(' ').map_while(|word| word.parse().ok());
         Some(StreamPlace { source_port: numbers.next()?, port: numbers.next()?, seq: numbers.next()? })
+    }
+
+    /// Like [`parse`](StreamPlace::parse), but passes over most other bodies without parsing them.
+    pub(crate) fn from_body(body: &str) -> Option<StreamPlace> {
+        if body.contains(STREAM_PREFIX) {
+            StreamPlace::parse(&serde_json::from_str(body).ok()?)
+        } else {
+            None
+        }
     }
 
     pub(crate) fn to_previous(self) -> StreamPlace {

@@ -14,6 +14,7 @@ use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
 use crate::sim::fault::Fault;
 
+pub(crate) mod connections;
 pub(crate) mod contrast;
 mod delays;
 pub(crate) mod differing;
@@ -30,6 +31,7 @@ pub(crate) mod repeats;
 pub(crate) mod requests;
 pub(crate) mod texts;
 
+use connections::Connections;
 use contrast::Contrast;
 use delays::{find_deviated, find_overtaken, find_usual_latency};
 use fatal_line::find_fatal_line;
@@ -93,6 +95,8 @@ pub struct Events<'a> {
     pub(super) change_counts: IndexMap<u64, usize>,
     pub(super) repeats: Repeats,
     pub(super) remarks: Remarks,
+    pub(super) connections: Connections,
+    pub(super) has_rust_nodes: bool,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
     /// The messages that deviations have lost, delayed or repeated.
@@ -147,6 +151,8 @@ impl<'a> Events<'a> {
             overtaken: find_overtaken(entries),
             fatal_line: None,
             change_counts: count_changes(entries),
+            connections: Connections::new(entries),
+            has_rust_nodes: timeline.has_rust_nodes(),
             repeats: Repeats::default(),
             remarks: Remarks::new(timeline),
             usual_latency: find_usual_latency(entries),

@@ -5,6 +5,7 @@ use super::choice::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, na
 use super::choice::candidates::{Candidate, Subject};
 use super::choice::grouping::{Item, envelope_at, fate_at, group, list_receivers, message};
 use super::events::Events;
+use super::events::connections::Connections;
 use super::events::contrast::Novelty;
 use super::events::indices::{Position, RequestId};
 use super::events::repeats::Series;
@@ -148,6 +149,8 @@ struct RowWriter<'a> {
     positions: IndexSet<Position>,
     /// Whether rows name the client of a request.
     names_clients: bool,
+    /// The connections that rows must tell apart.
+    connections: Connections,
     /// How the cited requests are put into words.
     wording: Option<DescribeRequest>,
     shown: Tally,
@@ -187,7 +190,11 @@ impl<'a> RowWriter<'a> {
         let mut lanes: Vec<_> = lanes.into_iter().collect();
         lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
 
+        let series = chosen.iter().flat_map(|candidate| candidate.series());
+        let members = series.flat_map(|series| events.repeats.list_members(series));
+
         RowWriter {
+            connections: events.connections.select_ambiguous(members),
             events,
             calls,
             lanes,
@@ -833,7 +840,8 @@ impl<'a> RowWriter<'a> {
         self.shown.messages += fold.count;
 
         let (Envelope { src, dst, .. }, fate) = message(events, burst[0].position);
-        let mut remarks: Vec<String> = describe_fate(fate, dst).into_iter().collect();
+        let mut remarks: Vec<String> = self.connections.describe(&fold.positions).into_iter().collect();
+        remarks.extend(describe_fate(fate, dst));
         remarks.extend(self.describe_repeats(&fold));
         remarks.extend(events.remarks.describe(fold.positions.iter().map(|at| &events.entries[*at])));
 
@@ -841,12 +849,12 @@ impl<'a> RowWriter<'a> {
         self.new_row(burst[0].position, shape, fold.to_label(events), &remarks)
     }
 
-    /// Returns what the label of a row of messages does not say: a missing value, drops, undrawn copies,
-    /// delays and repeats.
+    /// Returns what the label of a row of messages does not say: the connection, a missing value, drops,
+    /// undrawn copies, delays and repeats.
     fn remark_on_messages(&self, items: &[Item<'_>], undrawn: &[Series], fold: &Fold) -> Vec<String> {
         let events = self.events;
         let position = items[0].position;
-        let mut remarks = Vec::new();
+        let mut remarks = Vec::from_iter(self.connections.describe(&fold.positions));
         if events.withholds_value(position)
             && fold.positions.iter().all(|member| events.lacks_values(*member))
         {

@@ -24,6 +24,8 @@ use disks::list_disk_steps;
 
 /// This many faults are shown before anything else.
 const FIRST_FAULTS: usize = 4;
+/// The last warnings of this many kinds are shown.
+const MAX_WARNINGS: usize = 3;
 /// A run with at most this many requests can show them all.
 const SMALL_RUN: usize = 8;
 /// Only this many events are searched for what happens during a stall, and this many reads for a value.
@@ -57,6 +59,7 @@ pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [C
         in_turns([
             in_turns(first_faults.iter().map(|fault| list_disk_steps(&rules, fault))),
             rules.at_positions(&events.fatal_line),
+            rules.last_warnings(),
             rules.new_kinds(is_line),
             rules.new_kinds(is_use_of_resource),
             [absence.clone(), rules.causes(&ranking.causes)].concat(),
@@ -367,6 +370,19 @@ impl<'a> Rules<'a> {
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
         carriers.sort_by_key(|candidate| self.novelty(candidate).is_none());
         self.vary(carriers)
+    }
+
+    /// Returns the last warnings and errors that Rust nodes have logged, one of each kind.
+    /// Servers log so many harmless ones that only a passing run can tell which of theirs matter.
+    fn last_warnings(&self) -> List<'a> {
+        if !self.events.has_rust_nodes {
+            return Vec::new();
+        }
+
+        let lines = self.all.iter().rev().filter(|candidate| is_line(candidate));
+        let warnings = lines.filter(|line| is_loud(&self.entry(line).body)).collect();
+        let kinds = group_by(warnings, |line| self.events.texts.at(line.position).template);
+        kinds.iter().take(MAX_WARNINGS).map(|kind| kind[0]).collect()
     }
 
     /// Returns the log lines since the first disturbance whose kind is rare, the rarest kind first.

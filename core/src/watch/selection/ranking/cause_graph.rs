@@ -149,9 +149,7 @@ impl CauseGraph {
         for (index, step) in (0..).map(StepId).zip(&mut self.steps) {
             if let Some(entry) = step.input.map(|input| &events.entries[input])
                 && let Event::Message(envelope, Fate::Delivered) = entry.event
-                && entry.body.contains("\"stream:")
-                && let Some(place) =
-                    StreamPlace::parse(&serde_json::from_str(&entry.body).unwrap_or_default())
+                && let Some(place) = StreamPlace::from_body(&entry.body)
             {
                 for other in [place.to_previous(), place.to_next()] {
                     step.adjacent.extend(arrivals.get(&(envelope.src, envelope.dst, other)));
