@@ -113,6 +113,7 @@ pub use crate::sim::reactive::steering::{Steering, count_restarts};
 pub use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
 pub use crate::sim::script::AnchoredFault;
 pub use crate::sim::script::driver::{Driver, FiredFault, SharedDriver, lock_driver};
+pub use crate::watch::capture::{Capture, CaptureFile};
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
 pub use crate::watch::selection::events::MIN_HANG;
@@ -165,7 +166,7 @@ pub mod hosts {
     pub use crate::run::testing::strategy::hosts::{
         Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };
-    pub use crate::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
+    pub use crate::scenario::hosts::{HOST_PROTOCOL, HOST_WORKLOAD, to_host_folder, to_host_ip};
     pub use crate::workload::citation::cite_sources;
 }
 

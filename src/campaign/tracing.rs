@@ -19,7 +19,7 @@ use crate::run::{Protocol, Summary, run_with_stories};
 use crate::scenario::Scenario;
 use crate::sim::{Digest, MultiObserver, Observer};
 use crate::watch::recording::{Recorder, Recording};
-use crate::watch::trace::{FORMAT, Header, Tracer};
+use crate::watch::trace::Tracer;
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
@@ -98,7 +98,7 @@ pub(crate) fn run_with_requests(
     let is_traced = draft.is_some();
     let may_be_repeated = requests.is_some() && first.is_none() && page_window.is_none();
     let work = move |lines| {
-        let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
+        let mut tracer = is_traced.then(|| Tracer::for_scenario(lines, &scenario));
         let mut recorder = page_window.map(new_recorder);
 
         // Repeating a run of an external program takes long.
@@ -271,7 +271,7 @@ pub(crate) type FileTracer = Tracer<BufWriter<Draft>>;
 /// Starts a trace at `path`, if one is given.
 pub(crate) fn begin_trace(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
     let draft = path.map(open_draft).transpose()?;
-    Ok(draft.map(|draft| Tracer::new(BufWriter::with_capacity(1 << 16, draft), &to_header(scenario))))
+    Ok(draft.map(|draft| Tracer::for_scenario(BufWriter::with_capacity(1 << 16, draft), scenario)))
 }
 
 /// Ends a trace that [`begin_trace`] started, with the result of the run if there is one.
@@ -294,21 +294,6 @@ pub(crate) const STDOUT: &str = "-";
 fn open_draft(path: &Path) -> Result<Draft, Failure> {
     let file = if path == Path::new(STDOUT) { Path::new("/dev/stdout") } else { path };
     Draft::create(file).map_err(|error| write_failure(path, &error))
-}
-
-fn to_header(scenario: &Scenario) -> Header<'_> {
-    Header {
-        trace: FORMAT,
-        version: env!("CARGO_PKG_VERSION"),
-        scenario: &scenario.name,
-        seed: scenario.seed,
-        nodes: scenario.nodes,
-        absent: &scenario.absent,
-        topology: scenario.topology,
-        topology_seed: scenario.graph_seed(),
-        value_sizes: scenario.value_sizes(),
-        protocol: scenario.protocol_or_program(),
-    }
 }
 
 fn write_failure(path: &Path, error: &io::Error) -> Failure {

@@ -41,6 +41,5 @@ pub(super) fn find_set(text: &str, scenario: &Scenario) -> Result<NodeSet, Failu
 
 /// Parses the id of a node in a trace.
 pub(super) fn find_in_trace(text: &str) -> Result<NodeId, Failure> {
-    text.parse()
-        .map_err(|_| Failure::usage(format!("--node {text}: a trace has no names; write an id, such as n3")))
+    text.parse().map_err(|_| Failure::usage(format!("--node {text}: for a trace, write an id, such as n3")))
 }

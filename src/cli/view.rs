@@ -2,8 +2,11 @@
 //! another program.
 
 use std::fs::File;
-use std::io::{BufWriter, Write};
+use std::io::{BufWriter, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
+
+use rumormill_core::internal::hosts::HOST_PROTOCOL;
+use rumormill_core::internal::{Capture, CaptureFile, NodeLabels};
 
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;
@@ -21,7 +24,7 @@ use crate::base::text::file_names::to_path;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
-use crate::campaign::difference::{is_trace_file, open_text};
+use crate::campaign::difference::{is_trace_file, open_text, read_first_line};
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::interrupt::{Interrupt, WorkerOutput};
 use crate::packets::new_recorder;
@@ -32,8 +35,11 @@ use crate::report::{Report, ReportSummary};
 use crate::run::QuietPanics;
 use crate::watch::export::{ExportError, Exporter, Format, Part};
 use crate::watch::recording::label;
-use crate::watch::trace_reader::{TraceReader, replay_trace};
+use crate::watch::trace_reader::{TraceReader, header, replay_trace};
 use crate::watch::transcript::Window;
+
+/// Maximum size of an exported capture, in megabytes. Its packets are sorted in memory.
+const MAX_CAPTURE_MEGABYTES: usize = 500;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -81,8 +87,8 @@ pub(super) struct Args {
     /// within this time, such as 400ms.
     #[arg(long, value_name = "LENGTH", help_heading = super::OUTPUT)]
     within: Option<Span>,
-    /// Export the events in a format for other programs: csv, mermaid (a sequence diagram for Markdown) or
-    /// perfetto (for ui.perfetto.dev). They go to stdout, unless --out names a file.
+    /// Export the events in a format for other programs: csv, mermaid (a sequence diagram for Markdown),
+    /// perfetto (for ui.perfetto.dev) or pcapng (packets for Wireshark). They go to stdout, unless --out names a file.
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "svg", help_heading = super::OUTPUT)]
     format: Option<FormatName>,
     /// With --format: export only events of this node, such as n3 or web.
@@ -98,6 +104,8 @@ enum FormatName {
     Mermaid,
     /// A trace for ui.perfetto.dev and chrome://tracing.
     Perfetto,
+    /// The packets of hosts, byte streams and programs, for Wireshark.
+    Pcapng,
 }
 
 pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
@@ -251,10 +259,15 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
     check_conflicts(&[("the input", file.to_owned())], &[("--out", args.out.as_deref())])?;
     let value = args.value.as_deref().map(Value::parse).transpose();
     let value = value.map_err(|error| Failure::usage(format!("--value: {error}")))?;
+    // A capture has no `Format`, because it cannot be written event by event.
     let format = match format {
-        FormatName::Csv => Format::Csv,
-        FormatName::Mermaid => Format::Mermaid,
-        FormatName::Perfetto => Format::Perfetto,
+        FormatName::Csv => Some(Format::Csv),
+        FormatName::Mermaid => Some(Format::Mermaid),
+        FormatName::Perfetto => Some(Format::Perfetto),
+        FormatName::Pcapng if args.out.is_none() && std::io::stdout().is_terminal() => {
+            return Err(Failure::usage("--format pcapng is binary; add --out FILE".to_owned()));
+        }
+        FormatName::Pcapng => None,
     };
 
     let protocols = if is_trace_file(file)? {
@@ -279,9 +292,10 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
     let mut draft = draft.transpose()?;
     let writer = draft.as_mut().map_or(&mut *out as &mut dyn Write, |draft| draft);
 
-    match loaded {
-        Some(loaded) => export_run(args, &loaded, format, filter, writer)?,
-        None => {
+    match (format, loaded) {
+        (None, loaded) => export_packets(args, loaded.as_ref(), filter.window, writer)?,
+        (Some(format), Some(loaded)) => export_run(args, &loaded, format, filter, writer)?,
+        (Some(format), None) => {
             let trace =
                 File::open(file).and_then(utf8_reader).map_err(|error| Failure::io(&args.input, &error))?;
             let mut exporter = Exporter::new(BufWriter::with_capacity(1 << 16, writer), format, filter);
@@ -318,6 +332,50 @@ fn export_run(
     result.ok_or_else(|| interrupt.to_failure(""))?.map_err(|error| export_failure(args, &error))
 }
 
+/// Exports the packets of a scenario, or else of the trace that is the input.
+fn export_packets(
+    args: &Args,
+    loaded: Option<&LoadedScenario<'_>>,
+    window: Window,
+    writer: &mut dyn Write,
+) -> Result<(), Failure> {
+    note_unused(&[("--value", args.value.is_some())], "a capture has whole connections");
+    let capture = match loaded {
+        Some(loaded) => {
+            let protocol = loaded.protocol();
+            let scenario = loaded.scenario.clone();
+            let interrupt = Interrupt::install()?;
+            let _quiet = QuietPanics::begin();
+            let capture = interrupt.run_interruptible(move || {
+                let mut capture = Capture::new(&scenario.names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
+                protocol.run(&scenario, None, Some(&mut capture));
+                capture
+            })?;
+            capture.ok_or_else(|| interrupt.to_failure(""))?
+        }
+        None => {
+            let path = &to_path(&args.input);
+            let names = header(&read_first_line(path)?).map(|header| header.list_names()).unwrap_or_default();
+            let mut capture = Capture::new(&names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
+            replay_trace(open_text(path)?, &mut capture)
+                .map_err(|error| Failure::bad_scenario(format!("{}: {error}", args.input)))?;
+            capture
+        }
+    };
+
+    let text = match capture.finish() {
+        Some(CaptureFile { bytes, is_cut: false }) => {
+            return writer.write_all(&bytes).map_err(|error| export_failure(args, &ExportError::Io(error)));
+        }
+        Some(_) => format!(
+            "its packets exceed {MAX_CAPTURE_MEGABYTES} MB; select fewer with --from, --until or --node"
+        ),
+        None => "there is no packet to export; only hosts, byte streams and programs with sockets send any"
+            .to_owned(),
+    };
+    Err(Failure::usage(format!("{}: {text}", args.input)))
+}
+
 /// The reason why options that run a scenario do not apply to a trace.
 const TRACE_IS_SHOWN: &str = "a trace is shown as it is";
 
@@ -342,6 +400,9 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     }
 
     args.note_unused_run_options(TRACE_IS_SHOWN);
+    // The messages and logs of hosts have their names, and never their ids.
+    let of_hosts = header(&read_first_line(trace)?).ok().filter(|header| header.protocol == HOST_PROTOCOL);
+    let _names = of_hosts.map(|header| NodeLabels::show(header.list_names()));
     let file = open_text(trace)?;
     let mut recorder = new_recorder(args.window());
     let invalid = |text: String| Failure::bad_scenario(format!("{path}: {text}"));

@@ -24,6 +24,8 @@ mod bridge;
 mod broken_clusters;
 mod budgets;
 mod by_hand;
+#[cfg(unix)]
+mod captures;
 mod channel;
 mod cli;
 mod convergence;

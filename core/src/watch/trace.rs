@@ -13,6 +13,7 @@ use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::base::value::ValueSizes;
 use crate::node::wire::{Payload, SendFailure, value_bytes};
+use crate::scenario::Scenario;
 use crate::sim::{Cause, ENGINE, Envelope, Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -46,6 +47,9 @@ pub(crate) const CHECKS: &str = "check";
 /// The `kind` of the last line, which has the result of the run.
 pub const RESULT: &str = "result";
 
+/// Maximum length of all names in a header, in bytes. Readers recognise a trace only by a short first line.
+const MAX_NAMES_BYTES: usize = 8 << 10;
+
 /// The first line of a trace: which run it records.
 #[derive(Clone, Debug, Serialize)]
 pub struct Header<'a> {
@@ -75,12 +79,14 @@ pub struct Header<'a> {
     pub protocol: &'a str,
 }
 
-/// The serialized header: the fields of [`Header`] and the engine version.
+/// The serialized header: the fields of [`Header`], the engine version, and the names of the nodes.
 #[derive(Serialize)]
 struct HeaderLine<'a> {
     #[serde(flatten)]
     header: &'a Header<'a>,
     engine: u32,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    names: &'a [String],
 }
 
 /// An observer that writes a trace.
@@ -101,7 +107,30 @@ pub struct Tracer<W: Write> {
 impl<W: Write> Tracer<W> {
     /// Creates a trace and writes its header.
     pub fn new(out: W, header: &Header<'_>) -> Tracer<W> {
-        let header_line = HeaderLine { header, engine: ENGINE };
+        Tracer::with_names(out, header, &[])
+    }
+
+    /// Creates the trace of a run of this scenario, and writes its header.
+    #[doc(hidden)]
+    pub fn for_scenario(out: W, scenario: &Scenario) -> Tracer<W> {
+        let header = Header {
+            trace: FORMAT,
+            version: env!("CARGO_PKG_VERSION"),
+            scenario: &scenario.name,
+            seed: scenario.seed,
+            nodes: scenario.nodes,
+            absent: &scenario.absent,
+            topology: scenario.topology,
+            topology_seed: scenario.graph_seed(),
+            value_sizes: scenario.value_sizes(),
+            protocol: scenario.protocol_or_program(),
+        };
+        let has_room = scenario.names.iter().map(String::len).sum::<usize>() <= MAX_NAMES_BYTES;
+        Tracer::with_names(out, &header, if has_room { &scenario.names } else { &[] })
+    }
+
+    fn with_names(out: W, header: &Header<'_>, names: &[String]) -> Tracer<W> {
+        let header_line = HeaderLine { header, engine: ENGINE, names };
         let mut tracer = Tracer {
             out,
             line: serde_json::to_vec(&header_line).expect("a header can be written as JSON"),

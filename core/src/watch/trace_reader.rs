@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::trace::{FORMAT, RESULT};
 use crate::base::id::{MAX_NODES, Members, NodeSet};
-use crate::base::text::format_count;
+use crate::base::text::{format_count, printable};
 use crate::base::topology::Topology;
 use crate::sim::Observer;
 
@@ -46,6 +46,8 @@ pub struct Header {
     pub topology_seed: Option<u64>,
     /// The name of the protocol.
     pub protocol: String,
+    #[serde(default)]
+    names: Vec<String>,
 }
 
 impl Header {
@@ -53,6 +55,12 @@ impl Header {
     pub fn engine(&self) -> u32 {
         // In older traces that lack the field, the engine version equals the format version.
         self.engine.unwrap_or(self.trace)
+    }
+
+    /// Returns the names of n0, n1 and so on, if they have any. They are safe to print.
+    #[doc(hidden)]
+    pub fn list_names(&self) -> Vec<String> {
+        self.names.iter().map(|name| printable(name)).collect()
     }
 
     /// Returns the nodes of the run.

@@ -252,7 +252,7 @@ fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>, body: Stri
 }
 
 /// Returns a timestamp in seconds with six decimals.
-fn format_time(time: Time) -> String {
+pub(super) fn format_time(time: Time) -> String {
     let secs = time.as_nanos() / 1_000_000_000;
     let micros = time.as_nanos() / 1_000 % 1_000_000;
     format!("{secs}.{micros:06}s")

@@ -1,11 +1,11 @@
 //! The names of tests, hosts and steps, and the address that follows from the name of a host.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Mutex;
 
 use rumormill_core::base::thread_pool::lock;
-use rumormill_node::hash::stable_hash;
+pub(crate) use rumormill_core::internal::hosts::to_host_ip as to_ip;
 
 /// Returns the address for a text such as `"db:5432"`, for code that takes no names.
 ///
@@ -25,17 +25,6 @@ pub fn address(host_and_port: &str) -> SocketAddr {
         panic!("{host_and_port:?} is not a host with a port; write it like \"db:5432\"")
     };
     SocketAddr::new(to_ip(host), port)
-}
-
-/// Returns the address that a host of this name has, if there is one. As in DNS, case does not matter.
-pub(crate) fn to_ip(name: &str) -> IpAddr {
-    let name = name.trim_end_matches('.').to_ascii_lowercase();
-    if name == "localhost" {
-        return Ipv4Addr::LOCALHOST.into();
-    }
-
-    let [first, second, third, ..] = stable_hash(&name).to_be_bytes();
-    Ipv4Addr::new(10, first, second, 1 + third % 254).into()
 }
 
 /// Asserts that a name can be that of a folder, and can stand in a URL.
