@@ -48,7 +48,7 @@ fn the_pages_show_its_failure() {
     command.args(["--exact", "front_pages::the_pages_show_its_failure", "--nocapture"]);
     command.current_dir(workspace.path(".")).env(RUNS_EXAMPLE, "1").env("PROPTEST_RNG_SEED", "1");
     let message = CommandOutput::new(command.output().unwrap()).stderr;
-    let (start, end) = message.find("FAIL  ").zip(message.find("\n  saved ")).expect(&message);
+    let (start, end) = message.find("FAIL  ").zip(message.find("\n  events ")).expect(&message);
 
     for (path, prefix) in PAGES {
         let page = read(path);

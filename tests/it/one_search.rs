@@ -190,7 +190,13 @@ fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
     assert_says(&retest("failures"), 0, &["1 passed"]);
     assert_says(&retest("failure"), 101, &["nothing is tested"]);
 
-    assert_says(&search(Value::Null), 101, &["FAIL", "saved"]);
+    assert_says(&search(Value::Null), 101, &["FAIL", "saved", "assert_all_fixed::<Gossip>(\"failures\")"]);
+    let without_program = retest("failures");
+    assert_says(&without_program, 101, &["FAIL", "events", "rumormill view "]);
+    assert!(!without_program.contains("cargo run"), "{without_program:?}");
+
+    std::fs::create_dir(workspace.path("src")).unwrap();
+    std::fs::write(workspace.path("src/main.rs"), "fn main() { rumormill::cli::main(protocols()) }").unwrap();
     assert_says(&retest("failures"), 101, &["FAIL", "cargo run -- regress"]);
 
     let path = std::fs::read_dir(workspace.path("failures")).unwrap().next().unwrap().unwrap().path();

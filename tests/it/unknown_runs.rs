@@ -92,7 +92,7 @@ fn single_runs_and_seeds_quote_the_node_too() {
     }
 
     let message = catch_message(|| assert_seeds_pass::<Connecting>(&scenario(NEVER_SERVES), 0..2));
-    assert_has(&message, &[QUOTES[0], "certificate", "cargo run -- replay"]);
+    assert_has(&message, &[QUOTES[0], "certificate", "rumormill view "]);
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn a_property_test_with_walks_draws_again_if_faults_leave_no_verdict() {
 #[test]
 fn even_one_case_fails_for_a_node_that_never_serves() {
     let message = test_property(&storms::<Connecting>(&scenario(NEVER_SERVES)).with_walks(), 1).unwrap();
-    assert_has(&message, &["no run had a verdict", QUOTES[0], "certificate", "cargo run -- replay"]);
+    assert_has(&message, &["no run had a verdict", QUOTES[0], "certificate", "rumormill view "]);
 }
 
 #[test]

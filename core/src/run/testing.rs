@@ -10,3 +10,4 @@ pub(crate) mod saved_failures;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;
 pub(crate) mod test_failure;
+mod whole_run;

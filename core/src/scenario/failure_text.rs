@@ -75,8 +75,9 @@ impl ScenarioText {
 
     /// Like [`save`](ScenarioText::save), in another folder.
     pub(crate) fn save_in(&self, folder: &str, commands: &[Command]) -> String {
-        match self.write(folder) {
-            Ok(path) => format_commands("saved", &path, commands),
+        let path = self.to_path(folder);
+        match write_at_once(&path, self.json.as_bytes()) {
+            Ok(()) => format_commands("saved", &path, commands),
             Err(error) => format!("  The scenario cannot be saved in {folder}/: {error}\n"),
         }
     }
@@ -87,35 +88,46 @@ impl ScenarioText {
         rows + "  rerun   run this test again: it begins with its saved failures\n"
     }
 
-    /// Writes the scenario to `FOLDER/NAME.json`, and returns the path of the file.
-    fn write(&self, folder: &str) -> std::io::Result<PathBuf> {
-        static DRAFT_COUNT: AtomicU64 = AtomicU64::new(0);
-        let folder = Path::new(folder);
-        std::fs::create_dir_all(folder)?;
-
-        // Another test may be reading the folder, and must not see half a file.
-        let number = DRAFT_COUNT.fetch_add(1, Ordering::Relaxed);
-        let draft = folder.join(format!(".{}-{}-{number}", self.name, std::process::id()));
-        let path = folder.join(format!("{}.json", self.name));
-        std::fs::write(&draft, &self.json)?;
-        std::fs::rename(&draft, &path)?;
-        Ok(path)
+    /// Returns the path of the scenario's file in a folder.
+    pub(crate) fn to_path(&self, folder: &str) -> PathBuf {
+        Path::new(folder).join(format!("{}.json", self.name))
     }
 }
 
-/// Returns a row with the path of a file, and one for each of the commands that take it.
-///
-/// The path is absolute, because Cargo runs a test in the folder of its package, which may not be the user's
-/// working directory.
-pub(crate) fn format_commands(label: &str, path: &Path, commands: &[Command]) -> String {
-    let path = shell_word(&std::path::absolute(path).as_deref().unwrap_or(path).to_string_lossy());
-    let mut rows = format!("  {label:<6}  {path}\n");
-    if commands.is_empty() {
-        return rows;
-    }
+/// Creates a file with its folder. Another test may be reading that folder, and never sees half a file.
+pub(crate) fn write_at_once(path: &Path, content: &[u8]) -> std::io::Result<()> {
+    static DRAFT_COUNT: AtomicU64 = AtomicU64::new(0);
+    let number = DRAFT_COUNT.fetch_add(1, Ordering::Relaxed);
+    let draft = path.with_file_name(format!(".draft-{}-{number}", std::process::id()));
 
-    for Command { label, name } in commands {
-        rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
+    std::fs::create_dir_all(path.parent().unwrap_or(path))?;
+    let result = std::fs::write(&draft, content).and_then(|()| std::fs::rename(&draft, path));
+    if result.is_err() {
+        _ = std::fs::remove_file(&draft);
     }
-    rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
+    result
+}
+
+/// Returns a path as a word for the shell. It is absolute, because Cargo runs a test in the folder of its
+/// package, which may not be the user's working directory.
+pub(crate) fn format_path(path: &Path) -> String {
+    shell_word(&std::path::absolute(path).as_deref().unwrap_or(path).to_string_lossy())
+}
+
+/// Returns a row with the path of a file, and one for each of the commands that take it, if the package has
+/// them.
+pub(crate) fn format_commands(label: &str, path: &Path, commands: &[Command]) -> String {
+    let path = format_path(path);
+    let mut rows = format!("  {label:<6}  {path}\n");
+    if !commands.is_empty() && has_commands() {
+        for Command { label, name } in commands {
+            rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
+        }
+    }
+    rows
+}
+
+/// Returns whether the program of the tested package calls `rumormill::cli::main`.
+fn has_commands() -> bool {
+    std::fs::read_to_string("src/main.rs").is_ok_and(|source| source.contains("cli::main"))
 }

@@ -5,6 +5,8 @@
 
 use std::io::{self, Write};
 
+use rumormill_node::internal::tcp::Packet;
+
 use crate::base::id::NodeId;
 use crate::base::json_difference::Extent;
 use crate::base::text::{printable, truncate_chars};
@@ -13,6 +15,7 @@ use crate::node::inspection::InspectedState;
 use crate::node::wire::Payload;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
+use crate::watch::capture::bodies::read_packet;
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
     payload_type, split_losses,
@@ -61,6 +64,7 @@ pub struct Transcript<W: Write> {
     is_in_kill: bool,
     packets: Option<Box<dyn PacketReader>>,
     states: LastStates,
+    shows_bytes: bool,
 }
 
 impl<W: Write> Transcript<W> {
@@ -76,6 +80,7 @@ impl<W: Write> Transcript<W> {
             is_in_kill: false,
             packets: None,
             states: LastStates::default(),
+            shows_bytes: false,
         }
     }
 
@@ -90,6 +95,11 @@ impl<W: Write> Transcript<W> {
     pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Transcript<W> {
         self.packets = Some(new_reader());
         self
+    }
+
+    /// Shows each packet with its ports and all its bytes.
+    pub(crate) fn with_bytes_of_packets(self) -> Transcript<W> {
+        Transcript { shows_bytes: true, ..self }
     }
 
     /// Shows states and their differences to this extent.
@@ -120,6 +130,13 @@ impl<W: Write> Transcript<W> {
     /// Describes a payload for the last column. `messages` has the requests or responses that the packet
     /// reader found in the payload, if any. They are shown in place of the payload's fields.
     fn describe_body(&self, body: &dyn Payload, messages: Option<String>) -> String {
+        if self.shows_bytes
+            && let Some(Packet { from, to, data, .. }) = read_packet(body)
+        {
+            let data = if data.is_empty() { String::new() } else { format!(" \"{}\"", data.escape_ascii()) };
+            return format!("{} {}>{}{data}", payload_type(body), from.port(), to.port());
+        }
+
         let extent = self.states.extent;
         match messages {
             Some(text) => {

@@ -42,7 +42,7 @@ fn printed_scenario(message: &str) -> String {
 #[test]
 fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     let message = failure_of_property::<KEEPS_REMOVALS_TO_ITSELF>(passes);
-    let explanation = between(&message, "a storm.\n\n", "\n  saved");
+    let explanation = between(&message, "a storm.\n\n", "\n  events");
     expect_test::expect![[r#"
         FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
 
@@ -160,17 +160,18 @@ fn an_exploration_prints_a_test_that_fails_until_the_fix() {
 #[cfg(unix)]
 #[test]
 #[ignore = "slow without the optimiser"]
-fn the_printed_command_fails_until_the_fix() {
+fn the_saved_file_fails_until_the_fix_and_the_trace_has_a_page() {
     let storm = include_str!("../../../scenarios/lossy-without-repair.json");
     let message = failure_of(|| assert_seeds_pass::<Gossip>(storm, 0..10));
-    let (command, path) = between(&message, "rerun   cargo run -- ", "\n").split_once(' ').unwrap();
+    let path = between(&message, "  saved   ", "\n");
     let exit_code = |path: &std::ffi::OsStr| {
-        fixed_command(support::program()).arg(command).arg(path).output().unwrap().status.code()
+        fixed_command(support::program()).arg("regress").arg(path).output().unwrap().status.code()
     };
     assert_eq!(exit_code(path.trim_matches('\'').as_ref()), Some(1), "{message}");
 
-    let view = between(&message, "see it  cargo run -- ", "\n");
-    assert_eq!(support::Workspace::new().shell(&format!("$RUMORMILL {view}")).code, 0, "{view}");
+    let view = between(&message, "trace   rumormill ", "\n");
+    let output = support::Workspace::new().shell(&format!("$RUMORMILL {view}"));
+    assert!(output.code == 0 && output.contains("FAIL"), "{output:?}");
     let folder = tempfile::tempdir().unwrap();
     let fixed = folder.path().join("fixed.json");
     let scenario = printed_scenario(&message);

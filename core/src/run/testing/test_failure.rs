@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use super::whole_run::write_whole_run;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::Node;
@@ -21,7 +22,7 @@ use crate::run::search::quotes::RunQuotes;
 use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::{REGRESS, REPLAY, ScenarioText, VIEW};
+use crate::scenario::failure_text::{FOLDER, REGRESS, REPLAY, ScenarioText, VIEW};
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
@@ -35,7 +36,7 @@ const MAX_PROBLEM_CHARS: usize = 600;
 pub(crate) struct FailureMessage {
     /// What went wrong.
     pub(super) explanation: String,
-    /// The rows with the saved file and its commands.
+    /// The rows with the files and their commands.
     pub(super) commands: String,
     /// The source of a test that repeats the run.
     pub(super) test: Option<String>,
@@ -66,9 +67,11 @@ pub(crate) fn describe_failure(
 ) -> FailureMessage {
     let _quiet = QuietThread::begin();
     let finding = Finding::new(protocol, original, smallest, summary, &FoundRun::default());
+    let retest =
+        format!("  retest  rumormill::run::assert_all_fixed::<{node_type}>({FOLDER:?}), in a test\n");
     let message = FailureMessage {
-        commands: save_file(&finding.file),
-        explanation: explain(protocol, smallest, summary),
+        commands: write_whole_run(protocol, smallest) + &save_file(&finding.file) + &retest,
+        explanation: explain_without_files(protocol, smallest, summary),
         test: Some(to_text(&finding.file).regression_test(node_type)),
     };
 
@@ -86,18 +89,23 @@ pub(super) fn to_text(file: &ScenarioFile) -> ScenarioText {
 }
 
 /// Returns the message for a run without a verdict, and saves its scenario.
-/// The message has the reason, what the nodes say in the run, and the command that shows it.
+/// The message has the reason, what the nodes say in the run, and the files that show it.
 pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> String {
     let _quiet = QuietThread::begin();
     let mut text = describe_verdict(scenario, &protocol.run_without_digest(scenario)) + "\n\n";
     for (label, row) in RunQuotes::collect(protocol, scenario).to_rows() {
         text += &format!("  {label:<9}  {row}\n");
     }
+    text += &write_whole_run(protocol, scenario);
     text + &ScenarioText::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY])
 }
 
-/// Returns the verdict of a run with a sentence, its diagram, and rows of advice.
+/// Returns the verdict of a run with a sentence, its diagram, rows of advice, and the files of the whole run.
 pub(crate) fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
+    explain_without_files(protocol, scenario, summary) + &write_whole_run(protocol, scenario)
+}
+
+fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     let _names = show_role_names(protocol, scenario);
     let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));

@@ -1,0 +1,189 @@
+//! The files that show all of a run for which a test fails: a transcript, a trace, and a capture of its
+//! packets. They are in Cargo's target folder, so that nobody commits them.
+
+use std::cell::RefCell;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use rumormill_node::internal::NodeLabels;
+use serde_json::json;
+
+use super::test_failure::describe_verdict;
+use crate::base::hash::hash_of;
+use crate::base::id::NodeId;
+use crate::base::text::printable;
+use crate::base::time::Time;
+use crate::node::inspection::InspectedState;
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::role_names::show_role_names;
+use crate::scenario::Scenario;
+use crate::scenario::failure_text::{format_path, write_at_once};
+use crate::sim::{MultiObserver, Observer, TraceEvent};
+use crate::watch::capture::{Capture, CaptureFile};
+use crate::watch::trace::Tracer;
+use crate::watch::transcript::{Transcript, Window};
+
+/// Maximum size of each file, in megabytes. A longer run is cut.
+const MAX_FILE_MEGABYTES: usize = 20;
+const MAX_FILE_BYTES: usize = MAX_FILE_MEGABYTES * 1_000_000;
+
+/// Maximum number of characters that the name of a file takes from that of its scenario.
+const MAX_NAME_CHARS: usize = 40;
+
+/// Maximum number of problems in the last line of a trace.
+const MAX_PROBLEMS: usize = 10;
+
+/// Repeats a run, writes its files, and returns the rows of a report that name them.
+pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> String {
+    let _quiet = QuietThread::begin();
+    let _names = show_role_names(protocol, scenario);
+    let text = Lines::default();
+    let trace = Lines::default();
+    let mut transcript =
+        Transcript::new(&text, Window::ALL).with_names(&scenario.names).with_bytes_of_packets();
+    let mut tracer = Tracer::for_scenario(&trace, scenario);
+    let mut capture = Capture::new(&scenario.names, Window::ALL, MAX_FILE_BYTES);
+
+    let mut text_observer = UntilFull(&mut transcript, &text);
+    let mut trace_observer = UntilFull(&mut tracer, &trace);
+    let mut observers = MultiObserver(vec![&mut text_observer, &mut trace_observer, &mut capture]);
+    let summary = protocol.run(scenario, None, Some(&mut observers));
+
+    // The last line of a trace has the verdict, even if events before it are missing.
+    let mut trace = trace.take();
+    tracer.result(summary.ended, &to_result(scenario, &summary));
+    let result = tracer.finish().map(|lines| lines.0.take()).unwrap_or_default();
+    trace.cut_to(MAX_FILE_BYTES.saturating_sub(result.len()));
+    trace.bytes.extend(result);
+
+    let hash = hash_of(&(scenario.to_concise_json(), summary.fingerprint(scenario))) as u32;
+    let path = to_run_path(&scenario.name, &format!("{hash:08x}"));
+    let mut rows = text.take().write("events", "", &path.with_extension("txt"));
+    rows += &trace.write("trace", "rumormill view ", &path.with_extension("jsonl"));
+    if let Some(CaptureFile { bytes, is_cut }) = capture.finish() {
+        rows += &RunFile { bytes, is_cut }.write("pcap", "wireshark ", &path.with_extension("pcapng"));
+    }
+    rows
+}
+
+/// Returns the path, without an extension, for the files of one run of a scenario.
+pub(super) fn to_run_path(scenario_name: &str, run_name: &str) -> PathBuf {
+    let name: String = scenario_name.chars().take(MAX_NAME_CHARS).collect();
+    let name = format!("{name}-{run_name}").replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
+    find_target_folder().join("rumormill").join(name)
+}
+
+/// Returns the folder in which Cargo has built this program. Cargo marks it with at least one of two files.
+fn find_target_folder() -> PathBuf {
+    let program = std::env::current_exe().unwrap_or_default();
+    let marks = ["CACHEDIR.TAG", ".rustc_info.json"];
+    let marked = program.ancestors().find(|folder| marks.iter().any(|mark| folder.join(mark).exists()));
+    marked.unwrap_or(Path::new("target")).to_owned()
+}
+
+/// Returns the `result` of a trace, with as much as `view` needs to show the verdict and its evidence.
+fn to_result(scenario: &Scenario, summary: &Summary) -> String {
+    let verdict = describe_verdict(scenario, summary);
+    let _ids = NodeLabels::show(Vec::new());
+    let mut problems = Vec::new();
+    for problem in summary.problems.iter().take(MAX_PROBLEMS) {
+        let value = problem.value.as_ref().map(|value| value.text());
+        let evidence = summary.evidence_of(problem);
+        problems.push(
+            json!({ "text": problem.text, "kind": problem.kind, "value": value, "evidence": evidence }),
+        );
+    }
+
+    let result = json!({
+        "scenario": scenario.name,
+        "subject": format!("a run of a test, seed {}", scenario.seed),
+        "verdict": summary.verdict,
+        "expected": "",
+        "verdicts": summary.problems.first().map_or("", |problem| &problem.text),
+        "problems": problems,
+        "stories": [],
+        "unmet": [],
+        "warnings": summary.warnings,
+        "text": verdict,
+        "figures": [],
+        "digest": summary.digest.to_string(),
+    });
+    result.to_string()
+}
+
+struct RunFile {
+    bytes: Vec<u8>,
+    /// Whether the end of the run is missing.
+    is_cut: bool,
+}
+
+impl RunFile {
+    /// Keeps only the whole lines that fit into `max_bytes`.
+    fn cut_to(&mut self, max_bytes: usize) {
+        if self.bytes.len() > max_bytes {
+            let last_break = self.bytes[..max_bytes].iter().rposition(|byte| *byte == b'\n');
+            self.bytes.truncate(last_break.map_or(0, |position| position + 1));
+            self.is_cut = true;
+        }
+    }
+
+    /// Writes the file, and returns its row. `command` opens it.
+    fn write(&self, label: &str, command: &str, path: &Path) -> String {
+        let name = format_path(path);
+        let text = match write_at_once(path, &self.bytes) {
+            Ok(()) if self.is_cut => format!("{command}{name}  (only the first {MAX_FILE_MEGABYTES} MB)"),
+            Ok(()) => format!("{command}{name}"),
+            Err(error) => format!("{name} cannot be written: {}", printable(&error.to_string())),
+        };
+        format!("  {label:<6}  {text}\n")
+    }
+}
+
+/// The text that an observer has written so far.
+#[derive(Default)]
+struct Lines(RefCell<Vec<u8>>);
+
+impl Lines {
+    fn is_full(&self) -> bool {
+        self.0.borrow().len() > MAX_FILE_BYTES
+    }
+
+    fn take(&self) -> RunFile {
+        let mut file = RunFile { bytes: self.0.take(), is_cut: false };
+        file.cut_to(MAX_FILE_BYTES);
+        file
+    }
+}
+
+impl Write for &Lines {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.borrow_mut().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// An observer that gets no further event once its text is full, so that a flood costs little time.
+struct UntilFull<'a>(&'a mut dyn Observer, &'a Lines);
+
+impl Observer for UntilFull<'_> {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if !self.1.is_full() {
+            self.0.see(now, event);
+        }
+    }
+
+    fn wants_states(&self) -> bool {
+        self.0.wants_states() && !self.1.is_full()
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        if self.wants_states() {
+            self.0.see_state(now, node, state);
+        }
+    }
+}
