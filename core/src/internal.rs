@@ -163,6 +163,8 @@ pub mod hosts {
     pub use crate::run::testing::determinism::{Repetition, repeat_run};
     pub use crate::run::testing::notes::print_note;
     #[cfg(any(test, feature = "proptest"))]
+    pub use crate::run::testing::strategy::host_failures::ShrunkRun;
+    #[cfg(any(test, feature = "proptest"))]
     pub use crate::run::testing::strategy::hosts::{
         Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };

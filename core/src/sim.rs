@@ -54,7 +54,7 @@ mod client_requests;
 pub mod client_sessions;
 
 // Faults: planned ones, and those that respond to the run.
-mod active_faults;
+pub(crate) mod active_faults;
 pub(crate) mod aimed_faults;
 pub mod deviations;
 pub mod fault;

@@ -104,7 +104,7 @@ impl FaultSchedule {
 
 /// Returns whether the role of a node allows a fault of that node. Searches need not know that rule, and
 /// the shrinker removes the faults that hit nothing.
-fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
+pub(crate) fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,

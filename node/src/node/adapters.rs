@@ -69,6 +69,13 @@ impl DetachedContext {
         }
     }
 
+    /// Tells reports where the data of a stream is cut.
+    pub(crate) fn note_split(&self, text: &dyn fmt::Display) {
+        if let Some(log) = &self.notes.0 {
+            log.push_split(self.host_time, self.me, text.to_string());
+        }
+    }
+
     /// Does what [`Context::rare_path`] does.
     pub fn rare_path(&self, name: &'static str) -> bool {
         let Some(switch) = &self.rare_paths.0 else { return false };

@@ -16,7 +16,7 @@ mod stack;
 pub use holds::HeldSegment;
 pub use segment::{STREAM_PREFIX, Segment, SegmentBody};
 pub use socket::readiness::Readiness;
-pub use socket::{Disturbance, SocketCall};
+pub use socket::{Disturbance, ShortReads, SocketCall};
 pub use stack::{Output, Stack};
 
 /// The streams of a node. Clones share them.

@@ -37,6 +37,7 @@
 
 #![cfg_attr(not(can_simulate), allow(unused, reason = "only a simulation reads what a test describes"))]
 
+mod channel;
 mod error;
 mod fault;
 mod names;
@@ -47,6 +48,7 @@ mod simulation;
 mod step;
 mod test;
 
+pub use channel::{Channel, Promise};
 pub use error::{Error, OrUnknown, Result};
 pub use fault::{Fault, NetworkFault};
 pub use names::address;
@@ -60,6 +62,6 @@ pub use test::Test;
 #[cfg(can_simulate)]
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::simulation::probes::{digest_runs, find_problem, run_calmly};
+    pub use crate::simulation::probes::{digest_runs, find_problem, limit_shrinking, run_calmly};
     pub use crate::simulation::search::check;
 }

@@ -1,6 +1,6 @@
 //! The hosts and the network of one run, as a test describes them. This module runs nothing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use rumormill_core::internal::is_usable_name;
 
 use crate::names::{assert_plain, intern, to_ip};
 use crate::role::{RoleKind, RolePlan};
-use crate::{NetworkFault, Result, Role};
+use crate::{Channel, NetworkFault, Promise, Result, Role};
 
 const DEFAULT_WARMUP: Duration = Duration::from_millis(100);
 
@@ -20,6 +20,7 @@ pub struct Sim {
     pub(crate) hosts: Vec<HostPlan>,
     pub(crate) faults: BTreeSet<NetworkFault>,
     pub(crate) warmup: Duration,
+    pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -35,7 +36,13 @@ impl Sim {
     pub(crate) fn new() -> Sim {
         let faults =
             NetworkFault::ALL.into_iter().filter(|fault| *fault != NetworkFault::SilentDrop).collect();
-        Sim { roles: Vec::new(), hosts: Vec::new(), faults, warmup: DEFAULT_WARMUP }
+        Sim {
+            roles: Vec::new(),
+            hosts: Vec::new(),
+            faults,
+            warmup: DEFAULT_WARMUP,
+            channels: BTreeMap::new(),
+        }
     }
 
     /// Adds a host that runs `main` at each start. Other hosts reach it by its name.
@@ -89,6 +96,19 @@ impl Sim {
     ) -> Role<'_, S> {
         self.add_numbered_hosts(name, count);
         self.add_role(RolePlan::new(name, RoleKind::Clients, connect))
+    }
+
+    /// Adds a record of messages, for a queue or a subscription that makes these promises.
+    ///
+    /// # Panics
+    /// If the name is taken, or is not one word.
+    #[track_caller]
+    pub fn channel(&mut self, name: &str, promises: impl IntoIterator<Item = Promise>) -> Channel {
+        assert_plain(name, "a channel");
+        let name = intern(name);
+        let earlier = self.channels.insert(name, promises.into_iter().collect());
+        assert!(earlier.is_none(), "two channels have the name `{name}`; rename one");
+        Channel { name }
     }
 
     /// Allows further faults of the network.

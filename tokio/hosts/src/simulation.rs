@@ -2,15 +2,16 @@
 //!
 //! | modules | |
 //! |---|---|
-//! | `search`, `saved`, `scenarios`, `probes` | the order of a test's runs, and its messages |
+//! | `search`, `saved`, `scenarios`, `shrinking`, `probes` | the order of a test's runs, and its messages |
 //! | `machine`, `process`, `ending`, `exit`, `run` | the node, and the tasks that call the test's closures |
-//! | `workload`, `judge`, `packet`, `variant` | requests, verdicts, and the form of messages |
+//! | `workload`, `judge`, `delivery`, `packet`, `variant` | requests, verdicts, and the form of messages |
 //! | `causes`, `unknowns` | whether something explains an unknown outcome |
-//! | `libc_functions`, `current`, `kernel` | the way from a call of the C library to the sockets of its host |
+//! | `libc_functions`, `current`, `kernel`, `output` | the way from a call of the C library to its host |
 //! | `session`, `step_counts`, `refusal` | what all runs of a test share |
 
 mod causes;
 mod current;
+pub(crate) mod delivery;
 mod ending;
 mod endurance;
 mod exit;
@@ -20,6 +21,7 @@ mod kernel;
 #[expect(unsafe_code, reason = "it defines functions of the C library")]
 mod libc_functions;
 mod machine;
+mod output;
 mod packet;
 pub(crate) mod probes;
 mod process;
@@ -30,6 +32,7 @@ mod saved;
 mod scenarios;
 pub(crate) mod search;
 mod session;
+mod shrinking;
 mod step_counts;
 mod unknowns;
 mod variant;

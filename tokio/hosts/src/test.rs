@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rumormill_core::scenario::Date;
 
 use crate::names::assert_plain;
-use crate::{Budget, Sim};
+use crate::{Budget, Promise, Sim};
 
 /// A search for a run in which some hosts fail.
 #[derive(Clone)]
@@ -17,6 +17,10 @@ pub struct Test {
     pub(crate) seed: Option<u64>,
     pub(crate) start_date: Option<Date>,
     pub(crate) allows_unrepeatable_runs: bool,
+    /// The promises of channels that are no longer checked, because the report has their failures.
+    pub(crate) waived: Vec<(&'static str, Promise)>,
+    /// Limits shrinking in place of the clock, for the tests of this package.
+    pub(crate) max_shrink_batches: Option<u64>,
 }
 
 impl Test {
@@ -36,6 +40,8 @@ impl Test {
             seed: None,
             start_date: None,
             allows_unrepeatable_runs: false,
+            waived: Vec::new(),
+            max_shrink_batches: None,
         }
     }
 
@@ -64,12 +70,23 @@ impl Test {
         Test { allows_unrepeatable_runs: true, ..self }
     }
 
+    /// Adds the lines of the crates `log` and `tracing` to the logs of the hosts, down to the level `DEBUG`.
+    ///
+    /// This installs a logger and a subscriber for the whole program, unless it has them already. You need
+    /// not call it if your own ones write to stdout or stderr, because what a host prints is in its log, too.
+    pub fn capture_logs(self) -> Test {
+        rumormill_node::notes::capture_log(log::LevelFilter::Debug);
+        rumormill_node::notes::capture_tracing(tracing_core::Level::DEBUG);
+        self
+    }
+
     /// Retests the saved failures, makes a few runs without faults, and then searches on all cores until the
     /// budget is used up, or somewhat longer if that was enough for only a few runs. A pass prints what was
     /// tried and left out, and the warnings of its runs.
     ///
     /// # Panics
-    /// - If a run fails. It is shrunk and saved, and the message has its diagram.
+    /// - If a run fails. It is shrunk and saved, and the message has its diagram and the files of the
+    ///   whole run.
     /// - If the test proves nothing, because too few steps have succeeded or the budget is 0.
     /// - If a host does what cannot be simulated, or if two runs with one seed differ.
     /// - If the build is not for x86-64 Linux with glibc, or lacks `--cfg tokio_unstable`.
@@ -88,6 +105,9 @@ impl Test {
     pub(crate) fn to_sim(&self) -> Sim {
         let mut sim = Sim::new();
         (self.describe)(&mut sim);
+        for (channel, promise) in &self.waived {
+            sim.channels.entry(channel).or_default().remove(promise);
+        }
         sim
     }
 }

@@ -76,6 +76,7 @@ use crate::workload::{FaultClass, Verdict, Workload};
 mod allowance;
 mod assertions;
 mod cores;
+pub(crate) mod host_failures;
 pub(crate) mod hosts;
 mod verdicts;
 mod without_walks;

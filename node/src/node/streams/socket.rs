@@ -19,6 +19,15 @@ pub(super) mod readiness;
 /// In a simulation, one in this many reads and writes is cut at a random byte.
 const SHORT_SHARE: u64 = 4;
 
+/// Whether reads sometimes take only a part of the bytes that have arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShortReads {
+    Never,
+    Silent,
+    /// Reports say where.
+    Noted,
+}
+
 /// The random choices and the notes of streams during one simulated handler.
 #[derive(Debug)]
 pub struct Disturbance {
@@ -26,6 +35,7 @@ pub struct Disturbance {
     rng: Stream,
     /// Minimum length of a shortened write, in bytes.
     pub whole_write_bytes: usize,
+    pub short_reads: ShortReads,
     /// Whether a write has taken the rare path on which later ones must wait.
     pub has_filled_buffer: bool,
 }
@@ -37,6 +47,7 @@ impl Disturbance {
             context: DetachedContext::new(ctx),
             rng,
             whole_write_bytes: 1,
+            short_reads: ShortReads::Silent,
             has_filled_buffer: false,
         }
     }
@@ -44,6 +55,19 @@ impl Disturbance {
     /// Returns `length`, or sometimes a smaller number that is not 0.
     fn shorten(&mut self, length: usize) -> usize {
         if length > 1 && self.rng.below(SHORT_SHARE) == 0 { self.draw_length(length) } else { length }
+    }
+
+    /// Returns how many of the `length` bytes from `peer` a read takes.
+    fn shorten_read(&mut self, length: usize, peer: NodeId) -> usize {
+        if self.short_reads == ShortReads::Never {
+            return length;
+        }
+
+        let shorter = self.shorten(length);
+        if shorter < length && self.short_reads == ShortReads::Noted {
+            self.context.note_split(&format_args!("reads only {shorter} of {length} bytes from {peer}"));
+        }
+        shorter
     }
 
     fn draw_length(&mut self, max: usize) -> usize {
@@ -178,7 +202,7 @@ impl SocketCall<'_> {
         }
 
         if let Some(disturbance) = &mut self.disturbance {
-            length = disturbance.shorten(length);
+            length = disturbance.shorten_read(length, self.socket.peer);
         }
         self.pipe().incoming.read_exact(&mut buffer[..length])?;
         self.socket.read_bytes += length as u64;

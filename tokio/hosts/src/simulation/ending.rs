@@ -1,5 +1,5 @@
-//! The end of a run, after its faults: all open steps return, then all checks succeed, and then each step
-//! succeeds once more.
+//! The end of a run, after its faults: all open steps return, then all checks succeed and all promised
+//! messages arrive, and then each step succeeds once more.
 //!
 //! All hosts finish a stage before any begins the next, because a further step could repair what a check
 //! should find. This module never gives up: the simulator decides how long it waits.
@@ -37,6 +37,8 @@ pub(super) async fn end_run(process: Rc<Process>) {
         }
         duty.set(Duty::Steps);
     }
+
+    wait_until(|| run.awaited.borrow().is_empty()).await;
 
     // A success proves no recovery if it makes a host fail. So the steps are repeated after a restart, and
     // then for as long as new processes fail early.

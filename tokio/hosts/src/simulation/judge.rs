@@ -1,5 +1,5 @@
 //! The verdict on one run: no closure has failed, the registers are linearizable, unknown outcomes have a
-//! cause, every host has ended its run, and some step has succeeded.
+//! cause, the channels keep their promises, every host has ended its run, and some step has succeeded.
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
@@ -7,6 +7,7 @@ use rumormill_core::prelude::*;
 use rumormill_core::text::truncate_chars;
 use rumormill_core::workload::Verdict;
 
+use super::delivery::judge_delivery;
 use super::refusal::Hint;
 use super::registers::judge_registers;
 use super::session::Session;
@@ -34,6 +35,12 @@ pub(super) fn judge(
     }
     if problems.is_empty() {
         problems.extend(judge_unknowns(settings, history, events, context));
+    }
+    if !session.outline.channels.is_empty() {
+        lock(&session.deliveries).last_broken = None;
+    }
+    if problems.is_empty() {
+        problems.extend(judge_delivery(session, history, events, context));
     }
     if problems.is_empty() {
         problems.extend(find_unfinished_host(history, context));

@@ -12,12 +12,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use libc::{EAGAIN, EBADF, ENOTCONN, ENOTSOCK, EPERM};
 use rumormill_core::internal::write_without_lock;
 use rumormill_node::NodeId;
+use rumormill_node::internal::files::count_calls;
 use rumormill_node::internal::streams::{HeldSegment, Segment, SharedStack};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Time;
 
+use super::output::Output;
 use super::refusal::{Hint, Refusal, list_callers};
 use super::session::Session;
+use crate::channel::Record;
 use crate::sim::HostPlan;
 
 mod addresses;
@@ -123,6 +126,10 @@ pub(super) struct Kernel {
     events: Events,
     /// The packets of UDP for other hosts, each with the number of the handler's calls on files before it.
     outbox: Vec<(usize, (NodeId, Segment))>,
+    /// What tasks have recorded on channels, likewise.
+    pub(super) records: Vec<(usize, Record)>,
+    /// `None` between handlers, and unless the run is observed.
+    pub(super) output: Option<Output>,
     refusal_count: u64,
     empty_call_counts: BTreeMap<SocketKey, u64>,
     /// The function that has made too many of those calls.
@@ -157,6 +164,8 @@ impl Kernel {
             local_targets: BTreeMap::new(),
             events: Events::default(),
             outbox: Vec::new(),
+            records: Vec::new(),
+            output: None,
             refusal_count: 0,
             empty_call_counts: BTreeMap::new(),
             looping_caller: None,
@@ -181,9 +190,15 @@ impl Kernel {
         self.phase = Phase::Running;
     }
 
-    pub(super) fn begin_handler(&mut self, now: Time) {
+    pub(super) fn begin_handler(&mut self, now: Time, output: Option<Output>) {
         self.now = now;
+        self.output = output;
         self.empty_call_counts.clear();
+    }
+
+    pub(super) fn end_handler(&mut self) {
+        self.output = None;
+        self.check_file_size();
     }
 
     /// Returns the packets that wait for the handler's calls on files, each with the number of those calls.
@@ -193,6 +208,10 @@ impl Kernel {
             packets.push((call_count, (to, segment)));
         }
         packets
+    }
+
+    pub(super) fn push_record(&mut self, record: Record) {
+        self.records.push((count_calls(), record));
     }
 
     fn count_empty_call(&mut self, key: SocketKey) {

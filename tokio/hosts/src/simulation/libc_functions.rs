@@ -1,5 +1,5 @@
 //! The functions that replace those of the C library: the linker prefers a program's own definitions.
-//! This module and its three parts have all `unsafe` code of the package, and decide nothing about sockets.
+//! This module and its parts have all `unsafe` code of the package, and decide nothing about sockets.
 //!
 //! A call goes to the real function, unless its thread works for a host or its descriptor is a simulated one.
 
@@ -75,6 +75,7 @@ macro_rules! functions {
 }
 
 mod memory;
+pub(super) mod plain_thread;
 mod refused;
 mod sockets;
 

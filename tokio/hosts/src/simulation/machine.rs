@@ -10,25 +10,28 @@ use rumormill_node::internal::files::{
     end_process, has_waiting_writers, may_stop, offer_sync_timer, pin_calls, wake_tasks,
 };
 use rumormill_node::internal::streams::{
-    Disturbance, KernelFinder, Output, SharedStack, Stack, StreamKernel, to_kernel_finder,
+    Disturbance, KernelFinder, Output, SharedStack, ShortReads, Stack, StreamKernel, to_kernel_finder,
 };
-use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, to_host_layout};
+use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, log_queue, to_host_layout};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::{HostRuntime, Lags, SocketHooks};
 
 use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel};
+use super::delivery::to_event;
 use super::ending::end_run;
 use super::exit::{Exit, RESTART_DELAY};
 use super::kernel::{Kernel, Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
+use super::output;
 use super::packet::Packet;
 use super::process::{Effect, Process};
 use super::refusal::Refusal;
 use super::run::{Config, Duty, Run};
 use super::session::Session;
 use super::workload::{Request, Response, Steps, Success};
+use crate::channel::{Record, Stage};
 use crate::role::END_OF_RUN;
-use crate::{Error, Fault, NetworkFault};
+use crate::{Error, Fault, NetworkFault, Promise};
 
 /// Time after which a host answers the final request although it has not ended its run.
 const REPORT_DELAY: Span = Span::from_secs(2);
@@ -99,7 +102,8 @@ impl Program {
     /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
     fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
         let now = ctx.monotonic_now();
-        lock(&self.kernel).begin_handler(now);
+        let output = log_queue(ctx).map(|log| output::Output::new(log, ctx.me(), ctx.host_time()));
+        lock(&self.kernel).begin_handler(now, output);
 
         let mut spawn = Some(spawn);
         let deliver = &mut || {
@@ -112,7 +116,7 @@ impl Program {
         let scope = HostScope::enter(&self.kernel);
         let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, &mut lags, ctx)));
         drop(scope);
-        lock(&self.kernel).check_file_size();
+        lock(&self.kernel).end_handler();
 
         let run = &self.process.run;
         run.causes.borrow_mut().note_lag(lags.begun, ctx.host_time());
@@ -175,6 +179,8 @@ impl Machine {
         if self.run.sim.faults.contains(&NetworkFault::Split) {
             let mut disturbance = Disturbance::new(ctx);
             disturbance.whole_write_bytes = WHOLE_WRITE_BYTES;
+            disturbance.short_reads =
+                if self.run.has_whole_reads { ShortReads::Never } else { ShortReads::Noted };
             self.stack.lock().disturbance = Some(disturbance);
         }
 
@@ -200,9 +206,16 @@ impl Machine {
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(program) = &self.program else { return };
         let mut effects = Vec::new();
-        for (call_count, (to, segment)) in lock(&program.kernel).take_outbox() {
+        let mut kernel = lock(&program.kernel);
+        for (call_count, record) in kernel.records.drain(..) {
+            if self.admit_record(record, ctx.me()) {
+                effects.push((call_count, Effect::Emit(to_event(record))));
+            }
+        }
+        for (call_count, (to, segment)) in kernel.take_outbox() {
             effects.push((call_count, Effect::Send(to, Packet::new(segment))));
         }
+        drop(kernel);
         effects.extend(program.process.effects.take());
         effects.sort_by_key(|(call_count, _)| *call_count);
 
@@ -217,6 +230,21 @@ impl Machine {
             }
         }
         pin_calls(ctx, None);
+    }
+
+    /// Notes what the end of the run must wait for, and returns whether the judge gets a record.
+    /// A task may send forever, so later acknowledgements oblige ever less: once the end has begun they do
+    /// not delay the last steps, and after those steps they do not count.
+    fn admit_record(&self, record: Record, me: NodeId) -> bool {
+        let run = &self.run;
+        if record.stage == Stage::Acknowledged && run.is_ending.get() {
+            return run.duties.iter().any(|duty| duty.get() != Duty::Nothing);
+        }
+
+        if run.sim.channels.get(record.channel).is_some_and(|it| it.contains(&Promise::AtLeastOnce)) {
+            run.awaited.borrow_mut().add(record, me);
+        }
+        true
     }
 
     /// Ends the process after its `main` has failed, or a task has panicked at an error of the disk.
@@ -361,6 +389,7 @@ impl Node for Machine {
         if !machine.run.sim.faults.contains(&NetworkFault::LostReset) {
             machine.stack.lock().repeat_resets();
         }
+        machine.run.awaited.borrow_mut().forget_host(ctx.me());
         machine.start_program(ctx);
         machine
     }

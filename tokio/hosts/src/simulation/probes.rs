@@ -49,3 +49,9 @@ pub fn run_calmly(test: Test) -> Option<String> {
     let problem = summary.problems.first().map(|problem| add_hints(&session, problem.text.clone()));
     session.refusal.get().cloned().or(problem)
 }
+
+/// Returns a test that shrinks a failure for so many batches of runs, however long they take.
+pub fn limit_shrinking(mut test: Test, batch_count: u64) -> Test {
+    test.max_shrink_batches = Some(batch_count);
+    test
+}

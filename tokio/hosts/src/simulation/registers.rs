@@ -43,6 +43,7 @@ fn list_successes<'a>(
     let emitted = events.iter().filter_map(|(_, node, event)| match event {
         Event::Succeeds(success) => Some((*node, success)),
         Event::Writes { .. } | Event::Fails(_) | Event::GivesUp(_) => None,
+        Event::Sends(_) | Event::Acknowledged(_) | Event::Receives(_) => None,
     });
 
     let mut successes = BTreeMap::new();

@@ -16,7 +16,9 @@ use rumormill_tokio::internal::MAX_LAG;
 use serde::{Deserialize, Serialize};
 
 use super::causes::{Causes, Latency};
+use super::delivery::Awaited;
 use super::idle_meter::IdleMeter;
+use super::output::Muted;
 use super::session::{Outline, Session};
 use super::step_counts::StepCounts;
 use crate::Sim;
@@ -35,6 +37,9 @@ pub(super) struct Config {
     /// The longest time for which ready tasks wait, if it is not the usual one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) max_lag: Option<Span>,
+    /// Whether shrinking has found that the failure needs no short read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_whole_reads: bool,
     /// The faults that the test allowed. Only a retest reads them.
     pub(super) network_faults: Vec<String>,
     #[serde(skip)]
@@ -82,6 +87,8 @@ pub(super) struct Run {
     pub(super) is_calm: bool,
     pub(super) latency: Latency,
     pub(super) max_lag: Span,
+    pub(super) has_whole_reads: bool,
+    pub(super) awaited: RefCell<Awaited>,
     pub(super) counts: RefCell<StepCounts>,
     pub(super) causes: RefCell<Causes>,
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
@@ -102,6 +109,7 @@ pub(super) struct Run {
 impl Run {
     fn new(config: &Config) -> Run {
         let session = Session::find(&config.test);
+        let _muted = Muted::begin();
         let sim = session.test.to_sim();
         if Outline::of(&sim) != session.outline {
             panic!("{}", session.refusal.get_or_init(|| format!("REFUSED  {CHANGING_TEST}\n")));
@@ -122,6 +130,8 @@ impl Run {
             is_calm: config.is_calm,
             latency: config.latency,
             max_lag: config.max_lag.unwrap_or(MAX_LAG),
+            has_whole_reads: config.has_whole_reads,
+            awaited: RefCell::default(),
             counts: RefCell::default(),
             causes: RefCell::default(),
             used_ids: RefCell::default(),

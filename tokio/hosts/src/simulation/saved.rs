@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::machine::Machine;
 use super::scenarios::PROTOCOL;
 use super::session::{Outline, Session};
+use super::shrinking::report_unfinished;
 use crate::role::END_OF_RUN;
 use crate::{Budget, NetworkFault};
 
@@ -47,7 +48,7 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, Strin
         match retest_file(session, &path, &keep_going) {
             Ok(Retest::Fixed) => fixed_count += 1,
             Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
-            Ok(Retest::Fails(text)) => return Err(format!("{text}  file    {name}\n")),
+            Ok(Retest::Fails(text)) => return Err(text),
             Err(error) => {
                 return Err(format!("{name} is no saved failure of this test; remove it.\n{error}\n"));
             }
@@ -70,10 +71,18 @@ fn retest_file(session: &Session, path: &Path, keep_going: &dyn Fn(u64) -> bool)
     // Other timing adds long pauses, after which even a right server may have closed an idle connection.
     let is_calm = file["protocol"][PROTOCOL]["is_calm"] == true;
     let keep_going = &|run_count| !is_calm && keep_going(run_count);
-    match find_change(&session.outline, &file) {
-        Some(change) => Ok(Retest::Untested(format!("{change}, so remove the file"))),
-        None => retest(of::<Machine>(), "the file", &file.to_string(), keep_going),
+    if let Some(change) = find_change(&session.outline, &file) {
+        return Ok(Retest::Untested(format!("{change}, so remove the file")));
     }
+
+    let text = file.to_string();
+    if let Some(report) = report_unfinished(session, path, &text) {
+        return Ok(Retest::Fails(report));
+    }
+    Ok(match retest(of::<Machine>(), "the file", &text, keep_going)? {
+        Retest::Fails(report) => Retest::Fails(format!("{report}  file    {}\n", path.display())),
+        outcome => outcome,
+    })
 }
 
 /// Returns why a file is no longer a run of its test, if so.

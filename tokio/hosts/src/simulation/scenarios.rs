@@ -18,7 +18,7 @@ use super::session::Session;
 use super::workload::REQUEST_TIMEOUT;
 use crate::{Fault, NetworkFault};
 
-pub(super) const PROTOCOL: &str = "hosts";
+pub(super) const PROTOCOL: &str = rumormill_core::internal::hosts::HOST_PROTOCOL;
 
 /// The usual times between two faults, in milliseconds. Only the last pace has long outages.
 const PACES: [u64; 4] = [1_000, 100, 300, 3_000];
@@ -72,6 +72,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         is_calm: false,
         latency: Latency::Unbounded,
         max_lag: None,
+        has_whole_reads: false,
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
@@ -173,6 +174,13 @@ fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
 pub(super) fn forbid_late_errors(scenario: &Scenario) -> Scenario {
     let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
     json["workload"][HOST_WORKLOAD]["forbids_late_errors"] = json!(true);
+    to_scenario(&json)
+}
+
+/// Returns the same run, in which each read takes all that has arrived.
+pub(super) fn without_short_reads(scenario: &Scenario) -> Scenario {
+    let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    json["protocol"][PROTOCOL]["has_whole_reads"] = json!(true);
     to_scenario(&json)
 }
 

@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{
@@ -17,11 +17,13 @@ use rumormill_core::text::{format_count, printable};
 use rumormill_core::workload::Verdict;
 use rumormill_node::rng::Key;
 
+use super::delivery::{ChannelPromise, find_unchecked_channel};
 use super::endurance::{Endurance, try_outages};
+use super::libc_functions::plain_thread::run_uncaptured;
 use super::machine::Machine;
 use super::refusal::Hint;
 use super::session::Session;
-use super::{saved, scenarios};
+use super::{saved, scenarios, shrinking};
 use crate::{Budget, Fault, NetworkFault, Test};
 
 const CALM_RUN_COUNT: u64 = 4;
@@ -37,11 +39,6 @@ const ENOUGH_RUNS: u64 = 2_000;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
-/// Maximum real time for which a failure is shrunk.
-const SHRINK_TIME: Duration = Duration::from_secs(15);
-/// The same for the run of a warning.
-const WARNING_SHRINK_TIME: Duration = Duration::from_secs(3);
-
 const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
     with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), a clock or random numbers within \
     `spawn_blocking`, or a memory address\n";
@@ -50,22 +47,44 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 ///
 /// # Errors
 /// The message with which it fails.
-pub fn check(test: Test, budget: Budget) -> Result<String, String> {
+pub fn check(mut test: Test, budget: Budget) -> Result<String, String> {
     let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
+    let (result, mut broken) = check_once(test.clone(), budget, seed);
+    let Err(mut message) = result else { return result };
+
+    // One broken promise of a channel must not hide another, so the search goes on without it.
+    while let Some(promise) = broken.filter(|promise| !test.waived.contains(promise)) {
+        test.waived.push(promise);
+        if test.to_sim().channels.values().all(|promises| promises.is_empty()) {
+            break;
+        }
+
+        print_note(&format!("`{}` has failed, and now checks the other promises of its channels", test.name));
+        let result;
+        (result, broken) = check_once(test.clone(), budget, seed);
+        if let (Err(further), Some(_)) = (result, broken) {
+            message += &format!("\n{further}");
+        }
+    }
+    Err(format!("{message}  search  `.seed({seed})` makes the same runs\n"))
+}
+
+/// Like [`check`], but ends at the first failure. Also returns the promise that this has broken, if any.
+fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, String>, Option<ChannelPromise>) {
     let allowance = Allowance::start(budget);
     let session = Session::open(test.seed(seed));
     let search = new_search(&session);
     let result = std::thread::scope(|scope| {
         let (_running, ended) = mpsc::channel();
         scope.spawn(|| report_progress(&session, &search, seed, ended));
-        run_quietly(|| check_stages(&session, &search, budget, allowance))
+        run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
     });
-    let result = match session.refusal.get() {
-        Some(refusal) => Err(refusal.clone()),
-        None => result.map_err(|message| add_hints(&session, message)),
-    };
+    if let Some(refusal) = session.refusal.get() {
+        return (Err(refusal.clone()), None);
+    }
 
-    result.map_err(|message| format!("{message}  search  `.seed({seed})` makes the same runs\n"))
+    let broken = lock(&session.deliveries).last_broken;
+    (result.map_err(|message| add_hints(&session, message)), broken)
 }
 
 /// Prints a line now and then, from which a test that is stopped can be repeated.
@@ -90,11 +109,14 @@ fn check_stages(
     if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
         return Err(describe_lack("it has no budget. Write one such as `Budget::Seconds(10)`"));
     }
-    if !session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty()) {
+    let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
+    if !has_checks && session.outline.channels.is_empty() {
         return Err(describe_lack("it checks nothing. Give some hosts a `step` or an `eventually`"));
     }
 
-    let fixed_count = saved::retest_all(session, budget)?;
+    // Once the test has failed, its saved runs are only a quick way to further broken promises.
+    let retest_budget = if session.test.waived.is_empty() { budget } else { Budget::Cases(1) };
+    let fixed_count = saved::retest_all(session, retest_budget)?;
     // A retest also makes runs whose failures it does not count.
     if !session.test.allows_unrepeatable_runs {
         lock(&session.first_failure).take();
@@ -107,7 +129,7 @@ fn check_stages(
         SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, search, &scenario)),
     }
 
-    if let Some(lack) = find_lack(session) {
+    if let Some(lack) = find_lack(session).or_else(|| find_unchecked_channel(session)) {
         return Err(describe_lack(&lack));
     }
 
@@ -123,7 +145,7 @@ fn check_stages(
     }
 
     warnings.extend(warn_of_low_coverage(search));
-    Ok(note + &search.describe_caveats(&warnings) + &warn_of_late_error(search).unwrap_or_default())
+    Ok(note + &search.describe_caveats(&warnings) + &warn_of_late_error(session, search).unwrap_or_default())
 }
 
 pub(super) fn new_search(session: &Session) -> HostSearch {
@@ -231,9 +253,7 @@ fn describe_failure(session: &Session, run: &FailingRun) -> String {
         print_note(&format!("{opening}: {}", printable(&problem.text)));
     }
 
-    let deadline = Instant::now() + SHRINK_TIME;
-    let report = run.report(of::<Machine>(), &|| Instant::now() < deadline);
-    report.unwrap_or_else(|| describe_lost_failure(session))
+    shrinking::report_failure(session, run).unwrap_or_else(|| describe_lost_failure(session))
 }
 
 fn describe_lost_failure(session: &Session) -> String {
@@ -301,10 +321,9 @@ fn warn_of_low_coverage(search: &HostSearch) -> Option<String> {
 }
 
 /// Returns the lines with a run in which a step has failed long after the last fault, if there was one.
-fn warn_of_late_error(search: &HostSearch) -> Option<String> {
+fn warn_of_late_error(session: &Session, search: &HostSearch) -> Option<String> {
     let run = FailingRun { scenario: scenarios::forbid_late_errors(&search.find_late_error()?), walk: None };
-    let deadline = Instant::now() + WARNING_SHRINK_TIME;
-    let text = run.illustrate(of::<Machine>(), &|| Instant::now() < deadline)?;
+    let text = shrinking::illustrate(session, &run)?;
     Some(format!(
         "
 warning: {text}

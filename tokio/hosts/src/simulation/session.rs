@@ -12,10 +12,11 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::scenario::Date;
 
+use super::delivery::Findings;
 use super::refusal::Hint;
 use super::step_counts::StepCounts;
 use crate::sim::HostPlan;
-use crate::{Fault, NetworkFault, Sim, Test};
+use crate::{Fault, NetworkFault, Promise, Sim, Test};
 
 /// Maximum number of hints in a report.
 const MAX_HINTS: usize = 4;
@@ -37,6 +38,7 @@ pub(super) struct Session {
     pub(super) measured_idle_cost: Mutex<Option<IdleCost>>,
     /// The cost by which the search chooses its scenarios. Its first run decides it.
     pub(super) idle_cost: OnceLock<IdleCost>,
+    pub(super) deliveries: Mutex<Findings>,
 }
 
 /// A [`Sim`] without its closures.
@@ -46,6 +48,7 @@ pub(super) struct Outline {
     pub(super) roles: Vec<RoleOutline>,
     pub(super) faults: BTreeSet<NetworkFault>,
     pub(super) warmup: Duration,
+    pub(super) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
 }
 
 #[derive(PartialEq)]
@@ -76,7 +79,13 @@ impl Outline {
         if !faults.contains(&NetworkFault::Partition) {
             faults.remove(&NetworkFault::LongOutage);
         }
-        Outline { hosts: sim.hosts.clone(), roles, faults, warmup: sim.warmup }
+        Outline {
+            hosts: sim.hosts.clone(),
+            roles,
+            faults,
+            warmup: sim.warmup,
+            channels: sim.channels.clone(),
+        }
     }
 
     pub(super) fn has_steps(&self) -> bool {
@@ -102,6 +111,7 @@ impl Session {
             hints: Mutex::default(),
             measured_idle_cost: Mutex::default(),
             idle_cost: OnceLock::new(),
+            deliveries: Mutex::default(),
         });
 
         let name = &session.test.name;

@@ -13,6 +13,7 @@ use rumormill_core::workload::HistoryIndex;
 use rumormill_node::rng::Stream;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::delivery::Message;
 use super::judge;
 use super::session::Session;
 use super::variant::read_variant;
@@ -114,6 +115,9 @@ pub(super) enum Event {
     Fails(Failure),
     /// A step has an unknown outcome, and no client waits for its response.
     GivesUp(Unknown),
+    Sends(Message),
+    Acknowledged(Message),
+    Receives(Message),
 }
 
 /// An unknown outcome of a step, with what its host knows about its [causes](super::causes).

@@ -2,8 +2,10 @@
 
 #![cfg(can_simulate)]
 
+mod causes;
 mod clocks;
 mod costs;
+mod delivery;
 mod disk_errors;
 mod excuses;
 mod files;

@@ -1,27 +1,18 @@
-//! The search, the shrinking and the retest of a property test as separate steps, for `rumormill-hosts`.
+//! The search and the retest of a property test as separate steps, for `rumormill-hosts`.
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
 pub use super::allowance::Allowance;
 use super::verdicts::StormVerdict;
 use super::{DrawCalm, Storms};
-use crate::base::text::printable;
 use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
-use crate::run::judging::Summary;
-use crate::run::search::explicit::{ExplicitRecorder, explicit};
-use crate::run::search::finding::Finding;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
-use crate::run::search::protocol::role_names::show_role_names;
-use crate::run::search::shrink::search::Search;
 use crate::run::search::walks::FailingWalk;
 use crate::run::testing::notes::describe_caveats;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
-use crate::run::testing::test_failure::{draw, explain, to_text};
+use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
-use crate::scenario::file::FoundRun;
-use crate::watch::selection::Focus;
-use crate::workload::Verdict;
 
 /// How a search has ended.
 #[derive(Debug)]
@@ -107,40 +98,6 @@ impl HostSearch {
     /// Returns the first run that was forgiven a late error.
     pub fn find_late_error(&self) -> Option<Scenario> {
         lock(&self.0.cases).late_error.clone()
-    }
-}
-
-impl FailingRun {
-    /// Shrinks the run while `keep_going`, saves it, and returns its verdict, its diagram and its path.
-    /// Returns `None` if it does not fail again.
-    pub fn report(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<String> {
-        let original = explicit(protocol, &self.scenario);
-        let (smallest, summary) = self.shrink(protocol, keep_going)?;
-        let file = Finding::new(protocol, &original, &smallest, &summary, &FoundRun::default()).file;
-        Some(explain(protocol, &smallest, &summary) + &to_text(&file).save_for_hosts(&smallest.name))
-    }
-
-    /// Like [`report`](FailingRun::report), but returns only the problem and the diagram, and saves nothing.
-    pub fn illustrate(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<String> {
-        let (smallest, summary) = self.shrink(protocol, keep_going)?;
-        let _names = show_role_names(protocol, &smallest);
-        let (diagram, _) = draw(protocol, &smallest, &Focus::new(summary.evidence(), &summary.problems));
-        Some(format!("{}.\n\n{diagram}", printable(&summary.problems.first()?.text)))
-    }
-
-    fn shrink(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<(Scenario, Summary)> {
-        let shorter = self.walk.as_ref().and_then(|walk| walk.shorten(protocol, keep_going));
-        let failing = explicit(protocol, shorter.as_ref().unwrap_or(&self.scenario));
-        let summary = protocol.run_without_digest(&failing);
-        if summary.verdict != Verdict::Fail {
-            return None;
-        }
-
-        let listed = ExplicitRecorder::new(protocol, &failing).finish(&failing, None);
-        Some(match Search::new(protocol).run(&listed, &summary, &mut |_| keep_going()) {
-            Ok(shrunk) => (shrunk.scenario, shrunk.summary),
-            Err(_) => (failing, summary),
-        })
     }
 }
 

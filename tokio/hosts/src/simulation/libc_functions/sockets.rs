@@ -16,6 +16,7 @@ use super::refused::{is_network, is_real_file, refuse_file};
 use super::{is_ours, on_host, refuse};
 use crate::simulation::current::{is_in_host, with_kernel};
 use crate::simulation::kernel::{Descriptor, Errno, is_of_runtime, note_foreign_removal};
+use crate::simulation::output::is_output;
 use crate::simulation::refusal::Refusal;
 
 const DONE: Errno<c_int> = Ok(0);
@@ -79,9 +80,9 @@ functions! {
             .and(DONE);
 
     fn write(fd: c_int, buffer: *const c_void, length: usize) -> isize,
-        if is_network(fd) || is_real_file(fd) => write_parts(fd, &to_parts(buffer, length));
+        if is_network(fd) || is_real_file(fd) || is_output(fd) => write_parts(fd, &to_parts(buffer, length));
     fn writev(fd: c_int, parts: *const iovec, count: c_int) -> isize,
-        if is_network(fd) || is_real_file(fd) =>
+        if is_network(fd) || is_real_file(fd) || is_output(fd) =>
             as_parts(parts, count as usize).and_then(|parts| write_parts(fd, parts));
     fn send(fd: c_int, buffer: *const c_void, length: usize, flags: c_int) -> isize,
         if is_network(fd) => send_parts(fd, &to_parts(buffer, length), flags, null(), 0);
@@ -195,10 +196,24 @@ unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
     unsafe {
         if is_network(fd) {
             send_parts(fd, parts, 0, null(), 0)
+        } else if is_output(fd) {
+            print_parts(parts)
         } else {
             refuse_file("write", null()).and(Ok(0))
         }
     }
+}
+
+/// Takes all bytes for stdout or stderr, whether or not the run is observed.
+unsafe fn print_parts(parts: &[iovec]) -> Errno<usize> {
+    let mut length = 0;
+    for part in parts {
+        // SAFETY: each part is valid.
+        let bytes = unsafe { as_slice(part.iov_base.cast(), part.iov_len) }?;
+        with_kernel(|kernel| kernel.output.as_mut().map(|output| output.write(bytes)));
+        length += bytes.len();
+    }
+    Ok(length)
 }
 
 unsafe fn send_parts(

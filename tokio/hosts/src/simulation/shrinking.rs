@@ -1,0 +1,54 @@
+//! Shrinks failing runs for a limited time, and reports them.
+
+use std::cell::Cell;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use rumormill_core::internal::hosts::{FailingRun, ShrunkRun};
+use rumormill_core::run::of;
+
+use super::machine::Machine;
+use super::scenarios::without_short_reads;
+use super::session::Session;
+
+/// Maximum real time for which a failure is shrunk in one start of its test.
+const SHRINK_TIME: Duration = Duration::from_secs(15);
+/// The same for the run of a warning.
+const WARNING_SHRINK_TIME: Duration = Duration::from_secs(3);
+
+/// Shrinks and saves a run, and returns its report. Returns `None` if it does not fail again.
+pub(super) fn report_failure(session: &Session, run: &FailingRun) -> Option<String> {
+    let keep_going = limit_shrinking(session, SHRINK_TIME);
+    Some(simplify_reads(ShrunkRun::new(of::<Machine>(), run, &keep_going)?).report())
+}
+
+/// Does the same for a saved failure whose shrinking was cut short. Returns `None` for any other.
+pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> Option<String> {
+    let keep_going = limit_shrinking(session, SHRINK_TIME);
+    Some(simplify_reads(ShrunkRun::resume(of::<Machine>(), path, text, &keep_going)?).report())
+}
+
+/// Shrinks the run of a warning, and returns its problem and its diagram.
+pub(super) fn illustrate(session: &Session, run: &FailingRun) -> Option<String> {
+    let keep_going = limit_shrinking(session, WARNING_SHRINK_TIME);
+    simplify_reads(ShrunkRun::new(of::<Machine>(), run, &keep_going)?).illustrate()
+}
+
+/// Returns a function that says before each batch of runs whether shrinking may go on.
+fn limit_shrinking(session: &Session, time: Duration) -> impl Fn() -> bool {
+    let deadline = Instant::now() + time;
+    let batch_count = Cell::new(0);
+    move || {
+        batch_count.update(|count| count + 1);
+        match session.test.max_shrink_batches {
+            Some(max_count) => batch_count.get() <= max_count,
+            None => Instant::now() < deadline,
+        }
+    }
+}
+
+/// Takes all short reads out of a run that fails without them, too. So a diagram has them only if they matter.
+fn simplify_reads(mut run: ShrunkRun<'_>) -> ShrunkRun<'_> {
+    run.try_simpler(without_short_reads(run.scenario()));
+    run
+}
