@@ -4,6 +4,7 @@ pub(crate) mod abandonment;
 pub mod bit_rate;
 pub(crate) mod bounds;
 pub mod figure;
+pub(crate) mod host_ip;
 pub(crate) mod json_difference;
 pub mod json_type;
 pub(crate) mod percentage;

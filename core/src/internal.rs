@@ -25,6 +25,7 @@ pub use crate::run::execution::run_to_end::{run_until, run_with_guard, stop_evid
 pub use crate::run::execution::supervision::report::{
     StuckHandler, report_stuck_handlers_with, write_without_lock,
 };
+pub use crate::run::execution::trace_header::new_tracer;
 pub use crate::run::judging::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
@@ -160,6 +161,7 @@ pub mod warnings {
 
 /// What `rumormill-hosts` needs.
 pub mod hosts {
+    pub use crate::base::host_ip::to_host_ip;
     pub use crate::run::testing::determinism::{Repetition, repeat_run};
     pub use crate::run::testing::notes::print_note;
     #[cfg(any(test, feature = "proptest"))]
@@ -168,7 +170,7 @@ pub mod hosts {
     pub use crate::run::testing::strategy::hosts::{
         Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };
-    pub use crate::scenario::hosts::{HOST_PROTOCOL, HOST_WORKLOAD, to_host_folder, to_host_ip};
+    pub use crate::scenario::hosts::{HOST_PROTOCOL, HOST_WORKLOAD, to_host_folder};
     pub use crate::workload::citation::cite_sources;
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, RunQuotes, Timeline, add_neighbours,
-    has_too_little_to_judge, run_with_timeline, warn_of_differing_runs, with_fired_faults,
+    has_too_little_to_judge, new_tracer, run_with_timeline, warn_of_differing_runs, with_fired_faults,
 };
 
 use crate::atomic_file::Draft;
@@ -98,7 +98,7 @@ pub(crate) fn run_with_requests(
     let is_traced = draft.is_some();
     let may_be_repeated = requests.is_some() && first.is_none() && page_window.is_none();
     let work = move |lines| {
-        let mut tracer = is_traced.then(|| Tracer::for_scenario(lines, &scenario));
+        let mut tracer = is_traced.then(|| new_tracer(lines, &scenario));
         let mut recorder = page_window.map(new_recorder);
 
         // Repeating a run of an external program takes long.
@@ -271,7 +271,7 @@ pub(crate) type FileTracer = Tracer<BufWriter<Draft>>;
 /// Starts a trace at `path`, if one is given.
 pub(crate) fn begin_trace(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
     let draft = path.map(open_draft).transpose()?;
-    Ok(draft.map(|draft| Tracer::for_scenario(BufWriter::with_capacity(1 << 16, draft), scenario)))
+    Ok(draft.map(|draft| new_tracer(BufWriter::with_capacity(1 << 16, draft), scenario)))
 }
 
 /// Ends a trace that [`begin_trace`] started, with the result of the run if there is one.

@@ -88,7 +88,8 @@ pub(super) struct Args {
     #[arg(long, value_name = "LENGTH", help_heading = super::OUTPUT)]
     within: Option<Span>,
     /// Export the events in a format for other programs: csv, mermaid (a sequence diagram for Markdown),
-    /// perfetto (for ui.perfetto.dev) or pcapng (packets for Wireshark). They go to stdout, unless --out names a file.
+    /// perfetto (for ui.perfetto.dev) or pcapng (packets for Wireshark). They go to stdout, unless --out
+    /// names a file.
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "svg", help_heading = super::OUTPUT)]
     format: Option<FormatName>,
     /// With --format: export only events of this node, such as n3 or web.

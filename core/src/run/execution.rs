@@ -5,3 +5,4 @@ pub(crate) mod build;
 pub(crate) mod panics;
 pub(crate) mod run_to_end;
 pub(crate) mod supervision;
+pub(crate) mod trace_header;

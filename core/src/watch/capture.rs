@@ -10,10 +10,10 @@ use rumormill_node::internal::tcp::{Packet, PacketType};
 
 use super::descriptions::describe_message_drop;
 use super::transcript::{Window, format_time};
+use crate::base::host_ip::to_host_ip;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
-use crate::scenario::hosts::to_host_ip;
 use crate::sim::{Observer, PacketHost, TraceEvent};
 
 pub(super) mod bodies;

@@ -13,7 +13,6 @@ use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::base::value::ValueSizes;
 use crate::node::wire::{Payload, SendFailure, value_bytes};
-use crate::scenario::Scenario;
 use crate::sim::{Cause, ENGINE, Envelope, Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -110,26 +109,10 @@ impl<W: Write> Tracer<W> {
         Tracer::with_names(out, header, &[])
     }
 
-    /// Creates the trace of a run of this scenario, and writes its header.
-    #[doc(hidden)]
-    pub fn for_scenario(out: W, scenario: &Scenario) -> Tracer<W> {
-        let header = Header {
-            trace: FORMAT,
-            version: env!("CARGO_PKG_VERSION"),
-            scenario: &scenario.name,
-            seed: scenario.seed,
-            nodes: scenario.nodes,
-            absent: &scenario.absent,
-            topology: scenario.topology,
-            topology_seed: scenario.graph_seed(),
-            value_sizes: scenario.value_sizes(),
-            protocol: scenario.protocol_or_program(),
-        };
-        let has_room = scenario.names.iter().map(String::len).sum::<usize>() <= MAX_NAMES_BYTES;
-        Tracer::with_names(out, &header, if has_room { &scenario.names } else { &[] })
-    }
-
-    fn with_names(out: W, header: &Header<'_>, names: &[String]) -> Tracer<W> {
+    /// Like [`new`](Tracer::new), with the names of the nodes if they are short enough.
+    pub(crate) fn with_names(out: W, header: &Header<'_>, names: &[String]) -> Tracer<W> {
+        let has_room = names.iter().map(String::len).sum::<usize>() <= MAX_NAMES_BYTES;
+        let names = if has_room { names } else { &[] };
         let header_line = HeaderLine { header, engine: ENGINE, names };
         let mut tracer = Tracer {
             out,

@@ -15,6 +15,7 @@ use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 use crate::run::execution::panics::QuietThread;
+use crate::run::execution::trace_header::new_tracer;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::role_names::show_role_names;
@@ -22,7 +23,6 @@ use crate::scenario::Scenario;
 use crate::scenario::failure_text::{format_path, write_at_once};
 use crate::sim::{MultiObserver, Observer, TraceEvent};
 use crate::watch::capture::{Capture, CaptureFile};
-use crate::watch::trace::Tracer;
 use crate::watch::transcript::{Transcript, Window};
 
 /// Maximum size of each file, in megabytes. A longer run is cut.
@@ -43,7 +43,7 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     let trace = Lines::default();
     let mut transcript =
         Transcript::new(&text, Window::ALL).with_names(&scenario.names).with_bytes_of_packets();
-    let mut tracer = Tracer::for_scenario(&trace, scenario);
+    let mut tracer = new_tracer(&trace, scenario);
     let mut capture = Capture::new(&scenario.names, Window::ALL, MAX_FILE_BYTES);
 
     let mut text_observer = UntilFull(&mut transcript, &text);

@@ -133,7 +133,7 @@ impl Ledger {
     /// Returns whether it has all that these promises are about.
     fn can_check(&self, promises: &BTreeSet<Promise>) -> bool {
         let needs_acks = promises.contains(&Promise::AtLeastOnce) || promises.contains(&Promise::InOrder);
-        !self.receipts.is_empty() && !(needs_acks && self.acks.is_empty())
+        !self.receipts.is_empty() && (!needs_acks || !self.acks.is_empty())
     }
 
     fn find_violation(&self, promise: Promise) -> Option<Violation> {
@@ -172,7 +172,7 @@ impl Ledger {
 
     fn find_disorder(&self) -> Option<Violation> {
         let mut received = BTreeSet::new();
-        // For each sender: of its messages that have arrived, the position and the id of the last that it sent.
+        // For each sender: the position and the id of its latest send whose message has arrived.
         let mut newest = BTreeMap::new();
         for &(id, place) in self.receipts.iter().filter(|(id, _)| received.insert(*id)) {
             let Some(send) = self.sends.get(&id) else { continue };

@@ -47,7 +47,7 @@ fn limit_shrinking(session: &Session, time: Duration) -> impl Fn() -> bool {
     }
 }
 
-/// Takes all short reads out of a run that fails without them, too. So a diagram has them only if they matter.
+/// Removes the short reads of a run that also fails without them, so that its diagram has none.
 fn simplify_reads(mut run: ShrunkRun<'_>) -> ShrunkRun<'_> {
     run.try_simpler(without_short_reads(run.scenario()));
     run

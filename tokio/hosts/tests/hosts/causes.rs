@@ -15,11 +15,11 @@ use crate::{SECOND, assert_says, check, echo, new_test};
 /// Returns the path at the end of the row with this label.
 fn find_path<'a>(message: &'a str, label: &str) -> &'a str {
     let row = message.lines().find(|line| line.starts_with(&format!("  {label} "))).expect(message);
-    row[row.find('/').unwrap()..].trim_end_matches('\'')
+    row[row.find('/').expect(row)..].trim_end_matches('\'')
 }
 
 fn read_file(message: &str, label: &str) -> String {
-    std::fs::read_to_string(find_path(message, label)).unwrap()
+    std::fs::read_to_string(find_path(message, label)).expect(message)
 }
 
 fn find_row<'a>(message: &'a str, part: &str) -> &'a str {

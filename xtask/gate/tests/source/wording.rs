@@ -21,6 +21,8 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("the type of a mount in /proc", &["cgroup"]),
     ("how shells say that a program is missing", &[": command not found", ": not found"]),
     ("a plural in the sentence of a user's check", &["ies"]),
+    ("the types of datagrams in traces", &["udp"]),
+    ("a path in the source of a user's program", &["cli::main"]),
     ("the prefix of temporary files", &["tmp"]),
     ("the unit of --budget", &["runs", "run"]),
     (
