@@ -453,8 +453,8 @@ impl Examined {
         }
     }
 
-    /// Returns the path for the shrunk version of a file, which no finding has. Two searches may begin with the
-    /// same scenario, and end with different ones.
+    /// Returns the path for the shrunk version of a file, which no finding has. Two searches may begin with
+    /// the same scenario, and end with different ones.
     fn choose_small_file(&self, file: &Path) -> PathBuf {
         let is_free =
             |path: &PathBuf| self.findings.iter().all(|finding| finding.file.as_ref() != Some(path));

@@ -42,7 +42,8 @@ pub struct LoadRanges {
     /// Replaces the workload's operations per second.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rate: Option<Bounds>,
-    /// Replaces the number of keys of transactions, or that of the different values in the updates of `convergence`.
+    /// Replaces the number of keys of transactions, or that of the different values in the updates of
+    /// `convergence`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key_count: Option<Bounds>,
     /// Replaces the maximum length of transactions.

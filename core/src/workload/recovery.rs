@@ -39,7 +39,8 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) is_judged_by_events: bool,
 }
 
-/// Returns a write that was sent from this time on and acknowledged, if no final read of the history shows it.
+/// Returns a write that was sent from this time on and acknowledged, if no final read of the history shows
+/// it.
 pub(crate) type LossFinder<Q, A> = fn(&[Entry<Q, A>], Time) -> Option<LostWrite>;
 
 /// Returns the request that follows a history. The number is new in each attempt, as for a write.

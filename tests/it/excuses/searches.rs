@@ -10,9 +10,11 @@ use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
 
 #[path = "../../fixtures/restarting.rs"]
 mod restarting;
+#[path = "../../fixtures/sabotage/excuses.rs"]
+mod table;
 
-use restarting::Store;
-use restarting::excuses::{Conduct, Expected, ROWS};
+use restarting::{Conduct, Store};
+use table::{Expected, ROWS};
 
 const CASE_COUNT: u32 = 4;
 const VARIABLE: &str = "EXCUSE_SCENARIO";

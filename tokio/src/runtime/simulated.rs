@@ -279,8 +279,8 @@ impl Simulated {
         }
     }
 
-    /// Calls `begin`, and polls tasks until none can go on, or a millisecond is used up. Returns the time until
-    /// there is more work, which is zero while a task is held.
+    /// Calls `begin`, and polls tasks until none can go on, or a millisecond is used up. Returns the time
+    /// until there is more work, which is zero while a task is held.
     fn poll_tasks(&mut self, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
         order.apply();
         let mut poll_count = self.tick(POLLS_PER_MILLISECOND, begin);

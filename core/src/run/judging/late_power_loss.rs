@@ -1,8 +1,8 @@
 //! The power loss that ends a run in which a node has kept running after a failed sync.
 //!
-//! Such a node may trust data that only its page cache has. That shows only if it writes again, and then loses
-//! power. So the run goes on with a write, the power loss, and another settling with its final requests.
-//! This module is compiled again for each node type.
+//! Such a node may trust data that only its page cache has. That shows only if it writes again, and then
+//! loses power. So the run goes on with a write, the power loss, and another settling with its final
+//! requests. This module is compiled again for each node type.
 
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;

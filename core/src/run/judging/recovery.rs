@@ -484,7 +484,8 @@ fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
     let control_from = rounds.cluster.now() + scenario.timeout;
 
-    // It is not worth minutes to wait for a request that has never succeeded, although nothing was in its way.
+    // It is not worth minutes to wait for a request that has never succeeded, although nothing was in its
+    // way.
     let shape = rounds.cluster.shape();
     let mut probes = shape.list_probes();
     if past.is_in_real_time && !past.has_faults() && !shape.has_duplicates {

@@ -21,7 +21,8 @@ use crate::sim::host::NodeState;
 use crate::sim::network::FaultIndex;
 use crate::workload::EventCollector;
 
-/// Time after the end of a fault in which a node may still stop because of its error. It cannot know that end.
+/// Time after the end of a fault in which a node may still stop because of its error. It cannot know that
+/// end.
 const MAX_EXIT_DELAY: Span = Span::from_secs(10);
 
 /// The files of a node, and what faults have done to them.

@@ -19,11 +19,9 @@ mod definition;
 /// ```text
 /// c0 n0 send k 1 = 0           message 1 is appended to the log of k, and acknowledged with offset 0
 /// c0 n0 send k 2 info          no response arrived; or: fail
-/// c1 n0 poll k@0 = k 0:1 1:2   a poll of k from offset 0 shows 1 at offset 0 and 2 at offset 1; or: fail, info
-/// c1 n0 assign k j = k 2       from now on c1 follows k and j; offset 2 of k is committed
-/// final c1 n1 poll k@0 =       a poll of the final phase that shows nothing
-/// 5ms..30ms c0 n0 send k 1 = 0
-/// ```
+/// c1 n0 poll k@0 = k 0:1 1:2   a poll of k from offset 0 shows 1 at offset 0 and 2 at offset 1; or: fail,
+/// info c1 n0 assign k j = k 2       from now on c1 follows k and j; offset 2 of k is committed final c1 n1
+/// poll k@0 =       a poll of the final phase that shows nothing 5ms..30ms c0 n0 send k 1 = 0 ```
 fn history(text: &str) -> Vec<Entry> {
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     lines.enumerate().map(|(index, line)| parse_entry(index as u64, line)).collect()

@@ -1,5 +1,5 @@
-//! What besides a fault may explain an unknown outcome. Only the hosts see these things, so they note them for
-//! the judge, which knows the faults.
+//! What besides a fault may explain an unknown outcome. Only the hosts see these things, so they note them
+//! for the judge, which knows the faults.
 
 use std::collections::{BTreeMap, VecDeque};
 

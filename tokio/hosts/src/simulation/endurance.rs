@@ -1,7 +1,8 @@
-//! Runs with one outage that outlasts the timeouts of TCP. The other runs have outages of at most ten minutes.
+//! Runs with one outage that outlasts the timeouts of TCP. The other runs have outages of at most ten
+//! minutes.
 //!
-//! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these runs
-//! are limited by their events, and a test that cannot afford one says so.
+//! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
+//! runs are limited by their events, and a test that cannot afford one says so.
 
 use rumormill_core::internal::hosts::{Allowance, FailingRun};
 use rumormill_core::run::of;

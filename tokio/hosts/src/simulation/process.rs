@@ -85,8 +85,8 @@ impl Process {
         &self.run.sim.roles[self.run.sim.hosts[self.me.index()].role]
     }
 
-    /// Returns whether the process is started again if it ends now. Stopping is a correct response to an error
-    /// of the disk.
+    /// Returns whether the process is started again if it ends now. Stopping is a correct response to an
+    /// error of the disk.
     pub(super) fn may_exit(&self) -> bool {
         self.role().restarts || may_stop()
     }

@@ -29,8 +29,8 @@ use crate::{Budget, Fault, NetworkFault, Test};
 const CALM_RUN_COUNT: u64 = 4;
 const COLLIDING_RUN_COUNT: u64 = 2;
 
-/// If a budget of seconds has allowed fewer runs than this, and they prove nothing, so many further cases follow.
-/// Otherwise a busy machine could fail a test.
+/// If a budget of seconds has allowed fewer runs than this, and they prove nothing, so many further cases
+/// follow. Otherwise a busy machine could fail a test.
 const MIN_RUNS: u64 = 100;
 const FURTHER_CASES: u32 = 6;
 
@@ -129,7 +129,7 @@ fn check_stages(
         SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, search, &scenario)),
     }
 
-    if let Some(lack) = find_lack(session).or_else(|| find_unchecked_channel(session)) {
+    if let Some(lack) = find_lack(session) {
         return Err(describe_lack(&lack));
     }
 
@@ -205,7 +205,8 @@ fn find_lack(session: &Session) -> Option<String> {
         another `record_read` with the same key";
 
     let counts = lock(&session.counts);
-    counts.find_lack().or_else(|| counts.has_unchecked_registers().then(|| NO_READS.to_owned()))
+    let lack = counts.find_lack().or_else(|| counts.has_unchecked_registers().then(|| NO_READS.to_owned()));
+    lack.or_else(|| find_unchecked_channel(session))
 }
 
 /// Fails unless a run passes or has no verdict, and has the same events when it is repeated.

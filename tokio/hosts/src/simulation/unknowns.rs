@@ -49,7 +49,8 @@ impl<'a> Unknowns<'a> {
         self.list_causes(first).next().is_none().then_some((node, first, FailureKind::Uncaused))
     }
 
-    /// Returns the outcomes that came long after all their causes, although their host has had a success since.
+    /// Returns the outcomes that came long after all their causes, although their host has had a success
+    /// since.
     pub(super) fn list_late(&self) -> Vec<(NodeId, &'a Unknown, FailureKind)> {
         let mut late = Vec::new();
         for &(node, unknown) in &self.outcomes {

@@ -43,7 +43,7 @@ fn count_seconds(name: &str, interval: Duration) -> u64 {
         sim.clients("app", 1, async |_| Ok(())).step("nothing", async |(), _| Ok(()));
     });
 
-    internal::check(test.seed(1), Budget::Cases(1)).unwrap();
+    internal::check(test.seed(1), Budget::Cases(1)).expect("the test passes");
     tick_count.load(Ordering::Relaxed) * interval.as_millis() as u64 / 1_000
 }
 

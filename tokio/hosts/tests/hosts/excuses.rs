@@ -10,10 +10,13 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
 
+#[path = "../../../../tests/fixtures/sabotage/conduct.rs"]
+mod conduct;
 #[path = "../../../../tests/fixtures/sabotage/excuses.rs"]
 mod table;
 
-use table::{Conduct, Expected, ROWS};
+use conduct::Conduct;
+use table::{Expected, ROWS};
 
 use crate::sabotage::assert_finds;
 use crate::{SECOND, assert_says, echo, new_test};
@@ -238,7 +241,7 @@ fn a_static_that_reaches_a_stream_gets_a_warning() {
             sim.host("peer", echo);
             let own = Rc::new(AtomicU64::new(0));
             sim.clients("app", 1, async |_| Ok(())).timeout(SECOND).step("send", async move |(), _| {
-                let number = if is_shared { &SHARED } else { &*own }.fetch_add(1, Ordering::Relaxed);
+                let number = if is_shared { &SHARED } else { own.as_ref() }.fetch_add(1, Ordering::Relaxed);
                 TcpStream::connect(address("peer:7")).await.or_unknown()?.write_u64(number).await.or_unknown()
             });
         })

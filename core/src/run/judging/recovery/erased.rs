@@ -212,8 +212,8 @@ pub(super) struct TypedCluster<'a, W: Workload> {
 }
 
 impl<W: Workload> TypedCluster<'_, W> {
-    /// Returns whether an error that tells the state can be the answer to a request. It acknowledges no write,
-    /// and a read has no precondition that could fail.
+    /// Returns whether an error that tells the state can be the answer to a request. It acknowledges no
+    /// write, and a read has no precondition that could fail.
     fn is_served_by_error(&self, request: PlannedRequest, entry: &EntryOf<W>) -> bool {
         let Outcome::Fail(Reason::Rejected(error)) = &entry.outcome else { return false };
         match request.probe() {

@@ -43,7 +43,8 @@ pub fn list_relevant(summary: &Summary) -> Vec<WarningGroup> {
     groups
 }
 
-/// Returns the warnings of one of many runs. If each seed draws its own kinds of faults, some often do nothing.
+/// Returns the warnings of one of many runs. If each seed draws its own kinds of faults, some often do
+/// nothing.
 pub fn list_counted(scenario: &Scenario, summary: &Summary) -> Vec<WarningGroup> {
     let mut warnings = list_relevant(summary);
     let mut kinds = scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds);

@@ -32,8 +32,8 @@ const MIN_DELAYS: f64 = 4.0;
 /// The factor by which a chosen load may exceed a limit on events that was written for the default one.
 const EVENTS_FACTOR: u64 = 10;
 
-/// The longest messages of `channel` in the first variants, which have the lowest open rates. They exceed usual
-/// windows and frames.
+/// The longest messages of `channel` in the first variants, which have the lowest open rates. They exceed
+/// usual windows and frames.
 const LARGE_SIZES: [u32; 2] = [200_000, 20_000];
 
 /// The numbers of keys in use in those variants, for transactions and logs.

@@ -18,7 +18,8 @@ use crate::sim::reactive::steering::Steering;
 use crate::sim::{MultiObserver, Observer, TraceEvent};
 use crate::workload::Verdict;
 
-/// The most requests per second that a trial takes from its scenario. A higher rate was meant for a short run.
+/// The most requests per second that a trial takes from its scenario. A higher rate was meant for a short
+/// run.
 const MAX_KEPT_RATE: f64 = 100.0;
 
 /// Runs the nodes of a scenario with a drawn load, and without its own faults.

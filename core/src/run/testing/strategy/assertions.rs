@@ -34,8 +34,8 @@ const FURTHER_CASES: u32 = 4;
 pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
-    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer. Runs that are
-    /// still under way a second later are abandoned, except those of the first, small case.
+    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer. Runs that
+    /// are still under way a second later are abandoned, except those of the first, small case.
     Seconds(u32),
 }
 
@@ -165,7 +165,8 @@ struct Batch<'a> {
 impl Batch<'_> {
     /// Runs the next seeds, and returns the first case that ends the test, if any.
     ///
-    /// A failure makes later seeds needless. With a budget of seconds, it does not wait for earlier ones either.
+    /// A failure makes later seeds needless. With a budget of seconds, it does not wait for earlier ones
+    /// either.
     fn run(&mut self, allowance: Allowance) -> Option<JudgedCase> {
         let Batch { storms, first_seed, next_seed: start, jobs } = *self;
         let failed_seed = Arc::new(AtomicU64::new(u64::MAX));
