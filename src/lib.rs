@@ -9,6 +9,10 @@
 //!
 //! `rumormill new --crate my-node` creates a crate with a node, a scenario and tests.
 //!
+//! Other code needs no handlers. The package `rumormill-hosts` runs unchanged code that uses `tokio::net` on
+//! simulated hosts, and `rumormill-tokio` runs async code whose transport you can replace. With the module
+//! `fs` in place of `std::fs`, a node has files on a disk that can lose power.
+//!
 //! # A property test
 //!
 //! This node replicates a set, but sends each element only once. The test, which needs the feature

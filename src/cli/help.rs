@@ -59,8 +59,8 @@ pub(super) fn format_first_steps(program: &str) -> String {
         "\
 Start here:
   {program} run quickstart           simulate 25 nodes with a partition
-  {program} new --crate my-node      write and test a node in Rust; for async
-                                     code, add --example tokio"
+  {program} new --crate my-node      write and test a node in Rust; for existing
+                                     code on tokio::net, add --example hosts"
     );
     if !CAN_RUN_PROGRAMS {
         return for_rust + "\n";
