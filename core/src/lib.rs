@@ -69,15 +69,15 @@
 //! It fails, and shrinks the run to one request, one fault and two nodes:
 //!
 //! ```text
-//! FAIL  n1 acknowledged value 140, but no read of n2 ever showed it.
+//! FAIL  n1 acknowledged value 5, but no read of n0 ever showed it.
 //!
-//!             n1             n2
-//!    0.000 s  │              │  n2 is cut off
-//!             ●              │  add 140 → ok
-//!             ├──Share 140──╳│  dropped
-//!    0.001 s  │              │  the network heals
-//!             ┆              ┆  10.0 s without a message
-//!   10.002 s  │              ●  read → lacks 140  ✗
+//!             n0           n1
+//!    0.000 s  │            │  n0 is cut off
+//!             │            ●  add 5 → ok
+//!             │╳─Share 5───┤  dropped
+//!    0.001 s  │            │  the network heals
+//!             ┆            ┆  10.0 s without a message
+//!   10.002 s  ●            │  read → lacks 5  ✗
 //! ```
 //!
 //! # Where to look
