@@ -46,7 +46,7 @@ fn the_rust_tutorial_works() {
     );
 
     session.run_script(&format!("cd ..; ln -s '{}' rumormill; mkdir -p old/src; cd old", root().display()));
-    for page in ["docs/guides/your-own-node.md", "docs/guides/libraries.md"] {
+    for page in ["README.md", "docs/guides/your-own-node.md", "docs/guides/libraries.md"] {
         let dependencies = find_listing(page, "toml");
         session.write("Cargo.toml", &format!("[package]\nname = 'old'\nedition = '2024'\n{dependencies}"));
         session.run_script("touch src/lib.rs; cargo tree | grep rumormill-core");
