@@ -44,7 +44,7 @@ pub mod files {
     pub use crate::node::fs::{
         calls::{Call, CallTiming},
         faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
-        hosting::{end_process, is_over_limit, may_stop},
+        hosting::{count_syncs, end_process, is_over_limit, may_stop, to_inode},
     };
 }
 

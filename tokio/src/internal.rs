@@ -4,8 +4,8 @@ use rumormill_node::node::{Context, Node};
 use rumormill_node::time::Span;
 
 pub use crate::runtime::MAX_LAG;
-pub use crate::runtime::simulated::SocketHooks;
 use crate::runtime::simulated::{self, Simulated};
+pub use crate::runtime::simulated::{ClosureOwner, SocketHooks};
 use crate::runtime::{SLOW_TASKS, Turn};
 
 /// A simulated runtime whose tasks may use `tokio::net`.

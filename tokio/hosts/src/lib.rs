@@ -54,6 +54,7 @@ pub use fault::{Fault, NetworkFault};
 pub use names::address;
 pub use role::Role;
 pub use rumormill_core::strategy::Budget;
+pub use rumormill_node::node::Files;
 pub use sim::Sim;
 pub use step::{Register, Step};
 pub use test::Test;

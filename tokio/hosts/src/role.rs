@@ -3,6 +3,7 @@
 
 use std::any::Any;
 use std::collections::BTreeSet;
+use std::ffi::CString;
 use std::marker::PhantomData;
 use std::panic::Location;
 use std::pin::Pin;
@@ -36,6 +37,7 @@ pub(crate) struct RolePlan {
     pub(crate) name: &'static str,
     pub(crate) kind: RoleKind,
     pub(crate) place: &'static Location<'static>,
+    pub(crate) host_count: usize,
     /// `main` or `connect`.
     pub(crate) start: Box<dyn Fn(usize) -> Task<'static, State>>,
     pub(crate) steps: Vec<Action>,
@@ -47,6 +49,15 @@ pub(crate) struct RolePlan {
     /// `Some` if steps may overlap.
     pub(crate) clone_state: Option<fn(&dyn Any) -> State>,
     pub(crate) allowed_panics: &'static [&'static str],
+    pub(crate) variables: Vec<Variable>,
+    /// Each has one port for each host.
+    pub(crate) local_ports: Vec<Vec<u16>>,
+}
+
+/// An environment variable, with one value for each host.
+pub(crate) struct Variable {
+    pub(crate) name: String,
+    pub(crate) values: Vec<CString>,
 }
 
 impl RolePlan {
@@ -61,6 +72,7 @@ impl RolePlan {
             name: intern(name),
             kind,
             place: Location::caller(),
+            host_count: 0,
             start: Box::new(move |index| {
                 let start = Rc::clone(&start);
                 Box::pin(async move { Ok(Box::new(start(index).await?) as State) })
@@ -73,6 +85,8 @@ impl RolePlan {
             reconnects: false,
             clone_state: None,
             allowed_panics: &[],
+            variables: Vec::new(),
+            local_ports: Vec::new(),
         }
     }
 }
@@ -136,6 +150,30 @@ impl<S: 'static> Role<'_, S> {
     #[track_caller]
     pub fn eventually(self, check: impl AsyncFn(&mut S) -> Result + 'static) -> Self {
         self.plan.checks.push(Action::new(EVENTUALLY, async move |state, _| check(state).await));
+        self
+    }
+
+    /// Gives each of these hosts an environment variable, whose value follows from the number of the host.
+    ///
+    /// `std::env::var` returns it, but `std::env::vars` lists only the real ones.
+    ///
+    /// # Panics
+    /// If the name is empty or contains `=`, or if a value contains a zero byte.
+    #[track_caller]
+    pub fn variable<V: ToString>(self, name: &str, value: impl Fn(usize) -> V) -> Self {
+        assert!(!name.is_empty() && !name.contains(['=', '\0']), "{name:?} cannot be the name of a variable");
+        let values = (0..self.plan.host_count).map(|index| CString::new(value(index).to_string()));
+        let Ok(values) = values.collect() else { panic!("the value of `{name}` contains a zero byte") };
+        self.plan.variables.push(Variable { name: name.to_owned(), values });
+        self
+    }
+
+    /// Gives each of these hosts a port of `localhost`, which follows from the number of the host.
+    ///
+    /// All hosts then reach it there, over the network and with its faults. So a cluster that is configured for
+    /// one machine runs as it is. The test panics if two hosts have the same port.
+    pub fn local_port(self, port: impl Fn(u16) -> u16) -> Self {
+        self.plan.local_ports.push((0..).take(self.plan.host_count).map(port).collect());
         self
     }
 

@@ -8,7 +8,7 @@ use rumormill_core::internal::is_usable_name;
 
 use crate::names::{assert_plain, intern, to_ip};
 use crate::role::{RoleKind, RolePlan};
-use crate::{Channel, NetworkFault, Promise, Result, Role};
+use crate::{Channel, Files, NetworkFault, Promise, Result, Role};
 
 const DEFAULT_WARMUP: Duration = Duration::from_millis(100);
 
@@ -20,6 +20,7 @@ pub struct Sim {
     pub(crate) hosts: Vec<HostPlan>,
     pub(crate) faults: BTreeSet<NetworkFault>,
     pub(crate) warmup: Duration,
+    pub(crate) files: Files,
     pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
 }
 
@@ -41,6 +42,7 @@ impl Sim {
             hosts: Vec::new(),
             faults,
             warmup: DEFAULT_WARMUP,
+            files: Files::STRICT,
             channels: BTreeMap::new(),
         }
     }
@@ -131,6 +133,17 @@ impl Sim {
         self
     }
 
+    /// Sets what a crash may leave of the files of each host. The default is [`Files::STRICT`].
+    ///
+    /// # Panics
+    /// If it is [`Files::NONE`].
+    #[track_caller]
+    pub fn files(&mut self, model: Files) -> &mut Sim {
+        assert!(model != Files::NONE, "every host has a disk; write `Files::STRICT` or `Files::EXT4`");
+        self.files = model;
+        self
+    }
+
     #[track_caller]
     fn add_numbered_hosts(&mut self, name: &str, count: usize) {
         assert!(count > 0, "`{name}` has no host; write a count of at least 1");
@@ -151,7 +164,8 @@ impl Sim {
         self.hosts.push(HostPlan { name: intern(name), ip, role: self.roles.len(), index });
     }
 
-    fn add_role<S>(&mut self, plan: RolePlan) -> Role<'_, S> {
+    fn add_role<S>(&mut self, mut plan: RolePlan) -> Role<'_, S> {
+        plan.host_count = self.hosts.iter().filter(|host| host.role == self.roles.len()).count();
         self.roles.push(plan);
         Role::new(self.roles.last_mut().expect("a role has been added"))
     }

@@ -7,14 +7,17 @@
 //! | `workload`, `judge`, `delivery`, `packet`, `variant` | requests, verdicts, and the form of messages |
 //! | `causes`, `unknowns` | whether something explains an unknown outcome |
 //! | `libc_functions`, `current`, `kernel`, `output` | the way from a call of the C library to its host |
+//! | `file_system`, `variables`, `closures` | a host's files and variables, and its `spawn_blocking` |
 //! | `session`, `step_counts`, `refusal` | what all runs of a test share |
 
 mod causes;
+mod closures;
 mod current;
 pub(crate) mod delivery;
 mod ending;
 mod endurance;
 mod exit;
+mod file_system;
 mod idle_meter;
 mod judge;
 mod kernel;
@@ -35,5 +38,6 @@ mod session;
 mod shrinking;
 mod step_counts;
 mod unknowns;
+mod variables;
 mod variant;
 mod workload;

@@ -2,6 +2,7 @@
 //!
 //! It relies on behaviour which tokio does not promise, so each process checks that once.
 
+use std::any::Any;
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 use std::pin::pin;
@@ -19,15 +20,18 @@ use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, Runtime
 use super::Turn;
 
 mod budget;
+mod closure_lag;
 mod order;
 mod panics;
 mod tasks;
 mod threads;
 
 use budget::{MAX_LEFT, lower_budget, spend_budget};
+use closure_lag::ClosureLag;
 use order::Order;
 use panics::{AllowedPanics, PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
 use tasks::{Origin, Tasks};
+pub use threads::ClosureOwner;
 use threads::{Failure, Shared, check_blocking_task, control_threads};
 
 /// Minimum time for which slow tasks wait.
@@ -65,6 +69,10 @@ pub struct SocketHooks {
     pub announce_thread: fn(),
     /// Is called on that thread when it starts.
     pub adopt_thread: Box<dyn Fn() + Send + Sync>,
+    /// Is called on that thread before it works through its queue. It drops the result afterwards.
+    pub begin_closures: fn() -> Box<dyn Any>,
+    /// Is called on that thread after each closure, and returns whether that has synced a file.
+    pub end_closure: fn(ClosureOwner) -> bool,
 }
 
 /// What a handler does with its ready tasks.
@@ -97,6 +105,7 @@ pub(crate) struct Simulated {
     now: Time,
     busy_milliseconds: u32,
     lag: Option<Lag>,
+    closure_lag: ClosureLag,
     /// Whether the last lag that was asked for was granted.
     is_slow: bool,
 }
@@ -152,6 +161,7 @@ impl Simulated {
             now,
             busy_milliseconds: 0,
             lag: None,
+            closure_lag: ClosureLag::default(),
             is_slow: false,
         };
         runtime.hold_clock();
@@ -180,7 +190,16 @@ impl Simulated {
         self.tasks.describe()
     }
 
+    /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
     pub(crate) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
+        let delay = self.run_tasks(turn, deliver);
+        // While all tasks lag, the closures wait, too.
+        let until = self.closure_lag.until.filter(|until| *until > self.now);
+        let closure_delay = until.map(|until| until.since(self.now).max(MIN_DELAY));
+        [delay, closure_delay].into_iter().flatten().min()
+    }
+
+    fn run_tasks(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
         self.tasks.now = turn.host_time;
         let elapsed = turn.now.since(self.now);
         self.now = self.now.max(turn.now);
@@ -231,7 +250,7 @@ impl Simulated {
             Style::Shuffle => Order::Shuffled(rng),
             Style::Hold => held_lag.and_then(|lag| lag.task).map_or_else(|| Order::seek(rng), Order::hold),
         };
-        let sleep = self.poll_tasks(order, begin);
+        let sleep = self.poll_tasks(&turn, order, begin);
         let task = order::find_held_task();
         if task.is_none() || sleep != Some(Duration::ZERO) {
             return sleep;
@@ -241,7 +260,7 @@ impl Simulated {
             Some(lag) => Some(lag).filter(|lag| now < lag.until),
             None => self.ask_for_lag(&mut turn, length).map(|until| Lag { task, until }),
         };
-        if self.lag.is_some() { None } else { self.poll_tasks(Order::Usual, &mut || {}) }
+        if self.lag.is_some() { None } else { self.poll_tasks(&turn, Order::Usual, &mut || {}) }
     }
 
     /// Returns the end of a lag of this length, if it is granted.
@@ -281,13 +300,16 @@ impl Simulated {
 
     /// Calls `begin`, and polls tasks until none can go on, or a millisecond is used up. Returns the time
     /// until there is more work, which is zero while a task is held.
-    fn poll_tasks(&mut self, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
+    fn poll_tasks(&mut self, turn: &Turn<'_>, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
         order.apply();
         let mut poll_count = self.tick(POLLS_PER_MILLISECOND, begin);
         loop {
-            let has_unblocked = self.metrics.blocking_queue_depth() > 0;
-            while self.metrics.blocking_queue_depth() > 0 {
+            let has_unblocked = self.metrics.blocking_queue_depth() > 0 && !self.closure_lag.holds(turn);
+            while has_unblocked && self.metrics.blocking_queue_depth() > 0 {
                 self.run_blocking_tasks();
+            }
+            if has_unblocked && self.shared.has_synced.swap(false, Ordering::Relaxed) {
+                self.closure_lag.note_sync();
             }
             if let Some(failure) = self.shared.failure.get() {
                 failure.raise();
@@ -388,7 +410,9 @@ fn probe_tokio() -> Option<u64> {
         _ = sender.send(full);
     });
 
-    let is_clock_held = runtime.poll_tasks(Order::Usual, &mut || {}) == Some(SLEEP);
+    let turn =
+        Turn { now: Time::ZERO, host_time: Time::ZERO, seed: 0, max_lag: MIN_LAG, may_lag: &mut |_| false };
+    let is_clock_held = runtime.poll_tasks(&turn, Order::Usual, &mut || {}) == Some(SLEEP);
     if is_clock_held { budget.try_recv().ok() } else { None }
 }
 

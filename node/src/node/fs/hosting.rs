@@ -3,11 +3,17 @@
 
 use std::task::{Poll, Waker};
 
+use super::Metadata;
 use super::root::with_view;
 
 /// Returns the number of the running handler's calls that its disk has yet to perform.
 pub fn count_calls() -> usize {
     with_view(|view| view.calls.len()).unwrap_or(0)
+}
+
+/// Returns the number of syncs that the node has begun since it has started.
+pub fn count_syncs() -> u64 {
+    with_view(|view| view.begun_syncs).unwrap_or(0)
 }
 
 /// Makes a task wait for a later handler, if the disk has yet to perform any calls.
@@ -57,4 +63,9 @@ pub fn end_process() {
 /// Returns whether a call has panicked because the files exceed their limit in memory.
 pub fn is_over_limit() -> bool {
     with_view(|view| view.is_over_limit).unwrap_or(false)
+}
+
+/// Returns the number of a file or a folder in memory. No other one of its disk ever has it.
+pub fn to_inode(metadata: &Metadata) -> Option<u64> {
+    metadata.inode
 }

@@ -41,6 +41,8 @@ impl FileType {
 pub struct Metadata {
     pub(super) file_type: FileType,
     pub(super) length: u64,
+    /// `None` for a real file.
+    pub(super) inode: Option<u64>,
 }
 
 impl Metadata {

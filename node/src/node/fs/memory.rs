@@ -54,7 +54,7 @@ pub(super) struct View {
     pub(super) has_met_fault: bool,
     pub(super) is_over_limit: bool,
 
-    begun_syncs: u64,
+    pub(super) begun_syncs: u64,
     pub(super) finished_syncs: u64,
     /// The tasks that wait for a sync, by its number from 1.
     pub(super) sync_waiters: BTreeMap<u64, Waker>,
@@ -139,10 +139,11 @@ impl View {
     }
 
     fn to_metadata(&self, inode: Inode) -> Metadata {
-        match self.tree.files.get(&inode) {
-            Some(image) => Metadata { file_type: FileType(Kind::File), length: image.size },
-            None => Metadata { file_type: FileType(Kind::Folder), length: PAGE },
-        }
+        let (kind, length) = match self.tree.files.get(&inode) {
+            Some(image) => (Kind::File, image.size),
+            None => (Kind::Folder, PAGE),
+        };
+        Metadata { file_type: FileType(kind), length, inode: Some(inode) }
     }
 
     /// Applies a call to this view, and lists it for the disk.

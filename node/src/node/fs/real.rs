@@ -93,7 +93,7 @@ impl Backend for RealFolder {
 }
 
 fn to_metadata(real: &fs::Metadata) -> Metadata {
-    Metadata { file_type: to_file_type(real.file_type()), length: real.len() }
+    Metadata { file_type: to_file_type(real.file_type()), length: real.len(), inode: None }
 }
 
 fn to_file_type(real: fs::FileType) -> FileType {

@@ -1,25 +1,34 @@
-//! The descriptors and sockets of one process, with the calls of socket(7) as safe methods.
+//! The descriptors and sockets of one process, with the calls of socket(7) as safe methods. It also owns the
+//! files and variables of that process.
 //!
 //! TCP itself is the stack of byte streams, which the simulator drives while the host is paused or killed.
 //! No call waits, and none knows a pointer or a task.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::fd::RawFd;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use libc::{EAGAIN, EBADF, ENOTCONN, ENOTSOCK, EPERM};
 use rumormill_core::internal::write_without_lock;
 use rumormill_node::NodeId;
+use rumormill_node::internal::ambient_values_at;
 use rumormill_node::internal::files::count_calls;
 use rumormill_node::internal::streams::{HeldSegment, Segment, SharedStack};
+use rumormill_node::node::AmbientValues;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Time;
 
+use super::file_system::{FileError, FileResult, FileSystem};
 use super::output::Output;
 use super::refusal::{Hint, Refusal, list_callers};
+use super::run::Run;
 use super::session::Session;
+use super::variables::Variables;
 use crate::channel::Record;
 use crate::sim::HostPlan;
 
@@ -85,6 +94,8 @@ struct Socket {
     /// These addresses are canonical: one of IPv4 is never mapped to IPv6.
     local: Option<SocketAddr>,
     peer: Option<SocketAddr>,
+    /// The address of loopback by which it has last reached a port of another host.
+    used_loopback: Option<IpAddr>,
     options: Options,
     watch: Watch,
     state: State,
@@ -110,12 +121,15 @@ pub(super) struct Received {
 
 pub(super) struct Kernel {
     me: NodeId,
-    session: Arc<Session>,
+    pub(super) session: Arc<Session>,
     stack: SharedStack,
     phase: Phase,
     /// The time on the host's monotonic clock.
     now: Time,
-    rng: Stream,
+    wall_time: Time,
+    pub(super) rng: Stream,
+    pub(super) files: FileSystem,
+    pub(super) variables: Variables,
     descriptors: BTreeMap<RawFd, Descriptor>,
     sockets: BTreeMap<SocketKey, Socket>,
     ports: Ports,
@@ -147,15 +161,24 @@ pub(super) fn is_of_runtime(fd: RawFd) -> bool {
 }
 
 impl Kernel {
-    pub(super) fn new(me: NodeId, session: Arc<Session>, stack: SharedStack, seed: u64) -> Kernel {
+    pub(super) fn new(me: NodeId, run: &Run, stack: SharedStack, seed: u64) -> Kernel {
+        let host = run.sim.hosts[me.index()];
+        let mut variables = Variables::default();
+        for variable in &run.sim.roles[host.role].variables {
+            variables.set(variable.name.as_bytes(), Some(&variable.values[host.index]));
+        }
+
         stack.lock().expect_datagrams();
         Kernel {
             me,
-            session,
+            session: Arc::clone(&run.session),
             stack,
             phase: Phase::Booting,
             now: Time::ZERO,
+            wall_time: Time::ZERO,
             rng: Key::new(seed, "kernel").stream(),
+            files: FileSystem::new(Arc::clone(&run.file_attributes[me.index()])),
+            variables,
             descriptors: BTreeMap::new(),
             sockets: BTreeMap::new(),
             ports: Ports::default(),
@@ -190,8 +213,11 @@ impl Kernel {
         self.phase = Phase::Running;
     }
 
-    pub(super) fn begin_handler(&mut self, now: Time, output: Option<Output>) {
+    pub(super) fn begin_handler(&mut self, now: Time, wall_time: Time, output: Option<Output>) {
         self.now = now;
+        self.wall_time = wall_time;
+        self.files.now = Duration::from_secs(self.session.start_date.as_unix_seconds())
+            + Duration::from_nanos(wall_time.as_nanos());
         self.output = output;
         self.empty_call_counts.clear();
     }
@@ -199,6 +225,37 @@ impl Kernel {
     pub(super) fn end_handler(&mut self) {
         self.output = None;
         self.check_file_size();
+    }
+
+    /// Returns the clocks of the present handler with a new seed, for another thread.
+    pub(super) fn draw_ambient_values(&mut self) -> AmbientValues {
+        let mut values = ambient_values_at(self.now, self.rng.next_word(), Some(self.session.start_date));
+        values.wall_time = self.wall_time;
+        values
+    }
+
+    /// Calls the files. The destructors of a process that has ended do not reach them.
+    pub(super) fn call_files<T>(&mut self, call: impl FnOnce(&mut FileSystem) -> FileResult<T>) -> Errno<T> {
+        if self.phase == Phase::Ended {
+            return Err(libc::EIO);
+        }
+
+        // The disk panics at its limit, and a panic must not reach C.
+        match catch_unwind(AssertUnwindSafe(|| call(&mut self.files))) {
+            Ok(Ok(value)) => Ok(value),
+            Ok(Err(FileError::Errno(error))) => Err(error),
+            Ok(Err(FileError::Refusal(refusal))) => Err(self.refuse(refusal)),
+            Err(_) => {
+                self.check_file_size();
+                Err(self.refuse(Refusal::RareFileCall("a call at which its simulated disk has panicked")))
+            }
+        }
+    }
+
+    pub(super) fn note_real_read(&self, path: &Path) {
+        if self.files.is_among_own_files(path) && path.is_file() {
+            self.session.add_hint(Hint::LeftoverFile(self.host().name, path.to_owned()));
+        }
     }
 
     /// Returns the packets that wait for the handler's calls on files, each with the number of those calls.
@@ -224,6 +281,7 @@ impl Kernel {
 
     pub(super) fn end(&mut self) {
         self.phase = Phase::Ended;
+        self.files.close_all();
     }
 
     /// Notes the sockets that are still open after all tasks have been dropped.
@@ -284,6 +342,7 @@ impl Kernel {
             descriptor_count: 0,
             local: None,
             peer: None,
+            used_loopback: None,
             options: Options::default(),
             watch: self.events.new_watch(self.last_key),
             state,
@@ -320,11 +379,6 @@ impl Kernel {
         self.find_socket(fd).map(|key| self.sockets[&key].is_udp())
     }
 
-    pub(super) fn duplicate(&mut self, fd: RawFd) -> Errno<RawFd> {
-        let descriptor = self.find_descriptor(fd)?;
-        Ok(self.add_descriptor(descriptor))
-    }
-
     /// Closes a descriptor. Those of a runtime close with its last waker, which any host may drop.
     pub(super) fn close(&mut self, fd: RawFd) {
         if !self.descriptors.contains_key(&fd) && !is_of_runtime(fd) {
@@ -354,7 +408,8 @@ impl Kernel {
     /// Does what fcntl(2) does, apart from the flags of the descriptor itself.
     pub(super) fn control(&mut self, fd: RawFd, command: i32, argument: i32) -> Errno<i32> {
         if matches!(command, libc::F_DUPFD | libc::F_DUPFD_CLOEXEC) {
-            return self.duplicate(fd);
+            let descriptor = self.find_descriptor(fd)?;
+            return Ok(self.add_descriptor(descriptor));
         }
 
         let key = self.find_socket(fd)?;

@@ -17,6 +17,7 @@ use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::{HostRuntime, Lags, SocketHooks};
 
+use super::closures::{begin_closures, end_closure};
 use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel};
 use super::delivery::to_event;
 use super::ending::end_run;
@@ -78,8 +79,7 @@ struct Program {
 
 impl Program {
     fn boot(machine: &Machine, ctx: &mut Context<'_, Machine>) -> Program {
-        let session = Arc::clone(&machine.run.session);
-        let kernel = Kernel::new(ctx.me(), session, machine.stack.clone(), ctx.rng().next_word());
+        let kernel = Kernel::new(ctx.me(), &machine.run, machine.stack.clone(), ctx.rng().next_word());
         let kernel = Arc::new(Mutex::new(kernel));
         let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me(), ctx.host_time()));
 
@@ -90,6 +90,8 @@ impl Program {
             report_busy_task,
             announce_thread,
             adopt_thread: Box::new(move || adopt_thread(&of_thread)),
+            begin_closures,
+            end_closure,
         };
         let scope = HostScope::enter(&kernel);
         let runtime = HostRuntime::start(hooks, process.role().allowed_panics, ctx);
@@ -103,7 +105,7 @@ impl Program {
     fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
         let now = ctx.monotonic_now();
         let output = log_queue(ctx).map(|log| output::Output::new(log, ctx.me(), ctx.host_time()));
-        lock(&self.kernel).begin_handler(now, output);
+        lock(&self.kernel).begin_handler(now, ctx.now(), output);
 
         let mut spawn = Some(spawn);
         let deliver = &mut || {
@@ -355,12 +357,12 @@ fn list_roles(config: &Config) -> RoleLayout {
             Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
         (host.name, HostFaults { pause, kill, crash, skew, clock_step, disk, full_disk })
     });
-    to_host_layout(hosts, Machine::FILES)
+    to_host_layout(hosts, outline.files.max_size(MAX_FILE_SIZE))
 }
 
 impl Node for Machine {
     const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
-    const FILES: Files = Files::STRICT.max_size(MAX_FILE_SIZE);
+    const FILES: Files = Files::STRICT;
     const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|machine| {
         Some(StreamKernel {

@@ -4,6 +4,7 @@ use std::backtrace::Backtrace;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::panic::Location;
+use std::path::PathBuf;
 
 use rumormill_core::text::printable;
 
@@ -25,8 +26,11 @@ pub(super) enum Refusal {
     /// The status that the host has given.
     Exit(i32),
     Sleep,
-    /// The function, and the path if it has one.
-    File(&'static str, Option<String>),
+    /// The function that would change it, and its path.
+    RealFile(&'static str, PathBuf),
+    /// What the simulated disk lacks.
+    RareFileCall(&'static str),
+    ForeignFile,
     /// A function would have to wait.
     Blocking(&'static str),
     RealDescriptor,
@@ -44,15 +48,15 @@ impl Refusal {
             Refusal::Process => "starts a process".to_owned(),
             Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
             Refusal::Sleep => "puts its thread to sleep".to_owned(),
-            Refusal::File(call, Some(path)) => format!("changes the real file {path:?} (`{call}`)"),
-            Refusal::File(call, None) => format!("changes a real file (`{call}`)"),
+            Refusal::RealFile(call, path) => format!("changes the real file {path:?} (`{call}`)"),
+            Refusal::ForeignFile => "uses a file of another host, or of an earlier start or run".to_owned(),
             Refusal::Blocking(call) => format!("waits in `{call}` on a blocking socket"),
             Refusal::RealDescriptor => "uses a real socket, pipe or device".to_owned(),
             Refusal::ForeignSocket => {
                 "uses a socket of another host, or of an earlier start or run".to_owned()
             }
             Refusal::ForeignTask => "wakes a task of another host".to_owned(),
-            Refusal::Missing(what) => format!("uses {what}"),
+            Refusal::Missing(what) | Refusal::RareFileCall(what) => format!("uses {what}"),
         }
     }
 
@@ -67,9 +71,12 @@ impl Refusal {
             Refusal::Process => "make that program a host",
             Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
             Refusal::Sleep => "use `tokio::time::sleep`",
-            Refusal::File(..) => {
-                "keep the data in memory, or use `rumormill_node::fs`, whose files are simulated"
+            Refusal::RealFile(..) => {
+                "a path is on the host's own disk only if it does not exist on the real one. If this one is \
+                 left from a real run, move it away. Otherwise give the host a path that does not exist"
             }
+            Refusal::RareFileCall(_) => "configure the code to use only plain files, with reads and writes",
+            Refusal::ForeignFile => "open files inside their host, and keep none in a static. Log to stderr",
             Refusal::Blocking(_) => "use `tokio::net`, or call `set_nonblocking(true)` first",
             Refusal::RealDescriptor => {
                 return format!("open sockets inside the host that uses them. {RUSTIX}");
@@ -134,6 +141,12 @@ pub(super) enum Hint {
     UnknownAddress(SocketAddr),
     /// A host, and its address that others cannot reach.
     LocalListener(&'static str, SocketAddr),
+    /// A host, and a port of its own `localhost` on which nothing listens.
+    ClosedLocalPort(&'static str, u16),
+    /// A host, and a real file that it has read in a folder where it keeps files of its own.
+    LeftoverFile(&'static str, PathBuf),
+    /// A run has failed without any fault.
+    SharedState,
     LeakedSocket(&'static str),
     BadDescriptor,
     /// A step that reads registers in a run which is not linearizable.
@@ -150,14 +163,30 @@ impl Hint {
                 format!("a host has used {address}, but no host has that address")
             }
             Hint::LocalListener(host, address) => {
-                format!("{host} listens on {address}, which other hosts cannot reach; bind to 0.0.0.0")
+                format!(
+                    "{host} listens on {address}, which other hosts cannot reach; bind to 0.0.0.0, or give it \
+                     that port with `local_port`"
+                )
             }
+            Hint::ClosedLocalPort(host, port) => format!(
+                "{host} has used the port {port} of its own localhost, where nothing listens. If it means \
+                 another host, give that one the port with `local_port`"
+            ),
+            Hint::LeftoverFile(host, path) => format!(
+                "{host} keeps files in a real folder, and has read the real file {path:?} there. If that is \
+                 left from a real run, move it away"
+            ),
+            Hint::SharedState => "this needs no fault. If the code works as separate processes, look for a \
+                static or a thread-local, because all hosts share those"
+                .to_owned(),
             Hint::LeakedSocket(host) => format!(
                 "a socket has outlived {host}. A client or a pool in a static cannot be simulated, because \
                  all hosts and runs would share it"
             ),
             Hint::Reader(step, place) => format!("the step `{step}` is at {place}"),
-            Hint::BadDescriptor => format!("a call on a socket was not simulated. {RUSTIX}. Or {TRACER}"),
+            Hint::BadDescriptor => {
+                format!("a call on a socket or a file was not simulated. {RUSTIX}. Or {TRACER}")
+            }
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::{has_abandoned_run, spare_work};
@@ -17,8 +17,10 @@ use serde::{Deserialize, Serialize};
 
 use super::causes::{Causes, Latency};
 use super::delivery::Awaited;
+use super::file_system::Attributes;
 use super::idle_meter::IdleMeter;
 use super::output::Muted;
+use super::refusal::Hint;
 use super::session::{Outline, Session};
 use super::step_counts::StepCounts;
 use crate::Sim;
@@ -88,6 +90,8 @@ pub(super) struct Run {
     pub(super) latency: Latency,
     pub(super) max_lag: Span,
     pub(super) has_whole_reads: bool,
+    /// One for each host.
+    pub(super) file_attributes: Vec<Arc<Mutex<Attributes>>>,
     pub(super) awaited: RefCell<Awaited>,
     pub(super) counts: RefCell<StepCounts>,
     pub(super) causes: RefCell<Causes>,
@@ -125,6 +129,7 @@ impl Run {
         }
 
         Run {
+            file_attributes: sim.hosts.iter().map(|_| Arc::default()).collect(),
             session,
             sim,
             is_calm: config.is_calm,
@@ -167,6 +172,9 @@ impl Run {
             spare_work();
             lock(&self.session.first_failure).get_or_insert(text);
             self.has_failed.set(true);
+            if self.is_calm && self.sim.hosts.iter().any(|host| host.index > 0) {
+                self.session.add_hint(Hint::SharedState);
+            }
         }
     }
 

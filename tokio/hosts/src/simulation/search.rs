@@ -1,6 +1,7 @@
 //! The stages of a test: saved failures, runs without faults, the core's search, and the rules for a pass.
 
 use std::hash::{BuildHasher as _, RandomState};
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
@@ -310,6 +311,10 @@ fn describe_pass(session: &Session, search: &HostSearch, seed: u64, fixed_count:
     untried.extend(of_network.map(|fault| format!("NetworkFault::{fault:?}")));
     if !untried.is_empty() {
         text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
+    }
+    if session.has_synced_in_closure.load(Ordering::Relaxed) {
+        text += "; no task runs during a sync in `spawn_blocking`, so it cannot find data that such a closure \
+            shares before its sync";
     }
     text
 }

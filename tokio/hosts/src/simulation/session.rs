@@ -5,18 +5,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::panic::Location;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::scenario::Date;
+use rumormill_node::NodeId;
 
 use super::delivery::Findings;
 use super::refusal::Hint;
 use super::step_counts::StepCounts;
 use crate::sim::HostPlan;
-use crate::{Fault, NetworkFault, Promise, Sim, Test};
+use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
 
 /// Maximum number of hints in a report.
 const MAX_HINTS: usize = 4;
@@ -39,6 +41,8 @@ pub(super) struct Session {
     /// The cost by which the search chooses its scenarios. Its first run decides it.
     pub(super) idle_cost: OnceLock<IdleCost>,
     pub(super) deliveries: Mutex<Findings>,
+    /// Whether a closure of `spawn_blocking` has synced a file, other than one of `tokio::fs`.
+    pub(super) has_synced_in_closure: AtomicBool,
 }
 
 /// A [`Sim`] without its closures.
@@ -49,6 +53,9 @@ pub(super) struct Outline {
     pub(super) faults: BTreeSet<NetworkFault>,
     pub(super) warmup: Duration,
     pub(super) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
+    pub(super) files: Files,
+    /// The ports of `localhost` that lead to one host from all others.
+    pub(super) port_owners: BTreeMap<u16, NodeId>,
 }
 
 #[derive(PartialEq)]
@@ -85,6 +92,8 @@ impl Outline {
             faults,
             warmup: sim.warmup,
             channels: sim.channels.clone(),
+            files: sim.files,
+            port_owners: list_port_owners(sim),
         }
     }
 
@@ -95,6 +104,21 @@ impl Outline {
     pub(super) fn allows(&self, fault: Fault) -> bool {
         self.roles.iter().any(|role| role.faults.contains(&fault))
     }
+}
+
+/// # Panics
+/// If two hosts have the same port.
+fn list_port_owners(sim: &Sim) -> BTreeMap<u16, NodeId> {
+    let mut owners = BTreeMap::new();
+    for (id, host) in (0..).map(NodeId).zip(&sim.hosts) {
+        for port in sim.roles[host.role].local_ports.iter().map(|ports| ports[host.index]) {
+            if let Some(other) = owners.insert(port, id).filter(|other| *other != id) {
+                let other = sim.hosts[other.index()].name;
+                panic!("`{other}` and `{}` both have the local port {port}; give each its own", host.name);
+            }
+        }
+    }
+    owners
 }
 
 impl Session {
@@ -112,6 +136,7 @@ impl Session {
             measured_idle_cost: Mutex::default(),
             idle_cost: OnceLock::new(),
             deliveries: Mutex::default(),
+            has_synced_in_closure: AtomicBool::new(false),
         });
 
         let name = &session.test.name;

@@ -8,18 +8,23 @@ mod costs;
 mod delivery;
 mod disk_errors;
 mod excuses;
+mod file_calls;
 mod files;
 mod limits;
 mod linux;
+mod one_machine;
 mod outages;
 mod races;
+mod real_files;
 mod refusals;
 mod reports;
 mod sabotage;
 mod sockets;
+mod std_files;
 mod store;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rumormill_hosts::internal::run_calmly;
@@ -64,6 +69,13 @@ fn check(test: Test, case_count: u32) -> Option<String> {
 fn new_test(name: &str, describe: impl Fn(&mut Sim) + Send + Sync + 'static) -> Test {
     _ = std::fs::remove_dir_all(format!("host-failures/{name}"));
     Test::new(name, describe)
+}
+
+/// Returns the canonical path of an empty folder on the real disk.
+fn create_real_folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).and_then(|()| folder.canonicalize()).expect("Cargo's folder is writable")
 }
 
 #[track_caller]

@@ -81,37 +81,6 @@ fn a_thread_that_only_the_first_run_starts_ends_the_test() {
 }
 
 #[test]
-fn real_files_can_be_read_but_not_changed() {
-    const PATH: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/refused-file");
-    static FILE: LazyLock<std::fs::File> = LazyLock::new(|| std::fs::File::create(PATH).unwrap());
-    (&*FILE).write_all(b"old").unwrap();
-
-    assert_refuses("refused-file\" (`open`)", || _ = std::fs::write(PATH, "new"));
-    assert_refuses("`unlink`", || _ = std::fs::remove_file(PATH));
-    assert_refuses("`mkdir`", || _ = std::fs::create_dir(format!("{PATH}/folder")));
-    assert_refuses("`chmod`", || _ = std::fs::set_permissions(PATH, FILE.metadata().unwrap().permissions()));
-    assert_refuses("real file", || {
-        _ = std::io::copy(&mut std::fs::File::open("Cargo.toml").unwrap(), &mut &*FILE)
-    });
-    assert_refuses("`write`", || _ = (&*FILE).write_all(b"new"));
-    assert_says(run_on_host(async || Ok(tokio::fs::write(PATH, "new").await?)).as_deref(), &["real file"]);
-
-    let read = async || Err(tokio::fs::read_to_string(PATH).await?.into());
-    assert_says(run_on_host(read).as_deref(), &[": old."]);
-}
-
-#[test]
-fn calls_that_change_no_file_are_allowed() {
-    let code = async || {
-        std::fs::create_dir_all(env!("CARGO_TARGET_TMPDIR"))?;
-        // Linux itself may refuse this, for example if stderr is a socket.
-        _ = std::fs::File::options().append(true).open("/dev/stderr").and_then(|mut log| log.write(b""));
-        Ok(())
-    };
-    assert_eq!(run_on_host(code), None);
-}
-
-#[test]
 fn sockets_from_outside_the_hosts_are_refused() {
     static TCP: LazyLock<std::net::TcpListener> =
         LazyLock::new(|| std::net::TcpListener::bind("127.0.0.1:0").unwrap());

@@ -1,6 +1,7 @@
 //! Runs the closures of `spawn_blocking` while all tasks wait, and notices any other thread.
 
-use std::cell::OnceCell;
+use std::any::Any;
+use std::cell::{Cell, OnceCell};
 use std::panic::{Location, resume_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,6 +25,19 @@ const THREADS: &str = "another thread has woken a task, which cannot be simulate
 thread_local! {
     /// Set on the thread that runs `spawn_blocking`.
     static OWNER: OnceCell<Arc<Shared>> = const { OnceCell::new() };
+    /// What [`SocketHooks::begin_closures`] has returned on that thread.
+    static SCOPE: Cell<Option<Box<dyn Any>>> = const { Cell::new(None) };
+}
+
+/// What has spawned a closure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum ClosureOwner {
+    /// `tokio::fs`.
+    Files,
+    /// `tokio::net`, for a name.
+    Lookups,
+    /// The node, or one of its other libraries.
+    Program,
 }
 
 /// What another thread has done, for which the run must fail.
@@ -51,6 +65,8 @@ pub(super) struct Shared {
     is_clock_held: AtomicBool,
     /// Whether the blocking thread works through its queue. It cannot end meanwhile, except with the process.
     pub(super) is_working: AtomicBool,
+    /// Whether a closure of the last batch has synced a file.
+    pub(super) has_synced: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<()>>,
     pub(super) allowed_panics: AllowedPanics,
@@ -68,6 +84,7 @@ impl Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
             is_working: AtomicBool::new(false),
+            has_synced: AtomicBool::new(false),
             permits: Mutex::new(permits),
             allowed_panics,
             sockets,
@@ -77,7 +94,10 @@ impl Shared {
     }
 
     pub(super) fn wait_for_permit(&self) {
-        _ = lock(&self.permits).recv();
+        SCOPE.set(None);
+        if lock(&self.permits).recv().is_ok() {
+            SCOPE.set(self.sockets.as_ref().map(|sockets| (sockets.begin_closures)()));
+        }
     }
 }
 
@@ -135,17 +155,27 @@ pub(super) fn find_owner() -> Option<Arc<Shared>> {
 }
 
 /// Fails the run if tokio itself has spawned a blocking task, for a file or a name.
-/// With simulated sockets, the functions of the C library deal with those.
+/// With simulated sockets, the functions of the C library deal with those, and the host hears of each closure.
 pub(super) fn check_blocking_task(spawned_at: &Location<'_>) {
-    let Some(owner) = find_owner().filter(|owner| owner.sockets.is_none()) else { return };
-    let mut folders = Path::new(spawned_at.file()).iter().rev().skip(1).filter_map(|part| part.to_str());
-    let failure = match folders.next() {
-        Some("fs") => Failure::File,
-        Some("net") => Failure::Lookup,
-        _ => return,
-    };
+    let Some(runtime) = find_owner() else { return };
+    match (&runtime.sockets, to_closure_owner(spawned_at)) {
+        (Some(sockets), owner) if runtime.is_working.load(Ordering::Relaxed) => {
+            runtime.has_synced.fetch_or((sockets.end_closure)(owner), Ordering::Relaxed);
+        }
+        (None, ClosureOwner::Files) => _ = runtime.failure.set(Failure::File),
+        (None, ClosureOwner::Lookups) => _ = runtime.failure.set(Failure::Lookup),
+        (Some(_), _) | (None, ClosureOwner::Program) => {}
+    }
+}
 
-    if folders.nth(1).is_some_and(|package| package == "tokio" || package.starts_with("tokio-1.")) {
-        _ = owner.failure.set(failure);
+fn to_closure_owner(spawned_at: &Location<'_>) -> ClosureOwner {
+    let mut folders = Path::new(spawned_at.file()).iter().rev().skip(1).filter_map(|part| part.to_str());
+    let module = folders.next();
+    let is_of_tokio =
+        folders.nth(1).is_some_and(|package| package == "tokio" || package.starts_with("tokio-1."));
+    match module {
+        Some("fs") if is_of_tokio => ClosureOwner::Files,
+        Some("net") if is_of_tokio => ClosureOwner::Lookups,
+        Some(_) | None => ClosureOwner::Program,
     }
 }

@@ -1,6 +1,8 @@
 //! Names, routes and ports, after ip(7) and ipv6(7).
 //!
-//! A host has one address of IPv4, and the loopback addresses of both versions.
+//! A host has one address of IPv4, and the loopback addresses of both versions. A port of loopback that a host
+//! owns stands for that port at the owner's address. Packets and sockets have the latter, and only programs
+//! see the former.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::Range;
@@ -118,6 +120,44 @@ impl Kernel {
         SocketAddr::new(self.session.outline.hosts[node.index()].ip, port)
     }
 
+    /// Returns whether an address is that of a host, with a port of loopback that this host owns.
+    fn is_owned(&self, address: SocketAddr) -> bool {
+        let owner = self.session.outline.port_owners.get(&address.port());
+        owner.is_some_and(|owner| self.to_address(*owner, address.port()) == address)
+    }
+
+    /// Returns an address as a socket shows it.
+    pub(super) fn show(&self, key: SocketKey, mut address: SocketAddr) -> SocketAddr {
+        let socket = &self.sockets[&key];
+        if self.is_owned(address) {
+            let own = socket.local.map(|local| local.ip()).filter(IpAddr::is_loopback);
+            address.set_ip(own.or(socket.used_loopback).unwrap_or(Ipv4Addr::LOCALHOST.into()));
+        }
+        socket.family.show(address)
+    }
+
+    /// Returns the address at which a packet of another host arrives. If either port is owned, that may be one
+    /// of loopback.
+    pub(super) fn find_arrival(
+        &self,
+        from: SocketAddr,
+        to: SocketAddr,
+        is_candidate: fn(&Socket) -> bool,
+    ) -> SocketAddr {
+        if !self.is_owned(from) && !self.is_owned(to) {
+            return to;
+        }
+        let candidates = self.list_bound(to.port()).filter(|(_, socket)| is_candidate(socket));
+        candidates.filter_map(|(_, socket)| socket.local).find(|local| local.ip().is_loopback()).unwrap_or(to)
+    }
+
+    /// Notes that the host has used a port of its own loopback on which nothing listens.
+    pub(super) fn note_closed_port(&self, target: SocketAddr) {
+        if target.ip().is_loopback() && !self.session.outline.port_owners.contains_key(&target.port()) {
+            self.session.add_hint(Hint::ClosedLocalPort(self.host().name, target.port()));
+        }
+    }
+
     /// Checks an address that a program has given to a socket, and returns its canonical form and its host.
     fn locate(&mut self, key: SocketKey, address: SocketAddr) -> Errno<(SocketAddr, Option<NodeId>)> {
         if address.is_ipv6() && self.sockets[&key].family == Family::V4 {
@@ -150,7 +190,20 @@ impl Kernel {
             IpAddr::V4(_) | IpAddr::V6(_) => {}
         }
 
+        let owner = self.session.outline.port_owners.get(&target.port());
+        if let Some(&owner) = owner.filter(|owner| target.ip().is_loopback() && **owner != self.me) {
+            self.socket_mut(key).used_loopback = Some(target.ip());
+            return Ok(Route {
+                node: owner,
+                source: self.host().ip,
+                target: self.to_address(owner, target.port()),
+            });
+        }
+
         let source = match socket.local.filter(|local| !local.ip().is_unspecified()) {
+            Some(local) if node != self.me && self.is_owned(self.to_address(self.me, local.port())) => {
+                self.host().ip
+            }
             Some(local) if local.ip().is_loopback() && node != self.me => {
                 self.session.add_hint(Hint::LocalListener(self.host().name, local));
                 return Err(EINVAL);
@@ -223,7 +276,9 @@ impl Kernel {
         let Range { start, end } = EPHEMERAL_PORTS;
         let first = self.next_port.unwrap_or_else(|| start + self.rng.below(u64::from(end - start)) as u16);
         let mut ports = (first..end).chain(start..first);
-        let port = ports.find(|port| self.ports.list_all(*port).next().is_none()).ok_or(EADDRINUSE)?;
+        let owners = &self.session.outline.port_owners;
+        let is_free = |port: &u16| self.ports.list_all(*port).next().is_none() && !owners.contains_key(port);
+        let port = ports.find(is_free).ok_or(EADDRINUSE)?;
         self.next_port = Some(port + 1);
         Ok(port)
     }
@@ -256,14 +311,14 @@ impl Kernel {
     pub(in crate::simulation) fn find_local_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
         let key = self.find_socket(fd)?;
         let Socket { family, local, .. } = self.sockets[&key];
-        Ok(family.show(local.unwrap_or(SocketAddr::new(family.to_wildcard(), 0))))
+        Ok(self.show(key, local.unwrap_or(SocketAddr::new(family.to_wildcard(), 0))))
     }
 
     pub(in crate::simulation) fn find_peer_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
         let key = self.find_socket(fd)?;
         let socket = &self.sockets[&key];
         match socket.peer {
-            Some(peer) if socket.is_udp() || self.is_established(key) => Ok(socket.family.show(peer)),
+            Some(peer) if socket.is_udp() || self.is_established(key) => Ok(self.show(key, peer)),
             Some(_) | None => Err(ENOTCONN),
         }
     }

@@ -156,6 +156,8 @@ impl Kernel {
         if node == self.me {
             local.set_ip(self.local_targets.get(&peer_port)?.ip());
             peer.set_ip(to_local_source(local.ip()));
+        } else {
+            local = self.find_arrival(peer, local, Socket::is_listening);
         }
 
         let listener = self.find_receiver(peer, local, Socket::is_listening)?;
@@ -215,8 +217,8 @@ impl Kernel {
 
         let key = next.ok_or_else(|| self.check_wait(listener, EAGAIN, "accept", 0))?;
         self.limit_backlog(self.sockets[&listener].port());
-        let Socket { family, peer, .. } = self.sockets[&key];
-        Ok((self.open_with_flags(key, flags), peer.map(|peer| family.show(peer))))
+        let peer = self.sockets[&key].peer.map(|peer| self.show(key, peer));
+        Ok((self.open_with_flags(key, flags), peer))
     }
 
     pub(super) fn connect_tcp(&mut self, key: SocketKey, address: SocketAddr) -> Errno<()> {
@@ -231,6 +233,9 @@ impl Kernel {
         // The stack would accept the connection for a listener on any other address.
         let is_closed = node == self.me && self.find_receiver(target, target, Socket::is_listening).is_none();
         let peer_port = if is_closed { CLOSED_PORT } else { target.port() };
+        if is_closed {
+            self.note_closed_port(target);
+        }
 
         for _ in 0..MAX_PORT_ATTEMPTS {
             let port = match self.sockets[&key].local {

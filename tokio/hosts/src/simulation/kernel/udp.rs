@@ -98,7 +98,11 @@ impl Kernel {
     /// Handles a datagram, or the report that one has found no socket.
     pub(in crate::simulation) fn deliver_datagram(&mut self, sender: NodeId, packet: Packet) {
         self.stack.lock().expect_datagrams();
-        let Some(key) = self.find_receiver(packet.from, packet.to, Socket::is_udp) else {
+        let to = self.find_arrival(packet.from, packet.to, Socket::is_udp);
+        let Some(key) = self.find_receiver(packet.from, to, Socket::is_udp) else {
+            if packet.kind != PacketType::Unreachable {
+                self.note_closed_port(to);
+            }
             if let Some(report) = packet.to_unreachable() {
                 self.transmit(sender, report);
             }
@@ -124,6 +128,7 @@ impl Kernel {
         let next =
             if flags & libc::MSG_PEEK == 0 { datagrams.pop_front() } else { datagrams.front().cloned() };
         let Packet { from, to, data, .. } = next.ok_or(libc::EAGAIN)?;
-        Ok(Received { data, from: Some(socket.family.show(from)), control: socket.describe_target(to) })
+        let control = socket.describe_target(to);
+        Ok(Received { data, from: Some(self.show(key, from)), control })
     }
 }

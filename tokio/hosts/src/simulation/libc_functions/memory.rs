@@ -4,9 +4,11 @@
 //! Each function needs pointers that are null, or valid for the given lengths. Buffers and addresses may be
 //! unaligned. A buffer for a result may be uninitialised, so it never becomes a slice.
 
-use std::ffi::{CStr, c_char, c_void};
+use std::ffi::{CStr, OsStr, c_char, c_void};
 use std::mem::MaybeUninit;
 use std::net::SocketAddr;
+use std::os::unix::ffi::OsStrExt as _;
+use std::path::Path;
 
 use libc::{
     AF_INET, AF_INET6, EFAULT, EINVAL, cmsghdr, iovec, msghdr, sockaddr, sockaddr_in, sockaddr_in6, socklen_t,
@@ -36,6 +38,24 @@ pub(super) fn to_parts(buffer: *const c_void, length: usize) -> [iovec; 1] {
 pub(super) unsafe fn read_value<T: Copy>(place: *const T) -> Errno<T> {
     // SAFETY: a pointer that is not null is valid.
     if place.is_null() { Err(EFAULT) } else { Ok(unsafe { place.read_unaligned() }) }
+}
+
+pub(super) unsafe fn write_value<T>(value: T, place: *mut T) -> Errno<()> {
+    if place.is_null() {
+        return Err(EFAULT);
+    }
+    // SAFETY: a pointer that is not null is valid.
+    unsafe { place.write_unaligned(value) };
+    Ok(())
+}
+
+/// Returns a path, which must not change while the call lasts.
+pub(super) unsafe fn read_path<'a>(path: *const c_char) -> Errno<&'a Path> {
+    if path.is_null() {
+        return Err(EFAULT);
+    }
+    // SAFETY: a pointer that is not null leads to a string of C.
+    Ok(Path::new(OsStr::from_bytes(unsafe { CStr::from_ptr(path) }.to_bytes())))
 }
 
 pub(super) unsafe fn read_text(text: *const c_char) -> Option<String> {

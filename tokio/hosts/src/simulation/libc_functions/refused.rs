@@ -1,27 +1,20 @@
 //! The functions that a host must not call. Each fails, and ends the test with its name.
 
-use std::ffi::{c_char, c_int, c_uint, c_void};
+use std::ffi::{c_int, c_uint};
 use std::mem::MaybeUninit;
-use std::ptr::{null, null_mut};
+use std::ptr::null_mut;
 
 use libc::{EPERM, mode_t, nfds_t, off_t, pollfd, timespec};
 use rumormill_core::internal::write_without_lock;
 
-use super::memory::read_text;
-use super::{is_ours, refuse};
+use super::{Nullable, Opaque, Path, is_ours, on_files, refuse};
 use crate::simulation::current::{is_in_host, take_thread_announcement, with_kernel};
+use crate::simulation::file_system::is_file;
 use crate::simulation::kernel::{Errno, Limit};
-use crate::simulation::refusal::Refusal::{self, Missing};
-
-type Path = *const c_char;
-/// A pointer that is only passed on.
-type Opaque = *mut c_void;
+use crate::simulation::refusal::Refusal::{self, Missing, RareFileCall};
 
 /// The exit status of a test program with a failed test.
 const FAILURE_STATUS: c_int = 101;
-
-/// The paths that a host may open for writing.
-const OUTPUTS: [&str; 3] = ["/dev/null", "/dev/stdout", "/dev/stderr"];
 
 functions! {
     fn pthread_create(thread: Opaque, attributes: Opaque, start: Opaque, argument: Opaque) -> c_int,
@@ -55,67 +48,58 @@ functions! {
     fn clock_nanosleep(clock: c_int, flags: c_int, time: *const timespec, rest: *mut timespec) -> c_int,
         if is_in_host() => refuse_with(0, Refusal::Sleep);
 
-    fn open(path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if is_in_host() => open_file("open", path, flags, || real::open(path, flags, mode));
-    fn open64(path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if is_in_host() => open_file("open", path, flags, || real::open64(path, flags, mode));
-    fn openat(folder: c_int, path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if is_in_host() => open_file("openat", path, flags, || real::openat(folder, path, flags, mode));
-    fn openat64(folder: c_int, path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if is_in_host() => open_file("openat", path, flags, || real::openat64(folder, path, flags, mode));
-    fn mkdir(path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => refuse_new_folder(libc::AT_FDCWD, path);
-    fn mkdirat(folder: c_int, path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => refuse_new_folder(folder, path);
-    fn rmdir(path: Path) -> c_int,
-        if is_in_host() => refuse_file("rmdir", path);
-    fn rename(old: Path, new: Path) -> c_int,
-        if is_in_host() => refuse_file("rename", old);
-    fn renameat(old_folder: c_int, old: Path, new_folder: c_int, new: Path) -> c_int,
-        if is_in_host() => refuse_file("renameat", old);
-    fn renameat2(old_folder: c_int, old: Path, new_folder: c_int, new: Path, flags: c_uint) -> c_int,
-        if is_in_host() => refuse_file("renameat", old);
-    fn unlink(path: Path) -> c_int,
-        if is_in_host() => refuse_file("unlink", path);
-    fn unlinkat(folder: c_int, path: Path, flags: c_int) -> c_int,
-        if is_in_host() => refuse_file("unlinkat", path);
+    fn link(old: Path, new: Path) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a hard link (`link`)"));
     fn linkat(old_folder: c_int, old: Path, new_folder: c_int, new: Path, flags: c_int) -> c_int,
-        if is_in_host() => refuse_file("linkat", new);
+        if is_in_host() => refuse(RareFileCall("a hard link (`linkat`)"));
     fn symlink(target: Path, path: Path) -> c_int,
-        if is_in_host() => refuse_file("symlink", path);
-    fn chmod(path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => refuse_file("chmod", path);
-    fn fchmod(fd: c_int, mode: mode_t) -> c_int,
-        if is_in_host() => refuse_file("fchmod", null());
-    fn pwrite(fd: c_int, buffer: Opaque, length: usize, offset: off_t) -> isize,
-        if is_in_host() => refuse_file("pwrite", null());
-    fn pwrite64(fd: c_int, buffer: Opaque, length: usize, offset: off_t) -> isize,
-        if is_in_host() => refuse_file("pwrite", null());
-    fn ftruncate(fd: c_int, length: off_t) -> c_int,
-        if is_in_host() => refuse_file("ftruncate", null());
-    fn ftruncate64(fd: c_int, length: off_t) -> c_int,
-        if is_in_host() => refuse_file("ftruncate", null());
+        if is_in_host() => refuse(RareFileCall("a symbolic link (`symlink`)"));
+    fn symlinkat(target: Path, folder: c_int, path: Path) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a symbolic link (`symlinkat`)"));
+    fn mkfifo(path: Path, mode: mode_t) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a named pipe (`mkfifo`)"));
+    fn mkfifoat(folder: c_int, path: Path, mode: mode_t) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a named pipe (`mkfifoat`)"));
+    fn [setxattr, lsetxattr](path: Path, name: Path, value: Opaque, length: usize, flags: c_int) -> c_int,
+        if is_in_host() => refuse(RareFileCall("extended attributes (`setxattr`)"));
+    fn fsetxattr(fd: c_int, name: Path, value: Opaque, length: usize, flags: c_int) -> c_int,
+        if is_in_host() => refuse(RareFileCall("extended attributes (`fsetxattr`)"));
+    fn [removexattr, lremovexattr](path: Path, name: Path) -> c_int,
+        if is_in_host() => refuse(RareFileCall("extended attributes (`removexattr`)"));
+    fn fremovexattr(fd: c_int, name: Path) -> c_int,
+        if is_in_host() => refuse(RareFileCall("extended attributes (`fremovexattr`)"));
+    fn [utime, utimes, lutimes](path: Path, times: Opaque) -> c_int,
+        if is_in_host() => refuse(RareFileCall("an old function for the times of files (`utimes`)"));
+    fn futimes(fd: c_int, times: Opaque) -> c_int,
+        if is_in_host() => refuse(RareFileCall("an old function for the times of files (`futimes`)"));
+    fn [tmpfile, tmpfile64]() -> Nullable,
+        if is_in_host() => refuse(RareFileCall("`tmpfile`")).and(Ok(null_mut()));
+    fn [freopen, freopen64](path: Path, mode: Path, stream: Opaque) -> Nullable,
+        if is_in_host() => refuse(RareFileCall("`freopen`")).and(Ok(null_mut()));
+    fn sync() -> (),
+        if is_in_host() => _ = refuse(RareFileCall("a sync of all files (`sync`)"));
+    fn syncfs(fd: c_int) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a sync of all files (`syncfs`)"));
+    fn [preadv2, preadv64v2](fd: c_int, parts: Opaque, count: c_int, offset: off_t, flags: c_int) -> isize,
+        if is_file(fd) => refuse(RareFileCall("`preadv2`"));
+    fn [pwritev2, pwritev64v2](fd: c_int, parts: Opaque, count: c_int, offset: off_t, flags: c_int) -> isize,
+        if is_file(fd) || is_real_file(fd) => refuse(RareFileCall("`pwritev2`"));
     fn copy_file_range(
         from: c_int, offset: Opaque, to: c_int, to_offset: Opaque, length: usize, flags: c_uint
     ) -> isize,
-        if is_real_file(to) => refuse_file("copy_file_range", null());
-    fn fsync(fd: c_int) -> c_int,
-        if is_in_host() => refuse_file("fsync", null());
-    fn fdatasync(fd: c_int) -> c_int,
-        if is_in_host() => refuse_file("fdatasync", null());
+        if is_copy_for_host(from, to) => refuse_copy(from, to, "`copy_file_range`", libc::EXDEV);
 
     fn poll(fds: *mut pollfd, count: nfds_t, timeout: c_int) -> c_int,
         if polls_socket(fds, count) => refuse(Refusal::Blocking("poll"));
     fn ppoll(fds: *mut pollfd, count: nfds_t, timeout: Opaque, signals: Opaque) -> c_int,
         if polls_socket(fds, count) => refuse(Refusal::Blocking("ppoll"));
     fn dup2(old: c_int, new: c_int) -> c_int,
-        if is_ours(old) || is_ours(new) => refuse(Missing("`dup2` on a socket"));
-    fn sendfile(to: c_int, from: c_int, offset: Opaque, length: usize) -> isize,
-        if is_network(from) || is_network(to) || is_real_file(to) => refuse(Missing("`sendfile`"));
-    fn sendfile64(to: c_int, from: c_int, offset: Opaque, length: usize) -> isize,
-        if is_network(from) || is_network(to) || is_real_file(to) => refuse(Missing("`sendfile`"));
+        if [old, new].into_iter().any(|fd| is_ours(fd) || is_file(fd)) =>
+            refuse(if is_ours(old) || is_ours(new) { Missing("`dup2` on a socket") } else { RareFileCall("`dup2` on a file") });
+    fn [sendfile, sendfile64](to: c_int, from: c_int, offset: Opaque, length: usize) -> isize,
+        if is_copy_for_host(from, to) => refuse_copy(from, to, "`sendfile`", libc::EINVAL);
     fn splice(from: c_int, offset: Opaque, to: c_int, to_offset: Opaque, length: usize, flags: u32) -> isize,
-        if is_network(from) || is_network(to) || is_real_file(to) => refuse(Missing("`splice`"));
+        if is_copy_for_host(from, to) => refuse_copy(from, to, "`splice`", libc::EINVAL);
     fn getifaddrs(list: Opaque) -> c_int,
         if is_in_host() => refuse(Missing("the list of network interfaces (`getifaddrs`)"));
     fn gethostbyname(name: Path) -> Opaque,
@@ -154,31 +138,17 @@ fn start_thread(start: impl FnOnce() -> c_int) -> Errno<c_int> {
     Ok(error)
 }
 
-/// Opens a real file, unless that may change it.
-///
-/// # Safety
-/// The path must be null or a string of C.
-unsafe fn open_file(
-    call: &'static str,
-    path: Path,
-    flags: c_int,
-    open: impl FnOnce() -> c_int,
-) -> Errno<c_int> {
-    // SAFETY: the caller promises that.
-    unsafe {
-        if opens_for_change(path, flags) {
-            return refuse_file(call, path);
-        }
-    }
+fn is_copy_for_host(from: c_int, to: c_int) -> bool {
+    [from, to].into_iter().any(|fd| is_file(fd) || is_network(fd)) || is_real_file(to)
+}
 
-    let fd = open();
-    if fd >= 0 {
-        return Ok(fd);
+/// Refuses a copy within the kernel. Between files, it returns the error after which callers read and write.
+fn refuse_copy(from: c_int, to: c_int, name: &'static str, error: c_int) -> Errno<c_int> {
+    if is_network(from) || is_network(to) {
+        return refuse(Missing(name));
     }
-
-    let error = std::io::Error::last_os_error().raw_os_error().unwrap_or(EPERM);
-    if matches!(error, libc::EMFILE | libc::ENFILE) {
-        with_kernel(|kernel| kernel.stop_at(Limit::OpenFiles));
+    if is_real_file(to) {
+        on_files(|files| files.own_file("write", to).map(drop))?;
     }
     Err(error)
 }
@@ -193,36 +163,9 @@ fn refuse_exit(status: c_int) -> ! {
     unsafe { real::_exit(FAILURE_STATUS) }
 }
 
-/// Refuses `mkdir` unless the path exists, so that `create_dir_all` works if it has nothing to do.
-///
-/// # Safety
-/// The path must be a string of C.
-unsafe fn refuse_new_folder(parent: c_int, path: Path) -> Errno<c_int> {
-    // SAFETY: the caller promises that.
-    unsafe {
-        let exists = libc::faccessat(parent, path, libc::F_OK, 0) == 0;
-        if exists { Err(libc::EEXIST) } else { refuse_file("mkdir", path) }
-    }
-}
-
-/// # Safety
-/// The path must be null or a string of C.
-pub(super) unsafe fn refuse_file(call: &'static str, path: Path) -> Errno<c_int> {
-    // SAFETY: the caller promises that.
-    refuse(Refusal::File(call, unsafe { read_text(path) }))
-}
-
-/// # Safety
-/// The path must be null or a string of C.
-unsafe fn opens_for_change(path: Path, flags: c_int) -> bool {
-    let may_change = flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != libc::O_RDONLY;
-    // SAFETY: the caller promises that.
-    may_change && unsafe { read_text(path) }.is_some_and(|path| !OUTPUTS.contains(&&*path))
-}
-
-/// Returns whether a host is calling, with a regular file that is neither stdout nor stderr.
+/// Returns whether a host is calling, with a real, regular file that is neither stdout nor stderr.
 pub(super) fn is_real_file(fd: c_int) -> bool {
-    if fd <= libc::STDERR_FILENO || !is_in_host() {
+    if fd <= libc::STDERR_FILENO || is_ours(fd) || is_file(fd) || !is_in_host() {
         return false;
     }
 
@@ -244,7 +187,7 @@ pub(super) fn is_network(fd: c_int) -> bool {
     if is_ours(fd) {
         return true;
     }
-    if fd <= libc::STDERR_FILENO || !is_in_host() {
+    if fd <= libc::STDERR_FILENO || is_file(fd) || !is_in_host() {
         return false;
     }
 

@@ -3,7 +3,7 @@
 //! # Safety
 //! Each `unsafe fn` here needs arguments that are valid for the function of the C library which calls it.
 
-use std::ffi::{c_char, c_int, c_long, c_uint, c_ulong, c_void};
+use std::ffi::{c_char, c_int, c_uint, c_ulong, c_void};
 use std::ptr::{null, null_mut};
 
 use libc::{EFAULT, EINVAL, addrinfo, epoll_event, iovec, mmsghdr, msghdr, sockaddr, socklen_t, timespec};
@@ -12,14 +12,11 @@ use super::memory::{
     as_parts, as_slice, gather, has_control, read_address, read_header, read_text, read_value, scatter,
     to_parts, write_address, write_sized,
 };
-use super::refused::{is_network, is_real_file, refuse_file};
-use super::{is_ours, on_host, refuse};
+use super::refused::is_network;
+use super::{DONE, is_ours, on_host, refuse};
 use crate::simulation::current::{is_in_host, with_kernel};
-use crate::simulation::kernel::{Descriptor, Errno, is_of_runtime, note_foreign_removal};
-use crate::simulation::output::is_output;
+use crate::simulation::kernel::{Descriptor, Errno, note_foreign_removal};
 use crate::simulation::refusal::Refusal;
-
-const DONE: Errno<c_int> = Ok(0);
 
 functions! {
     fn epoll_create1(flags: c_int) -> c_int,
@@ -36,19 +33,6 @@ functions! {
 
     fn socket(domain: c_int, kind: c_int, protocol: c_int) -> c_int,
         if is_in_host() => on_host(|kernel| kernel.open_socket(domain, kind, protocol));
-    fn dup(fd: c_int) -> c_int,
-        if is_ours(fd) => on_host(|kernel| kernel.duplicate(fd));
-    fn close(fd: c_int) -> c_int,
-        if is_ours(fd) => {
-            with_kernel(|kernel| kernel.close(fd));
-            DONE
-        };
-    fn fcntl(fd: c_int, command: c_int; argument: c_long) -> c_int,
-        if is_ours(fd) || copies_for_runtime(command) => control(fd, command, argument);
-    fn fcntl64(fd: c_int, command: c_int; argument: c_long) -> c_int,
-        if is_ours(fd) || copies_for_runtime(command) => control(fd, command, argument);
-    fn ioctl(fd: c_int, command: c_ulong; argument: *mut c_void) -> c_int,
-        if is_ours(fd) => control_device(fd, command, argument);
 
     fn bind(fd: c_int, address: *const sockaddr, size: socklen_t) -> c_int,
         if is_ours(fd) || is_in_host() =>
@@ -79,11 +63,6 @@ functions! {
             .and_then(|value| on_host(|kernel| kernel.set_option(fd, level, name, value)))
             .and(DONE);
 
-    fn write(fd: c_int, buffer: *const c_void, length: usize) -> isize,
-        if is_network(fd) || is_real_file(fd) || is_output(fd) => write_parts(fd, &to_parts(buffer, length));
-    fn writev(fd: c_int, parts: *const iovec, count: c_int) -> isize,
-        if is_network(fd) || is_real_file(fd) || is_output(fd) =>
-            as_parts(parts, count as usize).and_then(|parts| write_parts(fd, parts));
     fn send(fd: c_int, buffer: *const c_void, length: usize, flags: c_int) -> isize,
         if is_network(fd) => send_parts(fd, &to_parts(buffer, length), flags, null(), 0);
     fn sendto(
@@ -96,10 +75,6 @@ functions! {
         if is_ours(fd) || is_in_host() =>
             transfer_each(fd, messages, count, |_, one| send_message(fd, one, flags));
 
-    fn read(fd: c_int, buffer: *mut c_void, length: usize) -> isize,
-        if is_network(fd) => read_parts(fd, &to_parts(buffer, length));
-    fn readv(fd: c_int, parts: *const iovec, count: c_int) -> isize,
-        if is_network(fd) => as_parts(parts, count as usize).and_then(|parts| read_parts(fd, parts));
     fn recv(fd: c_int, buffer: *mut c_void, length: usize, flags: c_int) -> isize,
         if is_network(fd) => receive_parts(fd, &to_parts(buffer, length), flags, null_mut(), null_mut())
             .map(|receipt| receipt.length);
@@ -147,25 +122,8 @@ unsafe fn write_events(poll: c_int, buffer: *mut epoll_event, max_count: c_int) 
     Ok(events.len())
 }
 
-/// Returns whether a new runtime copies the socket on which tokio hears of signals. No host gets a signal,
-/// and with a real copy for each, parallel tests would run out of descriptors.
-fn copies_for_runtime(command: c_int) -> bool {
-    command == libc::F_DUPFD_CLOEXEC && with_kernel(|kernel| kernel.is_booting()) == Some(true)
-}
-
-fn control(fd: c_int, command: c_int, argument: c_long) -> Errno<c_int> {
+pub(super) unsafe fn control_device(fd: c_int, command: c_ulong, argument: *mut c_void) -> Errno<c_int> {
     match command {
-        _ if !is_ours(fd) => on_host(|kernel| kernel.open_for_runtime(Descriptor::Wakeup)),
-        // std aborts unless this succeeds for each descriptor that it closes, wherever that happens.
-        libc::F_GETFD => Ok(libc::FD_CLOEXEC),
-        libc::F_SETFD => DONE,
-        _ => on_host(|kernel| kernel.control(fd, command, argument as c_int)),
-    }
-}
-
-unsafe fn control_device(fd: c_int, command: c_ulong, argument: *mut c_void) -> Errno<c_int> {
-    match command {
-        libc::FIOCLEX | libc::FIONCLEX => DONE,
         libc::FIONBIO => {
             // SAFETY: the argument of this command leads to an integer.
             let is_on = unsafe { read_value(argument.cast::<c_int>()) }? != 0;
@@ -186,37 +144,7 @@ unsafe fn accept_with(fd: c_int, address: *mut sockaddr, size: *mut socklen_t, f
     unsafe { write_address(peer, address, size) }.and(Ok(accepted))
 }
 
-unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
-    if is_of_runtime(fd) {
-        with_kernel(|kernel| kernel.wake(fd));
-        return Ok(size_of::<u64>());
-    }
-
-    // SAFETY: the parts are valid, and the other pointers are null.
-    unsafe {
-        if is_network(fd) {
-            send_parts(fd, parts, 0, null(), 0)
-        } else if is_output(fd) {
-            print_parts(parts)
-        } else {
-            refuse_file("write", null()).and(Ok(0))
-        }
-    }
-}
-
-/// Takes all bytes for stdout or stderr, whether or not the run is observed.
-unsafe fn print_parts(parts: &[iovec]) -> Errno<usize> {
-    let mut length = 0;
-    for part in parts {
-        // SAFETY: each part is valid.
-        let bytes = unsafe { as_slice(part.iov_base.cast(), part.iov_len) }?;
-        with_kernel(|kernel| kernel.output.as_mut().map(|output| output.write(bytes)));
-        length += bytes.len();
-    }
-    Ok(length)
-}
-
-unsafe fn send_parts(
+pub(super) unsafe fn send_parts(
     fd: c_int,
     parts: &[iovec],
     flags: c_int,
@@ -241,14 +169,14 @@ unsafe fn send_message(fd: c_int, message: *const msghdr, flags: c_int) -> Errno
     }
 }
 
-struct Receipt {
+pub(super) struct Receipt {
     /// The result of the call.
-    length: usize,
+    pub(super) length: usize,
     is_cut: bool,
     control: Vec<u8>,
 }
 
-unsafe fn receive_parts(
+pub(super) unsafe fn receive_parts(
     fd: c_int,
     parts: &[iovec],
     flags: c_int,
@@ -266,15 +194,6 @@ unsafe fn receive_parts(
 
     let length = if has_trunc { received.data.len() } else { written };
     Ok(Receipt { length, is_cut: received.data.len() > capacity, control: received.control })
-}
-
-/// Unlike `recv`, a read into empty buffers succeeds without looking at the socket.
-unsafe fn read_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
-    if parts.iter().all(|part| part.iov_len == 0) {
-        return Ok(0);
-    }
-    // SAFETY: the parts are valid.
-    unsafe { receive_parts(fd, parts, 0, null_mut(), null_mut()) }.map(|receipt| receipt.length)
 }
 
 unsafe fn receive_message(fd: c_int, message: *mut msghdr, flags: c_int) -> Errno<usize> {

@@ -1,0 +1,141 @@
+//! Stores on `std::fs` and `tokio::fs`. A crash loses what they have not synced.
+
+use std::cell::Cell;
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+use rumormill_hosts::internal::{check, digest_runs};
+use rumormill_hosts::{Budget, Fault, Files, Result, Sim, Test};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Mutex;
+use tokio::task::{spawn_blocking, spawn_local};
+
+use crate::sabotage::{assert_finds, assert_passes};
+use crate::store::{Bug, add_clients};
+use crate::{assert_says, create_real_folder, new_test};
+
+static REAL_FOLDER: LazyLock<PathBuf> = LazyLock::new(|| create_real_folder("std-files"));
+
+fn load(folder: &Path) -> Option<u64> {
+    fs::read_to_string(folder.join("value")).ok().map(|text| text.parse().expect("it was synced"))
+}
+
+fn save(folder: &Path, value: u64) -> io::Result<()> {
+    let mut draft = File::create(folder.join("draft"))?;
+    write!(draft, "{value}")?;
+    draft.sync_all()?;
+    fs::rename(folder.join("draft"), folder.join("value"))
+}
+
+/// Adds a store that keeps its value in `folder`, and syncs the path `synced` after each call.
+fn add_store(sim: &mut Sim, folder: &'static Path, synced: &'static Path) {
+    sim.host("db", async || Ok(()))
+        .with_faults([Fault::Kill, Fault::Crash])
+        .step("set", async move |(), step| {
+            save(folder, step.register("k").begin_write())?;
+            Ok(File::open(folder.join(synced))?.sync_all()?)
+        })
+        .step("get", async move |(), step| {
+            step.register("k").record_read(load(folder));
+            Ok(File::open(folder.join(synced)).map_or(Ok(()), |file| file.sync_all())?)
+        });
+}
+
+#[test]
+fn a_new_name_needs_a_sync_of_its_folder() {
+    assert_passes("std-synced", |sim| add_store(sim, ".".as_ref(), ".".as_ref()));
+    assert_finds("std-unsynced", &["\"k\""], |sim| add_store(sim, ".".as_ref(), "value".as_ref()));
+}
+
+#[test]
+fn that_holds_in_any_real_folder() {
+    assert_passes("real-folder", |sim| add_store(sim, &REAL_FOLDER, ".".as_ref()));
+    assert_finds("other-folder", &["\"k\""], |sim| add_store(sim, &REAL_FOLDER, "..".as_ref()));
+}
+
+#[test]
+fn on_ext4_a_sync_of_the_file_suffices() {
+    assert_passes("ext4", |sim| add_store(sim.files(Files::EXT4), ".".as_ref(), "value".as_ref()));
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Moment {
+    BeforeSync,
+    AfterSync,
+}
+
+async fn answer(
+    mut stream: TcpStream,
+    shown: Rc<Cell<u64>>,
+    log: Rc<Mutex<tokio::fs::File>>,
+    moment: Moment,
+) -> Result {
+    loop {
+        let value = stream.read_u64().await?;
+        if value > 0 {
+            let mut log = log.lock().await;
+            if moment == Moment::BeforeSync {
+                shown.set(value);
+            }
+            log.write_u64(value).await?;
+            log.sync_all().await?;
+            shown.set(value);
+        }
+        stream.write_u64(shown.get()).await?;
+    }
+}
+
+/// Adds a server that appends each value to a log, and shows it to readers from some moment on.
+fn add_log_store(sim: &mut Sim, moment: Moment) {
+    let server = sim.files(Files::EXT4).host::<()>("db", async move || {
+        let log = tokio::fs::File::options().create(true).append(true).open("log").await?;
+        log.sync_all().await?;
+        let last = fs::read("log")?.as_chunks().0.last().map_or(0, |bytes| u64::from_be_bytes(*bytes));
+
+        let (shown, log) = (Rc::new(Cell::new(last)), Rc::new(Mutex::new(log)));
+        let listener = TcpListener::bind("0.0.0.0:80").await?;
+        loop {
+            spawn_local(answer(listener.accept().await?.0, Rc::clone(&shown), Rc::clone(&log), moment));
+        }
+    });
+    server.with_faults([Fault::Crash]);
+    add_clients(sim, Bug::None);
+}
+
+#[test]
+fn a_task_must_not_show_a_value_during_its_sync() {
+    assert_finds("shown-early", &["\"k\""], |sim| add_log_store(sim, Moment::BeforeSync));
+
+    let test = new_test("shown-late", |sim| add_log_store(sim, Moment::AfterSync));
+    let note = check(test.seed(1), Budget::Cases(3)).unwrap();
+    assert!(!note.contains("spawn_blocking"), "{note}");
+}
+
+fn add_blocking_store(sim: &mut Sim) {
+    sim.host("db", async || Ok(())).with_faults([Fault::Crash]).step("set", async |(), _| {
+        let save_often = || {
+            let order: std::collections::HashSet<u64> = (0..10).collect();
+            let nanos = std::time::UNIX_EPOCH.elapsed().map_err(io::Error::other)?.subsec_nanos();
+            let count = order.iter().next().unwrap_or(&0) + u64::from(nanos / 1_000 % 5);
+            (0..=count).try_for_each(|value| save(".".as_ref(), value))
+        };
+        Ok(spawn_blocking(save_often).await??)
+    });
+}
+
+#[test]
+fn a_pass_says_that_it_cannot_look_into_a_closure_that_syncs() {
+    let note = check(new_test("closure", add_blocking_store).seed(1), Budget::Cases(1));
+    assert_says(note.ok().as_deref(), &["passed", "during a sync in `spawn_blocking`"]);
+}
+
+#[test]
+fn closures_have_the_clock_and_the_random_numbers_of_the_simulation() {
+    let [first, second] =
+        [1, 2].map(|threads| digest_runs(Test::new("blocking", add_blocking_store), 0..4, threads));
+    assert_eq!(first, second);
+}
