@@ -17,7 +17,9 @@ use crate::node::data_folder::{DataError, DataFolder};
 use crate::node::machine_settings::DiskModel;
 
 const NO_ROOT: &str = "this code has no files. A node needs `const FILES: Files = Files::STRICT;`, and has its \
-    files only in its handlers and tasks. Start a `Driver`, and call any other code, within `fs::Root::run`";
+    files only in its handlers and tasks. Start a `Driver`, and call any other code, within `fs::Root::run`. \
+    That covers only the calling thread, so a server with further threads, such as the workers of tokio, \
+    calls `fs::Root::set_default` in its `main` instead";
 
 thread_local! {
     static CURRENT: RefCell<Option<Root>> = const { RefCell::new(None) };
