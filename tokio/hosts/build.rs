@@ -4,6 +4,19 @@ fn read_cfg(name: &str) -> String {
     std::env::var(format!("CARGO_CFG_{name}")).unwrap_or_default()
 }
 
+/// Returns where the flags belong. `encoded_flags` are those that Cargo has chosen instead.
+pub(crate) fn advise_on_flags(encoded_flags: &str) -> String {
+    let mut advice = "Put `rustflags = [\"--cfg\", \"tokio_unstable\", \"--cfg\", \"rustix_use_libc\"]` \
+        under `[build]` in .cargo/config.toml, and run Cargo in the folder that has .cargo. Flags in the \
+        variable RUSTFLAGS, or under `[target]` in any config.toml, even that of your home folder, replace \
+        those under `[build]`. If you have such flags, add ours to them"
+        .to_owned();
+    if !encoded_flags.is_empty() {
+        advice += &format!(". This build has only `{}`", encoded_flags.replace(['\x1f', '\n'], " "));
+    }
+    advice
+}
+
 fn main() {
     let target = ["TARGET_OS", "TARGET_ENV", "TARGET_ARCH", "TARGET_POINTER_WIDTH"].map(read_cfg);
     let is_static = read_cfg("TARGET_FEATURE").contains("crt-static");
@@ -15,11 +28,8 @@ fn main() {
              container, or skip it here with `#[cfg(...)]`"
         );
     } else if std::env::var_os("CARGO_CFG_TOKIO_UNSTABLE").is_none() {
-        println!(
-            "cargo::rustc-env=MISSING=`--cfg tokio_unstable`. Put `rustflags = [\"--cfg\", \
-             \"tokio_unstable\"]` under `[build]` in .cargo/config.toml, and run Cargo in the folder that \
-             has .cargo. If the variable RUSTFLAGS is set, add the flag to it"
-        );
+        let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
+        println!("cargo::rustc-env=MISSING=`--cfg tokio_unstable`. {}", advise_on_flags(&flags));
     } else {
         println!("cargo::rustc-cfg=can_simulate");
     }
