@@ -12,6 +12,18 @@ use rumormill_node::node::Ambient;
 )]
 mod scope;
 
+/// What `rumormill-hosts` needs. Nothing here is promised to users.
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    target_arch = "x86_64",
+    not(target_feature = "crt-static")
+))]
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::scope::clock_loops::{MAX_CLOCK_READINGS, report_clock_loops_with};
+}
+
 /// The value for [`Node::AMBIENT`](rumormill_node::node::Node::AMBIENT).
 ///
 /// In a simulation, the node's code then sees:

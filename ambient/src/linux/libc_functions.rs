@@ -137,7 +137,11 @@ fn read_virtual_clock(clock: clockid_t) -> Option<Duration> {
         _ => return None,
     };
 
-    Some(Duration::from_secs(start) + Duration::from_nanos(time.as_nanos()))
+    Some(
+        Duration::from_secs(start)
+            + Duration::from_nanos(time.as_nanos())
+            + super::clock_loops::count_reading(),
+    )
 }
 
 /// Returns `None` if the seconds do not fit.

@@ -7,6 +7,7 @@ use std::cell::Cell;
 
 use rumormill_node::node::AmbientValues;
 
+pub(crate) mod clock_loops;
 mod hash_keys;
 mod libc_functions;
 mod thread_rngs;
@@ -52,6 +53,7 @@ pub(crate) fn enter(values: AmbientValues) {
     prepared.real_keys = prepared.hash_keys.replace([next_word(&mut seed), next_word(&mut seed)]);
     PREPARED.set(Some(prepared));
 
+    clock_loops::begin_handler();
     SOURCE.set(Source::Virtual(values_with_seed(values, seed)));
     thread_rngs::reseed();
 }
