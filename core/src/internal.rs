@@ -170,6 +170,7 @@ pub mod hosts {
     pub use crate::run::testing::strategy::hosts::{
         Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };
+    pub use crate::run::testing::test_failure::explain;
     pub use crate::scenario::hosts::{HOST_PROTOCOL, HOST_WORKLOAD, to_host_folder};
     pub use crate::workload::citation::cite_sources;
 }

@@ -101,7 +101,7 @@ pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> 
 }
 
 /// Returns the verdict of a run with a sentence, its diagram, rows of advice, and the files of the whole run.
-pub(crate) fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
+pub fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     explain_without_files(protocol, scenario, summary) + &write_whole_run(protocol, scenario)
 }
 
