@@ -2,6 +2,7 @@
 //!
 //! A [`Test`] names some hosts, and the steps that they can take. A search decides when the steps and the
 //! faults happen. If a run fails, the test shrinks it, draws it, and saves it for its next start.
+//! A test can also be a [`Script`], which makes one run with requests and faults of its own choice.
 //!
 //! Tests need x86-64 Linux with glibc, and `--cfg tokio_unstable`. Elsewhere they compile, and fail with that
 //! advice. Use this crate only as a dev-dependency, because it replaces functions of the C library.
@@ -42,6 +43,7 @@ mod error;
 mod fault;
 mod names;
 mod role;
+mod script;
 mod sim;
 #[cfg(can_simulate)]
 mod simulation;
@@ -54,6 +56,7 @@ pub use fault::{Fault, NetworkFault};
 pub use names::address;
 pub use role::Role;
 pub use rumormill_core::strategy::Budget;
+pub use script::Script;
 pub use sim::Sim;
 pub use step::{Register, Step};
 pub use test::Test;
@@ -63,5 +66,6 @@ pub use test::Test;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::simulation::probes::{digest_runs, find_problem, limit_shrinking, run_calmly};
+    pub use crate::simulation::script_driver::check_script;
     pub use crate::simulation::search::check;
 }

@@ -1,13 +1,16 @@
 //! The hosts and the network of one run, as a test describes them. This module runs nothing.
 
+use std::any::{Any, type_name};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_core::internal::is_usable_name;
 
 use crate::names::{assert_plain, intern, to_ip};
 use crate::role::{RoleKind, RolePlan};
+use crate::script::ScriptState;
 use crate::{Channel, NetworkFault, Promise, Result, Role};
 
 const DEFAULT_WARMUP: Duration = Duration::from_millis(100);
@@ -21,6 +24,9 @@ pub struct Sim {
     pub(crate) faults: BTreeSet<NetworkFault>,
     pub(crate) warmup: Duration,
     pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
+    /// The values for a script, each of another type.
+    pub(crate) shared: Vec<Rc<dyn Any>>,
+    pub(crate) script: Option<Rc<ScriptState>>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -42,6 +48,8 @@ impl Sim {
             faults,
             warmup: DEFAULT_WARMUP,
             channels: BTreeMap::new(),
+            shared: Vec::new(),
+            script: None,
         }
     }
 
@@ -109,6 +117,21 @@ impl Sim {
         let earlier = self.channels.insert(name, promises.into_iter().collect());
         assert!(earlier.is_none(), "two channels have the name `{name}`; rename one");
         Channel { name }
+    }
+
+    /// Returns a handle to plain data, such as a `Cell<u64>`, that a script finds by its type with
+    /// [`Script::shared`](crate::Script::shared). Move a clone into each host that needs it.
+    ///
+    /// # Panics
+    /// If a value of this type is shared already.
+    #[track_caller]
+    pub fn share<T: 'static>(&mut self, value: T) -> Rc<T> {
+        let is_taken = self.shared.iter().any(|other| other.is::<T>());
+        assert!(!is_taken, "two shared values have the type `{}`; put both in a struct", type_name::<T>());
+
+        let value = Rc::new(value);
+        self.shared.push(value.clone());
+        value
     }
 
     /// Allows further faults of the network.

@@ -5,11 +5,14 @@
 //! | `search`, `saved`, `scenarios`, `shrinking`, `probes` | the order of a test's runs, and its messages |
 //! | `machine`, `process`, `ending`, `exit`, `run` | the node, and the tasks that call the test's closures |
 //! | `workload`, `judge`, `delivery`, `packet`, `variant` | requests, verdicts, and the form of messages |
+//! | `script_driver`, `script_tasks` | the one run of a script, and its tasks |
+//! | `clocks` | clocks that cannot be simulated |
 //! | `causes`, `unknowns` | whether something explains an unknown outcome |
 //! | `libc_functions`, `current`, `kernel`, `output` | the way from a call of the C library to its host |
 //! | `session`, `step_counts`, `refusal` | what all runs of a test share |
 
 mod causes;
+mod clocks;
 mod current;
 pub(crate) mod delivery;
 mod ending;
@@ -30,6 +33,8 @@ mod registers;
 mod run;
 mod saved;
 mod scenarios;
+pub(crate) mod script_driver;
+mod script_tasks;
 pub(crate) mod search;
 mod session;
 mod shrinking;

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use rumormill_core::scenario::Date;
 
 use crate::names::assert_plain;
-use crate::{Budget, Promise, Sim};
+use crate::script::{ScriptPlan, ScriptState};
+use crate::{Budget, Promise, Result, Script, Sim};
 
-/// A search for a run in which some hosts fail.
+/// Some hosts, to be tested by a search for a run in which they fail, or by a script.
 #[derive(Clone)]
-#[must_use = "call `assert_pass_within`"]
+#[must_use = "call `assert_pass_within` or `assert_script`"]
 #[non_exhaustive]
 pub struct Test {
     pub(crate) name: String,
@@ -21,6 +22,7 @@ pub struct Test {
     pub(crate) waived: Vec<(&'static str, Promise)>,
     /// Limits shrinking in place of the clock, for the tests of this package.
     pub(crate) max_shrink_batches: Option<u64>,
+    pub(crate) script: Option<ScriptPlan>,
 }
 
 impl Test {
@@ -42,10 +44,12 @@ impl Test {
             allows_unrepeatable_runs: false,
             waived: Vec::new(),
             max_shrink_batches: None,
+            script: None,
         }
     }
 
     /// Makes the search try the same runs each time. By default it tries new ones.
+    /// A script has the seed 0 by default.
     pub fn seed(self, seed: u64) -> Test {
         Test { seed: Some(seed), ..self }
     }
@@ -102,11 +106,54 @@ impl Test {
         }
     }
 
+    /// Makes one run, in which a script sends the requests and causes the faults.
+    ///
+    /// The script runs on a further host with the name `script`. It begins after the [warmup](Sim::warmup),
+    /// and 100 ms later if there are clients that must connect. It may cause faults that the hosts have not
+    /// allowed. Steps, checks and the promises of channels are left out.
+    ///
+    /// A run that fails is repeated for its diagram, so share data only through [`Sim::share`].
+    ///
+    /// ```no_run
+    /// # use rumormill_hosts::Test;
+    /// # use tokio::net::{TcpListener, TcpStream};
+    /// Test::new("restart", |sim| {
+    ///     sim.host("db", async || Ok(TcpListener::bind("0.0.0.0:7").await?));
+    /// })
+    /// .assert_script(async |script| {
+    ///     script.kill("db");
+    ///     assert!(TcpStream::connect("db:7").await.is_err());
+    ///     script.restart("db");
+    ///     TcpStream::connect("db:7").await?;
+    ///     Ok(())
+    /// });
+    /// ```
+    ///
+    /// # Panics
+    /// - If the script or a host panics or fails, or if the script exceeds its
+    ///   [time limit](Script::set_time_limit). The message has the diagram and the files of the whole run.
+    /// - If a host does what cannot be simulated.
+    /// - If the build is not for x86-64 Linux with glibc, or lacks `--cfg tokio_unstable`.
+    #[track_caller]
+    pub fn assert_script(self, script: impl AsyncFn(Script) -> Result + Send + Sync + 'static) {
+        #[cfg(not(can_simulate))]
+        panic!("rumormill-hosts needs {}", env!("MISSING"));
+
+        #[cfg(can_simulate)]
+        match crate::simulation::script_driver::check_script(self, script) {
+            Ok(notes) => notes.iter().for_each(|note| rumormill_core::internal::hosts::print_note(note)),
+            Err(message) => panic!("{message}"),
+        }
+    }
+
     pub(crate) fn to_sim(&self) -> Sim {
         let mut sim = Sim::new();
         (self.describe)(&mut sim);
         for (channel, promise) in &self.waived {
             sim.channels.entry(channel).or_default().remove(promise);
+        }
+        if let Some(plan) = &self.script {
+            ScriptState::install(plan, &mut sim);
         }
         sim
     }

@@ -155,6 +155,10 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
             "{subject} keeps failing at {place}: {error}. If this client is not meant to recover by itself, add \
              `.reconnect()`"
         ),
+        FailureKind::Script => format!("the script failed at {place}: {error}"),
+        FailureKind::ScriptHang => {
+            format!("the script ({place}) {error}. If it needs more time, call `set_time_limit`")
+        }
     };
     Problem::new(format!("{kind:?} at {place}"), text)
 }

@@ -54,7 +54,7 @@ pub(super) enum Timer {
 }
 
 pub(super) struct Machine {
-    run: Rc<Run>,
+    pub(super) run: Rc<Run>,
     stack: SharedStack,
     /// `None` after `main` has failed.
     program: Option<Program>,
@@ -403,6 +403,8 @@ impl Node for Machine {
             if self.has_ended(ctx.me()) {
                 self.answer_final_calls(ctx);
             }
+        } else if let Some(script) = self.run.sim.script.clone() {
+            self.run_tasks(ctx, super::script_tasks::to_handler(script, request, call));
         } else if !self.run.has_failed.get()
             && self.program.as_ref().is_some_and(|program| program.process.admit(request))
         {

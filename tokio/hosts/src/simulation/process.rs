@@ -110,7 +110,7 @@ impl Process {
         self.effects.borrow_mut().push((count_calls(), effect));
     }
 
-    fn fail(&self, failure: Failure) {
+    pub(super) fn fail(&self, failure: Failure) {
         self.run.note_failure(to_problem(self.me, &failure).text);
         self.push(Effect::Emit(Event::Fails(failure)));
     }

@@ -25,6 +25,8 @@ pub(super) enum Refusal {
     /// The status that the host has given.
     Exit(i32),
     Sleep,
+    ClockLoop,
+    Quanta,
     /// The function, and the path if it has one.
     File(&'static str, Option<String>),
     /// A function would have to wait.
@@ -44,6 +46,8 @@ impl Refusal {
             Refusal::Process => "starts a process".to_owned(),
             Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
             Refusal::Sleep => "puts its thread to sleep".to_owned(),
+            Refusal::ClockLoop => super::clocks::describe_loop(),
+            Refusal::Quanta => "starts the clock of the crate quanta".to_owned(),
             Refusal::File(call, Some(path)) => format!("changes the real file {path:?} (`{call}`)"),
             Refusal::File(call, None) => format!("changes a real file (`{call}`)"),
             Refusal::Blocking(call) => format!("waits in `{call}` on a blocking socket"),
@@ -67,6 +71,8 @@ impl Refusal {
             Refusal::Process => "make that program a host",
             Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
             Refusal::Sleep => "use `tokio::time::sleep`",
+            Refusal::ClockLoop => super::clocks::LOOP_REMEDY,
+            Refusal::Quanta => super::clocks::QUANTA_REMEDY,
             Refusal::File(..) => {
                 "keep the data in memory, or use `rumormill_node::fs`, whose files are simulated"
             }

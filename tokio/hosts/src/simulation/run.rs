@@ -159,8 +159,9 @@ impl Run {
 
     /// Tells the session of a failure, unless a crash may still undo a call on files before it.
     /// The end of a walk is not that of a whole run, so it counts only where no repetition can confirm it.
+    /// A script stops at its first failure, so no crash follows.
     pub(super) fn note_failure(&self, text: String) {
-        if count_calls() == 0
+        if (count_calls() == 0 || self.sim.script.is_some())
             && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs)
             && !has_abandoned_run()
         {

@@ -16,6 +16,7 @@ use super::machine::Machine;
 use super::run::{Config, RunSlot};
 use super::session::Session;
 use super::workload::REQUEST_TIMEOUT;
+use crate::script::MAX_TIME_LIMIT;
 use crate::{Fault, NetworkFault};
 
 pub(super) const PROTOCOL: &str = rumormill_core::internal::hosts::HOST_PROTOCOL;
@@ -62,7 +63,7 @@ const LAG_CHANCE: f64 = 0.75;
 const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
 
 /// The number of events at which a run fails. Long waits end at an eighth of it.
-const MAX_EVENTS: u64 = 2_000_000;
+pub(super) const MAX_EVENTS: u64 = 2_000_000;
 
 /// Returns a scenario without a nemesis.
 fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
@@ -131,9 +132,23 @@ pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
 fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Scenario {
     let mut json = to_json(session, rate, Span::from_secs(seconds));
     json["protocol"][PROTOCOL]["latency"] = json!(Latency::Bounded);
-    json["network"]["latency"] = json!({ "uniform": { "min": "100us", "max": "6ms" } });
+    json["network"]["latency"] = to_bounded_latency();
     json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(!seed.is_multiple_of(2));
     with_calm_paths(json, seed)
+}
+
+fn to_bounded_latency() -> Value {
+    json!({ "uniform": { "min": "100us", "max": "6ms" } })
+}
+
+/// Returns the run of a script before its first command. No packet is faster than a command.
+pub(super) fn to_script(session: &Session) -> Scenario {
+    let mut json = to_json(session, 0.0, Span::from_millis(1));
+    json["network"]["latency"] = to_bounded_latency();
+    json["operations"] = json!([]);
+    json["warmup"] = json!(Span::ZERO);
+    json["timeout"] = json!(Span::from(MAX_TIME_LIMIT));
+    Scenario { seed: session.seed(), ..to_scenario(&json) }
 }
 
 /// Returns a run in which steps begin together, and tasks stop midway until several more have arrived.

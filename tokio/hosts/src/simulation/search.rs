@@ -17,6 +17,7 @@ use rumormill_core::text::{format_count, printable};
 use rumormill_core::workload::Verdict;
 use rumormill_node::rng::Key;
 
+use super::clocks::{add_clock_note, describe_counter_clock};
 use super::delivery::{ChannelPromise, find_unchecked_channel};
 use super::endurance::{Endurance, try_outages};
 use super::libc_functions::plain_thread::run_uncaptured;
@@ -37,7 +38,7 @@ const FURTHER_CASES: u32 = 6;
 /// A pass with fewer runs warns of low coverage.
 const ENOUGH_RUNS: u64 = 2_000;
 
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
+pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
     with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), a clock or random numbers within \
@@ -50,7 +51,11 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 pub fn check(mut test: Test, budget: Budget) -> Result<String, String> {
     let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
     let (result, mut broken) = check_once(test.clone(), budget, seed);
-    let Err(mut message) = result else { return result };
+    let mut message = match (result, describe_counter_clock()) {
+        (Ok(note), Some(warning)) => return Ok(format!("{note}\nwarning: {warning}")),
+        (Ok(note), None) => return Ok(note),
+        (Err(message), _) => add_clock_note(message),
+    };
 
     // One broken promise of a channel must not hide another, so the search goes on without it.
     while let Some(promise) = broken.filter(|promise| !test.waived.contains(promise)) {
@@ -258,11 +263,14 @@ fn describe_failure(session: &Session, run: &FailingRun) -> String {
 }
 
 fn describe_lost_failure(session: &Session) -> String {
-    let text = lock(&session.first_failure).clone();
+    describe_unrepeated(lock(&session.first_failure).as_deref().unwrap_or("A run has not ended"))
+}
+
+pub(super) fn describe_unrepeated(failure: &str) -> String {
     format!(
         "FAIL  {}.\n\nThis did not happen again when the run was repeated, so it has no diagram.\n\n\
          {UNREPEATABLE_CAUSES}",
-        printable(text.as_deref().unwrap_or("A run has not ended"))
+        printable(failure)
     )
 }
 

@@ -100,6 +100,7 @@ impl Outline {
 impl Session {
     /// Begins a session. If a test with the same name is running, this waits for its end.
     pub(super) fn open(test: Test) -> OpenSession {
+        rumormill_ambient::internal::report_clock_loops_with(super::clocks::refuse_clock_loop);
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         let session = Arc::new(Session {
             outline: Outline::of(&test.to_sim()),

@@ -218,6 +218,9 @@ pub(super) enum FailureKind {
     NoRecovery,
     /// The same for a client that is kept after unknown outcomes.
     BrokenClient,
+    /// A script has returned an error.
+    Script,
+    ScriptHang,
 }
 
 impl Failure {
@@ -337,7 +340,7 @@ impl Workload for Steps {
 
     fn describe_request(request: &Request) -> Option<String> {
         let Request { step, id } = request;
-        Some(if *step == END_OF_RUN { END_OF_RUN.to_owned() } else { format!("{step} id {id}") })
+        Some(if *id == 0 { (*step).to_owned() } else { format!("{step} id {id}") })
     }
 
     fn describe_response(response: &Response) -> Option<String> {

@@ -87,3 +87,14 @@ fn a_pass_lists_the_faults_that_it_has_not_tried() {
         "Fault::Kill, Crash of `app`, Fault::ClockSkew, ClockStep, FailingDisk, FullDisk of `db` or `app`";
     assert_says(internal::check(test, Budget::Cases(1)).ok().as_deref(), &[list]);
 }
+
+#[test]
+fn a_loop_that_waits_for_the_clock_is_refused() {
+    let message = super::run_on_host(async || {
+        let start = std::time::Instant::now();
+        while start.elapsed() < super::SECOND {}
+        Ok(())
+    });
+    let parts = ["REFUSED  app reads the clock 2,000,000 times", "a_loop_that_waits_for_the_clock", "sleep"];
+    super::assert_says(message.as_deref(), &parts);
+}

@@ -2,6 +2,7 @@
 
 #![cfg(can_simulate)]
 
+mod advice;
 mod causes;
 mod clocks;
 mod costs;
@@ -16,6 +17,7 @@ mod races;
 mod refusals;
 mod reports;
 mod sabotage;
+mod scripts;
 mod sockets;
 mod store;
 
