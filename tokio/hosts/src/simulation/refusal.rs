@@ -26,6 +26,8 @@ pub(super) enum Refusal {
     /// The status that the host has given.
     Exit(i32),
     Sleep,
+    ClockLoop,
+    Quanta,
     /// The function that would change it, and its path.
     RealFile(&'static str, PathBuf),
     /// What the simulated disk lacks.
@@ -48,6 +50,8 @@ impl Refusal {
             Refusal::Process => "starts a process".to_owned(),
             Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
             Refusal::Sleep => "puts its thread to sleep".to_owned(),
+            Refusal::ClockLoop => super::clocks::describe_loop(),
+            Refusal::Quanta => "starts the clock of the crate quanta".to_owned(),
             Refusal::RealFile(call, path) => format!("changes the real file {path:?} (`{call}`)"),
             Refusal::ForeignFile => "uses a file of another host, or of an earlier start or run".to_owned(),
             Refusal::Blocking(call) => format!("waits in `{call}` on a blocking socket"),
@@ -71,6 +75,8 @@ impl Refusal {
             Refusal::Process => "make that program a host",
             Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
             Refusal::Sleep => "use `tokio::time::sleep`",
+            Refusal::ClockLoop => super::clocks::LOOP_REMEDY,
+            Refusal::Quanta => super::clocks::QUANTA_REMEDY,
             Refusal::RealFile(..) => {
                 "a path is on the host's own disk only if it does not exist on the real one. If this one is \
                  left from a real run, move it away. Otherwise give the host a path that does not exist"

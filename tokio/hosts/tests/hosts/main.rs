@@ -2,6 +2,7 @@
 
 #![cfg(can_simulate)]
 
+mod advice;
 mod causes;
 mod clocks;
 mod costs;
@@ -19,6 +20,7 @@ mod real_files;
 mod refusals;
 mod reports;
 mod sabotage;
+mod scripts;
 mod sockets;
 mod std_files;
 mod store;
