@@ -188,11 +188,19 @@ fn partial_results_are_printed() {
 }
 
 #[test]
-fn a_second_signal_stops_it_at_once() {
-    // Seeds that have started are completed, which takes minutes here.
+fn a_signal_abandons_a_seed_that_would_take_minutes() {
     let line = "test -w broadcast --node-count 1000 --time-limit 10000 --seeds 0..9 --jobs 1";
-    let mut child = start(&Workspace::new(), line.split(' '));
+    let child = start(&Workspace::new(), line.split(' '));
     wait_for_work(&child);
+    let (_, stderr) = interrupt(child, Signal::INT);
+    assert!(stderr.contains(" 0 of 9 "), "{stderr}");
+}
+
+#[test]
+fn a_second_signal_stops_it_at_once() {
+    // Nothing reads the rest of the transcript, so the first signal cannot end the command.
+    let mut child = start(&Workspace::new(), ["replay"].into_iter().chain(LONG));
+    child.stdout.as_mut().unwrap().read_exact(&mut [0; 100]).unwrap();
 
     // Signals within half a second count as one.
     while child.try_wait().unwrap().is_none() {
@@ -201,7 +209,7 @@ fn a_second_signal_stops_it_at_once() {
     }
 
     let output = child.wait_with_output().unwrap();
-    assert_eq!((output.status.code(), output.stdout.len(), output.stderr.len()), (Some(130), 0, 0));
+    assert_eq!((output.status.code(), output.stderr.len()), (Some(130), 0));
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn count_values(load_ranges: &Json) -> [usize; 5] {
     let text = json!({
         "name": "keys", "nodes": 1, "protocol": { "counter": {} }, "load_ranges": load_ranges,
         "workload": { "convergence": { "rate": 100, "time_limit": "2s" } },
-        "nemesis": { "kinds": ["pause"], "interval": "1s", "max_faults": 1 },
+        "nemesis": { "kinds": ["pause"], "interval": "1s" },
     })
     .to_string();
     let given = read(of::<Counter>(), "keys", &text).unwrap();

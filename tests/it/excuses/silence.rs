@@ -110,7 +110,7 @@ fn a_control_that_does_not_serve_excuses_silent_followers_but_no_dead_node() {
 
 #[test]
 fn a_backlog_excuses_only_its_own_node() {
-    assert_warns(&run(&json!({ "time_of_first": "4s" })), "long after the load, n0 still answers");
+    assert_warns(&run(&json!({ "time_of_first": "2s" })), "long after the load, n0 still answers");
     assert_warns(&run(&json!({ "time_of_first": "30s" })), "n0 did not answer");
     assert_fails(&run(&json!({ "time_of_first": "30s", "dead": [1, 2] })), "n2 did not answer");
 }
