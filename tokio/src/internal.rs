@@ -66,6 +66,12 @@ impl HostRuntime {
         self.0.describe_tasks()
     }
 
+    /// Runs the closures of `spawn_blocking` that wait. Call it before [`crash`](HostRuntime::crash), in which
+    /// tokio would run them alongside the destructors.
+    pub fn finish_closures(&self) {
+        self.0.finish_closures();
+    }
+
     /// Drops `state` and all tasks, and ignores the panics of their destructors.
     pub fn crash(self, state: impl Sized) {
         self.0.crash(state);

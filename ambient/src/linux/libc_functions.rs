@@ -189,10 +189,15 @@ unsafe extern "C" fn syscall(
         if number == libc::SYS_getrandom {
             getrandom(std::ptr::with_exposed_provenance_mut(a as usize), b as usize, c as c_uint) as c_long
         } else if number == libc::SYS_futex
-            && let Some(deadline) =
+            && let Some((deadline, length)) =
                 to_real_deadline(b as c_int, std::ptr::with_exposed_provenance(d as usize))
         {
-            call_kernel(number, [a, b, c, (&raw const deadline).expose_provenance() as c_long, e, f])
+            let result =
+                call_kernel(number, [a, b, c, (&raw const deadline).expose_provenance() as c_long, e, f]);
+            if result < 0 && *libc::__errno_location() == libc::ETIMEDOUT {
+                super::clock_loops::note_wait(length);
+            }
+            result
         } else {
             call_kernel(number, [a, b, c, d, e, f])
         }
@@ -200,11 +205,12 @@ unsafe extern "C" fn syscall(
 }
 
 /// Converts the deadline of a handler's wait on a futex from the virtual clock to that of the kernel, so that
-/// the wait takes as long as intended. Returns `None` outside of a scope, and for a call without a deadline.
+/// the wait takes as long as intended, and returns it with that length. Returns `None` outside of a scope, and
+/// for a call without a deadline.
 ///
 /// # Safety
 /// The arguments must be those of a call of `futex`.
-unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Option<timespec> {
+unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Option<(timespec, Duration)> {
     if operation & libc::FUTEX_CMD_MASK != libc::FUTEX_WAIT_BITSET {
         return None;
     }
@@ -218,7 +224,8 @@ unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Optio
     let mut real_now = timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: the variable is a place for the result.
     unsafe { call_real_clock(clock, &raw mut real_now) };
-    to_timespec(to_duration(real_now)?.checked_add(virtual_deadline.saturating_sub(virtual_now))?)
+    let length = virtual_deadline.saturating_sub(virtual_now);
+    Some((to_timespec(to_duration(real_now)?.checked_add(length)?)?, length))
 }
 
 /// Makes a system call. Returns -1 and sets `errno` if it fails.

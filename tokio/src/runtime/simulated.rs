@@ -305,11 +305,11 @@ impl Simulated {
         let mut poll_count = self.tick(POLLS_PER_MILLISECOND, begin);
         loop {
             let has_unblocked = self.metrics.blocking_queue_depth() > 0 && !self.closure_lag.holds(turn);
-            while has_unblocked && self.metrics.blocking_queue_depth() > 0 {
-                self.run_blocking_tasks();
-            }
-            if has_unblocked && self.shared.has_synced.swap(false, Ordering::Relaxed) {
-                self.closure_lag.note_sync();
+            if has_unblocked {
+                self.finish_closures();
+                if self.shared.has_synced.swap(false, Ordering::Relaxed) {
+                    self.closure_lag.note_sync();
+                }
             }
             if let Some(failure) = self.shared.failure.get() {
                 failure.raise();
@@ -335,6 +335,13 @@ impl Simulated {
             Failure::Wake.raise();
         }
         poll_count
+    }
+
+    /// Runs all closures of `spawn_blocking` that wait, and those that these spawn.
+    pub(crate) fn finish_closures(&self) {
+        while self.metrics.blocking_queue_depth() > 0 {
+            self.run_blocking_tasks();
+        }
     }
 
     /// Lets the blocking thread work through its queue while this thread waits, so that nothing races.

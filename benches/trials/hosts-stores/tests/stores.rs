@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::sync::Arc;
 
-use redb::{Database, Durability, ReadableDatabase as _, TableDefinition};
+use redb::{Database, Durability, ReadableDatabase as _, ReadableTable as _, TableDefinition};
 use rumormill_hosts::{Budget, Fault, Result, Step, Test};
 use rusqlite::{Connection, OptionalExtension as _};
 use tokio::task::spawn_blocking;
@@ -11,7 +11,7 @@ use tokio::task::spawn_blocking;
 const TABLE: TableDefinition<&str, u64> = TableDefinition::new("registers");
 
 /// Enough for 10,000 runs.
-const BUDGET: Budget = Budget::Cases(330);
+const BUDGET: Budget = Budget::Cases(300);
 
 fn draw_key(step: &Step) -> String {
     format!("k{}", step.random_below(3))

@@ -4,6 +4,7 @@ use std::any::Any;
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
 
+use rumormill_ambient::internal::let_waits_end;
 use rumormill_node::internal::begin_ambient;
 use rumormill_node::internal::files::count_syncs;
 use rumormill_tokio::internal::ClosureOwner;
@@ -19,6 +20,7 @@ thread_local! {
 
 /// Gives the thread the clocks of the present handler and seeded random numbers, while the result lives.
 pub(super) fn begin_closures() -> Box<dyn Any> {
+    let_waits_end();
     EARLIER_SYNCS.set(count_syncs());
     let values = with_kernel(Kernel::draw_ambient_values);
     Box::new(values.map(|values| begin_ambient::<Machine>(|| values)))

@@ -196,7 +196,9 @@ impl FileSystem {
     /// Syncs a real descriptor. In a real folder, that covers the names which the host has changed there.
     pub(super) fn sync_real(&self, fd: RawFd) -> FileResult<()> {
         let path = self.find_path(fd)?;
-        if self.resolver.is_top(&path) || lock(&self.attributes).changed_real_folders.contains(&path) {
+        let changed = &lock(&self.attributes).changed_real_folders;
+        // `rumormill_node::fs` changes the folder of the test without our knowledge.
+        if changed.contains(&path) || (changed.is_empty() && self.resolver.is_top(&path)) {
             File::open(".")?.sync_all()?;
         }
         Ok(())

@@ -94,8 +94,8 @@ struct Socket {
     /// These addresses are canonical: one of IPv4 is never mapped to IPv6.
     local: Option<SocketAddr>,
     peer: Option<SocketAddr>,
-    /// The address of loopback by which it has last reached a port of another host.
-    used_loopback: Option<IpAddr>,
+    /// For each owned port, the address by which it has last reached that.
+    aliases: BTreeMap<u16, IpAddr>,
     options: Options,
     watch: Watch,
     state: State,
@@ -342,7 +342,7 @@ impl Kernel {
             descriptor_count: 0,
             local: None,
             peer: None,
-            used_loopback: None,
+            aliases: BTreeMap::new(),
             options: Options::default(),
             watch: self.events.new_watch(self.last_key),
             state,

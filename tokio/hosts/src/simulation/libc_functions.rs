@@ -147,16 +147,26 @@ impl RealFunction {
         self.find().unwrap_or_else(|| panic!("rumormill-hosts needs {:?} of glibc 2.28 or later", self.name))
     }
 
-    /// An older `dlsym` may return the first version of a function. That matters only for `posix_spawn` and
-    /// `posix_spawnp`, whose first versions pass a file of unknown format to the shell.
+    /// An older `dlsym` returns the first version of a function, and a few of those behave differently. For
+    /// example, the first `realpath` allocates no buffer.
     fn look_up(&self) -> *mut c_void {
+        let versions = match self.name.to_bytes() {
+            b"posix_spawn" | b"posix_spawnp" => Some((c"GLIBC_2.2.5", c"GLIBC_2.15")),
+            b"realpath" => Some((c"GLIBC_2.2.5", c"GLIBC_2.3")),
+            b"quick_exit" => Some((c"GLIBC_2.10", c"GLIBC_2.24")),
+            _ => None,
+        };
+
         let name = self.name.as_ptr();
         // SAFETY: the name and the versions are strings of C.
         unsafe {
             let address = libc::dlsym(libc::RTLD_NEXT, name);
-            let is_outdated = self.name.to_bytes().starts_with(b"posix_spawn")
-                && address == libc::dlvsym(libc::RTLD_NEXT, name, c"GLIBC_2.2.5".as_ptr());
-            if is_outdated { libc::dlvsym(libc::RTLD_NEXT, name, c"GLIBC_2.15".as_ptr()) } else { address }
+            match versions {
+                Some((first, latest)) if address == libc::dlvsym(libc::RTLD_NEXT, name, first.as_ptr()) => {
+                    libc::dlvsym(libc::RTLD_NEXT, name, latest.as_ptr())
+                }
+                Some(_) | None => address,
+            }
         }
     }
 }

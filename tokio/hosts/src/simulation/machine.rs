@@ -156,9 +156,10 @@ impl Program {
 
     fn kill(self) {
         self.process.abandon_steps();
-        lock(&self.kernel).end();
 
         let scope = HostScope::enter(&self.kernel);
+        self.runtime.finish_closures();
+        with_kernel(Kernel::end);
         self.runtime.crash(self.process);
         drop(scope);
         lock(&self.kernel).note_leaks();

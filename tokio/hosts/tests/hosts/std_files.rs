@@ -5,7 +5,8 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::sync::LazyLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 
 use rumormill_hosts::internal::{check, digest_runs};
 use rumormill_hosts::{Budget, Fault, Files, Result, Sim, Test};
@@ -16,7 +17,7 @@ use tokio::task::{spawn_blocking, spawn_local};
 
 use crate::sabotage::{assert_finds, assert_passes};
 use crate::store::{Bug, add_clients};
-use crate::{assert_says, create_real_folder, new_test};
+use crate::{SECOND, assert_says, create_real_folder, new_test, run_on_host};
 
 static REAL_FOLDER: LazyLock<PathBuf> = LazyLock::new(|| create_real_folder("std-files"));
 
@@ -55,6 +56,9 @@ fn a_new_name_needs_a_sync_of_its_folder() {
 fn that_holds_in_any_real_folder() {
     assert_passes("real-folder", |sim| add_store(sim, &REAL_FOLDER, ".".as_ref()));
     assert_finds("other-folder", &["\"k\""], |sim| add_store(sim, &REAL_FOLDER, "..".as_ref()));
+    assert_finds("working-folder", &["\"k\""], |sim| {
+        add_store(sim, &REAL_FOLDER, env!("CARGO_MANIFEST_DIR").as_ref())
+    });
 }
 
 #[test]
@@ -138,4 +142,39 @@ fn closures_have_the_clock_and_the_random_numbers_of_the_simulation() {
     let [first, second] =
         [1, 2].map(|threads| digest_runs(Test::new("blocking", add_blocking_store), 0..4, threads));
     assert_eq!(first, second);
+}
+
+#[test]
+fn a_closure_can_wait_for_the_clock() {
+    let code = async || {
+        let wait = || {
+            let (_sender, receiver) = std::sync::mpsc::channel::<()>();
+            let start = std::time::Instant::now();
+            assert!(receiver.recv_timeout(SECOND / 200).is_err());
+            while start.elapsed() < SECOND / 10 {}
+        };
+        Ok(spawn_blocking(wait).await?)
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
+fn a_closure_that_waits_at_a_crash_meets_no_error() {
+    let test = Test::new("late-closure", |sim| {
+        sim.share(Arc::new(AtomicBool::new(false)));
+        sim.host("db", async || Ok(()));
+    });
+    test.assert_script(async |script| {
+        let has_saved = Arc::clone(&*script.shared::<Arc<AtomicBool>>());
+        let call = script.on("db", async move |(): &mut ()| {
+            spawn_blocking(|| save(".".as_ref(), 1)).await??;
+            spawn_blocking(move || has_saved.store(save(".".as_ref(), 2).is_ok(), Ordering::Relaxed));
+            Ok(())
+        });
+        call.await?;
+        script.crash("db");
+        tokio::time::sleep(SECOND).await;
+        assert!(script.shared::<Arc<AtomicBool>>().load(Ordering::Relaxed));
+        Ok(())
+    });
 }

@@ -24,18 +24,20 @@ impl OpenFile {
             return Err(EINVAL.into());
         }
 
-        // The disk creates and truncates only what it opens for writing, and does not truncate for appends.
+        // The disk creates and truncates only what it opens for writing.
         let access = flags & O_ACCMODE;
+        let appends = has(O_APPEND) && access != O_RDONLY;
         let mut options = File::options();
         options.read(access != O_WRONLY).write(access != O_RDONLY || has(O_CREAT) || has(O_TRUNC));
         options.create(has(O_CREAT)).create_new(has(O_CREAT | O_EXCL));
-        options.append(has(O_APPEND) && access != O_RDONLY);
+        options.append(appends).truncate(has(O_TRUNC) && !appends);
 
         if has(libc::O_DIRECTORY) && !File::open(&own.on_disk)?.metadata()?.is_dir() {
             return Err(libc::ENOTDIR.into());
         }
         let file = options.open(&own.on_disk)?;
-        if has(O_TRUNC) {
+        // A new file must not count as truncated, because ext4 writes those back sooner.
+        if has(O_TRUNC) && appends && file.metadata()?.len() > 0 {
             file.set_len(0)?;
         }
         Ok(OpenFile { file, path: own.absolute.clone(), flags })

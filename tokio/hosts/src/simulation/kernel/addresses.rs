@@ -130,8 +130,9 @@ impl Kernel {
     pub(super) fn show(&self, key: SocketKey, mut address: SocketAddr) -> SocketAddr {
         let socket = &self.sockets[&key];
         if self.is_owned(address) {
+            let alias = socket.aliases.get(&address.port()).copied();
             let own = socket.local.map(|local| local.ip()).filter(IpAddr::is_loopback);
-            address.set_ip(own.or(socket.used_loopback).unwrap_or(Ipv4Addr::LOCALHOST.into()));
+            address.set_ip(alias.or(own).unwrap_or(Ipv4Addr::LOCALHOST.into()));
         }
         socket.family.show(address)
     }
@@ -148,7 +149,13 @@ impl Kernel {
             return to;
         }
         let candidates = self.list_bound(to.port()).filter(|(_, socket)| is_candidate(socket));
-        candidates.filter_map(|(_, socket)| socket.local).find(|local| local.ip().is_loopback()).unwrap_or(to)
+        let mut addresses = candidates.filter_map(|(_, socket)| match socket.local? {
+            local if local.ip().is_unspecified() && socket.is_only_v6() => {
+                Some((Ipv6Addr::LOCALHOST, local.port()).into())
+            }
+            local => Some(local),
+        });
+        addresses.find(|local| local.ip().is_loopback()).unwrap_or(to)
     }
 
     /// Notes that the host has used a port of its own loopback on which nothing listens.
@@ -190,14 +197,11 @@ impl Kernel {
             IpAddr::V4(_) | IpAddr::V6(_) => {}
         }
 
-        let owner = self.session.outline.port_owners.get(&target.port());
-        if let Some(&owner) = owner.filter(|owner| target.ip().is_loopback() && **owner != self.me) {
-            self.socket_mut(key).used_loopback = Some(target.ip());
-            return Ok(Route {
-                node: owner,
-                source: self.host().ip,
-                target: self.to_address(owner, target.port()),
-            });
+        let owner = self.session.outline.port_owners.get(&target.port()).copied();
+        if let Some(owner) = owner.filter(|it| *it != self.me && (target.ip().is_loopback() || *it == node)) {
+            self.socket_mut(key).aliases.insert(target.port(), target.ip());
+            let target = self.to_address(owner, target.port());
+            return Ok(Route { node: owner, source: self.host().ip, target });
         }
 
         let source = match socket.local.filter(|local| !local.ip().is_unspecified()) {

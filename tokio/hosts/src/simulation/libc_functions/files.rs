@@ -97,8 +97,8 @@ fn sync(fd: c_int, call: fn(&OpenFile) -> FileResult<()>) -> Errno<c_int> {
     on_files(|files| if is_file(fd) { call(files.file(fd)?) } else { files.sync_real(fd) }).and(DONE)
 }
 
-/// Does what fcntl(2) does for the commands that only files have. A host is one process, so the locks of
-/// these commands never conflict.
+/// Does what fcntl(2) does for the commands that only files have. Its locks never conflict. That is right
+/// for those of a process, but on Linux those of two open files would.
 pub(super) unsafe fn control_file(fd: c_int, command: c_int, argument: c_long) -> Errno<c_int> {
     let flags = on_files(|files| Ok(files.file(fd)?.flags))?;
     match command {

@@ -121,8 +121,10 @@ fn open_real(path: &std::path::Path, flags: c_int) -> Errno<c_int> {
         });
     }
 
+    // An output may be redirected to a file, whose earlier content must stay.
+    let flags = if may_change { (flags & !(O_CREAT | O_TRUNC)) | libc::O_APPEND } else { flags };
     // SAFETY: the path is a string of C.
-    let result = to_errno(unsafe { real::open64(to_c_path(path).as_ptr(), flags & !O_CREAT, 0) });
+    let result = to_errno(unsafe { real::open64(to_c_path(path).as_ptr(), flags, 0) });
     with_kernel(|kernel| match result {
         Ok(_) => kernel.note_real_read(path),
         Err(libc::EMFILE | libc::ENFILE) => kernel.stop_at(Limit::OpenFiles),

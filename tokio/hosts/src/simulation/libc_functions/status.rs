@@ -96,6 +96,15 @@ functions! {
 /// Returns whether glibc is older than 2.33. Then `stat` and its relatives are not in its shared library.
 fn lacks_stat() -> bool {
     static STAT: super::RealFunction = super::RealFunction::new("stat\0");
+
+    extern "C" fn find() {
+        STAT.find();
+    }
+    // SAFETY: the loader calls this before `main`, and it needs nothing of std's runtime.
+    #[unsafe(link_section = ".init_array")]
+    #[used]
+    static BEFORE_MAIN: extern "C" fn() = find;
+
     STAT.find().is_none()
 }
 

@@ -9,7 +9,8 @@ use std::ffi::{CStr, c_char, c_int, c_void};
 use libc::{AT_FDCWD, EINVAL, O_APPEND, O_CREAT, O_EXCL, O_RDWR, O_TRUNC, O_WRONLY};
 
 use super::paths::{create_folder, open_at};
-use super::{Nullable, Path, check_pointer, on_host};
+use super::refused::is_real_file;
+use super::{Nullable, Path, check_pointer, on_files, on_host};
 use crate::simulation::current::is_in_host;
 use crate::simulation::file_system::is_file;
 use crate::simulation::kernel::Errno;
@@ -26,7 +27,7 @@ functions! {
             .and_then(|flags| open_at(AT_FDCWD, path, flags, 0o666))
             .and_then(|fd| open_stream(fd, mode).inspect_err(|_| _ = libc::close(fd)));
     fn fdopen(fd: c_int, mode: *const c_char) -> Nullable,
-        if is_file(fd) => open_stream(fd, mode);
+        if is_file(fd) || is_real_file(fd) => open_stream(fd, mode);
 
     fn [mkstemp, mkstemp64](template: *mut c_char) -> c_int,
         if is_in_host() => create_file(template, 0, 0);
@@ -73,12 +74,15 @@ unsafe fn open_stream(fd: c_int, mode: *const c_char) -> Errno<Nullable> {
         StreamFunctions { read: read_stream, write: write_stream, seek: seek_stream, close: close_stream };
     // SAFETY: the mode is a string of C, and a new stream has a descriptor at that offset.
     unsafe {
+        let flags = to_flags(CStr::from_ptr(mode))?;
+        if flags & libc::O_ACCMODE != libc::O_RDONLY && is_real_file(fd) {
+            on_files(|files| files.own_file("fdopen", fd).map(drop))?;
+        }
         if !is_file(fd) {
             return check_pointer(real::fdopen(fd, mode));
         }
 
         // `fopencookie` looks for the `+` only among the first letters.
-        let flags = to_flags(CStr::from_ptr(mode))?;
         let plain_mode = match (flags & libc::O_ACCMODE, flags & O_APPEND != 0) {
             (O_WRONLY, true) => c"a",
             (O_WRONLY, false) => c"w",
