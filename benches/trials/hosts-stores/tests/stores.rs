@@ -48,8 +48,8 @@ fn test_redb(name: &str, durability: Durability) {
             })
             .step("get", async |database, step| {
                 let key = draw_key(step);
-                let value = database.begin_read()?.open_table(TABLE)?.get(&*key)?;
-                step.register(&key).record_read(value.map(|value| value.value()));
+                let table = database.begin_read()?.open_table(TABLE)?;
+                step.register(&key).record_read(table.get(&*key)?.map(|value| value.value()));
                 Ok(())
             });
     })
