@@ -305,6 +305,9 @@ impl<W: Write> Tracer<W> {
                 if let Some(bytes) = operation.bytes {
                     self.push_u64_field("bytes", bytes);
                 }
+                if !operation.offsets.is_empty() {
+                    self.push_json_field("offsets", &operation.offsets);
+                }
             }
             TraceEvent::Wait { waiter, awaited, since, .. } => {
                 self.push_json_field("waiter", waiter);

@@ -5,6 +5,12 @@ use std::fmt;
 use super::file_support::PREVENTED;
 use crate::base::text::format_thousands;
 
+/// The error of a read whose file does not exist.
+pub const MISSING_FILE: &str = "ENOENT";
+
+/// Maximum number of offsets that the text of a write names.
+const MAX_NAMED_OFFSETS: usize = 3;
+
 crate::identifiers! {
     /// What a program does to a file or a folder.
     #[derive(Hash, PartialOrd, Ord)]
@@ -60,17 +66,22 @@ pub struct FileOperation {
     pub path: String,
     /// The path that a renaming gives to the file.
     pub new_path: Option<String>,
-    /// The number of written bytes, or the size after a truncation or an extension.
+    /// The number of written bytes, the size after a truncation or an extension, or the size of a file that
+    /// is read.
     pub bytes: Option<u64>,
+    /// Where a write begins. Consecutive writes of a traced program to one file are one operation, which has
+    /// an offset for each of its first 16 contiguous ranges.
+    pub offsets: Vec<u64>,
     /// `ENOSPC` if the disk is full, or `EIO` if a sync fails. Such a sync has a second event, at its end.
-    /// `ECANCELED` if a node in Rust has gone down before this call. Other failed calls have no event.
+    /// `ENOENT` if a read finds no file. `ECANCELED` if a node in Rust has gone down before this call. Other
+    /// failed calls have no event.
     pub error: Option<String>,
 }
 
 impl FileOperation {
     /// Returns an operation that succeeds, without a new path and without bytes.
     pub fn new(call: FileCall, path: String) -> FileOperation {
-        FileOperation { call, path, new_path: None, bytes: None, error: None }
+        FileOperation { call, path, new_path: None, bytes: None, offsets: Vec::new(), error: None }
     }
 
     /// Returns what the repetitions of this operation have in common: the call, its error, and the paths with
@@ -94,9 +105,15 @@ impl fmt::Display for FileOperation {
             f.write_str("stops before it ")?;
         }
 
+        if self.error.as_deref() == Some(MISSING_FILE) {
+            return write!(f, "tries to read {path}, which does not exist");
+        }
+
         match (self.call, size) {
             (FileCall::Create, _) => write!(f, "creates {path}"),
-            (FileCall::Write, Some(size)) => write!(f, "writes {size} to {path}"),
+            (FileCall::Write, Some(size)) => {
+                write!(f, "writes {size} to {path}{}", describe_offsets(&self.offsets))
+            }
             (FileCall::Write, None) => write!(f, "writes to {path}"),
             (FileCall::Truncate, Some(size)) => write!(f, "truncates {path} to {size}"),
             (FileCall::Truncate, None) => write!(f, "truncates {path}"),
@@ -110,7 +127,8 @@ impl fmt::Display for FileOperation {
             (FileCall::SyncFolder, _) => write!(f, "syncs the folder {path}"),
             (FileCall::SyncAll, _) => f.write_str("syncs all files"),
             (FileCall::SyncRange, _) => write!(f, "calls sync_file_range on {path}"),
-            (FileCall::Read, _) => write!(f, "tries to read {path}"),
+            (FileCall::Read, Some(size)) => write!(f, "reads {path}, which has {size}"),
+            (FileCall::Read, None) => write!(f, "looks for {path}"),
             (FileCall::Lock, _) => write!(f, "asks for a lock on {path}"),
             (FileCall::LockShared, _) => write!(f, "asks for a shared lock on {path}"),
             (FileCall::Unlock, _) => write!(f, "unlocks {path}"),
@@ -123,6 +141,25 @@ impl fmt::Display for FileOperation {
         }
         Ok(())
     }
+}
+
+/// Returns the words that follow the path of a write, such as " at offsets 0 and 8192".
+fn describe_offsets(offsets: &[u64]) -> String {
+    let mut names: Vec<String> = offsets.iter().take(MAX_NAMED_OFFSETS).map(u64::to_string).collect();
+    if offsets.len() > MAX_NAMED_OFFSETS {
+        names.push("others".to_owned());
+    }
+
+    match &names[..] {
+        [] => String::new(),
+        [only] => format!(" at offset {only}"),
+        [first @ .., last] => format!(" at offsets {} and {last}", first.join(", ")),
+    }
+}
+
+/// Returns the phrase by which a power loss lists a renaming with this old and new path.
+pub fn describe_renaming(paths: &[String]) -> String {
+    format!("the renaming of {}", paths.join(" to "))
 }
 
 fn format_bytes(bytes: u64) -> String {
@@ -174,6 +211,20 @@ fn find_stem(word: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_write_names_its_first_offsets() {
+        for (offsets, ending) in [
+            (&[][..], ""),
+            (&[8], " at offset 8"),
+            (&[8192, 0], " at offsets 8192 and 0"),
+            (&[0, 2, 4, 6], " at offsets 0, 2, 4 and others"),
+        ] {
+            let write = FileOperation::new(FileCall::Write, "log".to_owned());
+            let write = FileOperation { bytes: Some(4), offsets: offsets.to_vec(), ..write };
+            assert_eq!(write.to_string(), format!("writes 4 bytes to log{ending}"));
+        }
+    }
 
     #[test]
     fn numbers_and_random_parts_of_a_path_are_masked() {

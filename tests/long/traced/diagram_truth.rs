@@ -12,7 +12,7 @@ use crate::planted::planted;
 const HOSTS: [(&str, &str); 4] = [("client", "c"), ("db", "n0"), ("app0", "n1"), ("app1", "n2")];
 
 /// The first word of each row about a file, with its call in a trace.
-const FILE_CALLS: [(&str, &str); 7] = [
+const FILE_CALLS: [(&str, &str); 8] = [
     ("creates", "create"),
     ("writes", "write"),
     ("truncates", "truncate"),
@@ -20,6 +20,7 @@ const FILE_CALLS: [(&str, &str); 7] = [
     ("removes", "remove"),
     ("syncs", "sync"),
     ("tries", "read"),
+    ("reads", "read"),
 ];
 
 #[derive(Debug)]

@@ -552,7 +552,12 @@ for name in a b c d version w x y z; do echo 1 > $name; done; sleep 100""""#;
     let faults = json!([{ "at": "0.5s", "for": "100ms", "fault": { "crash": ["db"] } }]);
     workspace.write("crash.json", json!({ "name": "crash", "seed": 1, "faults": faults }).to_string());
 
-    let shown = ["of data/version", "other changes", "tries to read data/version", "no version"];
+    let shown = [
+        "of data/version",
+        "other changes",
+        "tries to read data/version, which does not exist",
+        "no version",
+    ];
     let output = check(&workspace, "\"$RUMORMILL\" run crash.json --html page.html", &shown, &[]);
     assert!(workspace.read("page.html").contains(r#""line":"no version""#));
 

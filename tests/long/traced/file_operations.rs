@@ -43,16 +43,16 @@ fn a_trace_has_the_file_operations_in_order() {
     expect![[r#"
         creates data/log
         syncs the folder data
-        writes 4 bytes to data/log
+        writes 4 bytes to data/log at offset 0
         syncs data/log
-        writes 4 bytes to data/log
+        writes 4 bytes to data/log at offset 4
         syncs data/log
-        writes 4 bytes to data/log
+        writes 4 bytes to data/log at offset 8
         syncs data/log
         creates data/snapshot.tmp
         truncates data/log to 0 bytes
         syncs data/log
-        writes 12 bytes to data/snapshot.tmp
+        writes 12 bytes to data/snapshot.tmp at offset 0
         syncs data/snapshot.tmp
         renames data/snapshot.tmp to data/snapshot
         syncs the folder data

@@ -65,6 +65,8 @@ pub(super) struct TraceLine<'a> {
     path: Option<String>,
     new_path: Option<String>,
     bytes: Option<u64>,
+    #[serde(default)]
+    offsets: Vec<u64>,
     error: Option<String>,
     waiter: Option<String>,
     awaited: Option<String>,
@@ -149,6 +151,7 @@ impl TraceLine<'_> {
         let mut operation = FileOperation::new(call, log_line::clean(self.path.as_deref()?));
         operation.new_path = self.new_path.as_deref().map(log_line::clean);
         operation.bytes = self.bytes;
+        operation.offsets.clone_from(&self.offsets);
         operation.error = self.error.as_deref().map(log_line::clean);
         Some(operation)
     }

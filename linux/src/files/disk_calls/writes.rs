@@ -72,7 +72,7 @@ impl DiskCall<'_, '_> {
             return Ok(Some(fail(libc::ENOSPC)));
         }
 
-        self.disk().note_operation(FileCall::Write, &[&file.path], Some(bytes.end - bytes.start));
+        self.disk().note_write(&file.path, bytes.clone());
         self.note_log_text(&file, &message, bytes.end - bytes.start);
         let sync = to_sync(file.inode, bytes.clone(), cursor.flags, call_flags);
         if sync.is_none() && !is_direct && bytes == wanted {
@@ -189,9 +189,10 @@ impl DiskCall<'_, '_> {
             return Ok(None);
         }
         let Some((file, cursor)) = self.find_writable_file(copy.target[0])? else { return Ok(None) };
-        self.disk().note_operation(FileCall::Write, &[&file.path], Some(count));
         let end = self.read_position(copy.target);
-        let sync = to_sync(file.inode, end.saturating_sub(count)..end, cursor.flags, 0);
+        let bytes = end.saturating_sub(count)..end;
+        self.disk().note_write(&file.path, bytes.clone());
+        let sync = to_sync(file.inode, bytes, cursor.flags, 0);
         sync.map_or(Ok(None), |sync| self.begin_sync(sync, &[&file.path], count))
     }
 

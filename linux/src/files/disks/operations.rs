@@ -1,14 +1,19 @@
 //! The list of what programs have done to a disk, for the observers of a run.
 //! The model of the disk never reads it.
 
+use std::fs::Metadata;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use rumormill_node::internal::volume::SyncTarget;
-use rumormill_node::node::file_operation::{FileCall, FileOperation};
+use rumormill_node::node::file_operation::{FileCall, FileOperation, MISSING_FILE};
 
 use super::disk::Disk;
 use super::paths::is_volatile;
 use crate::FIRST_CLIENT_HOST;
+
+/// Maximum number of contiguous ranges whose offsets an operation keeps.
+const MAX_RANGES: usize = 16;
 
 /// An operation with its real paths.
 #[derive(Clone, Debug)]
@@ -16,39 +21,59 @@ pub(super) struct Operation {
     call: FileCall,
     paths: Vec<PathBuf>,
     bytes: Option<u64>,
+    /// The first contiguous ranges that it writes.
+    ranges: Vec<Range<u64>>,
     error: Option<&'static str>,
 }
 
 impl Operation {
     fn new(call: FileCall, paths: &[&Path]) -> Operation {
-        Operation { call, paths: paths.iter().map(PathBuf::from).collect(), bytes: None, error: None }
+        let paths = paths.iter().map(PathBuf::from).collect();
+        Operation { call, paths, bytes: None, ranges: Vec::new(), error: None }
+    }
+
+    fn add_write(&mut self, range: Range<u64>) {
+        self.bytes = Some(self.bytes.unwrap_or(0).saturating_add(range.end - range.start));
+        if let Some(last) = self.ranges.last_mut().filter(|last| last.end == range.start) {
+            last.end = range.end;
+        } else if self.ranges.len() < MAX_RANGES {
+            self.ranges.push(range);
+        }
     }
 }
 
 impl Disk {
-    /// Notes an operation on these real paths.
-    /// A write is merged with the operation before it, if that is a write to the same file.
+    /// Notes an operation other than a write on these real paths.
     pub(crate) fn note_operation(&mut self, call: FileCall, paths: &[&Path], bytes: Option<u64>) {
-        self.has_new_change |= call.is_structural() || matches!(call, FileCall::Write | FileCall::Extend);
+        self.has_new_change |= call.is_structural() || call == FileCall::Extend;
+        self.push_operation(Operation { bytes, ..Operation::new(call, paths) });
+    }
+
+    /// Notes a write. It is merged with the operation before it, if that is a write to the same file.
+    pub(crate) fn note_write(&mut self, path: &Path, range: Range<u64>) {
+        self.has_new_change = true;
         match self.operations.last_mut() {
-            Some(last)
-                if call == FileCall::Write
-                    && last.call == call
-                    && last.error.is_none()
-                    && last.paths == paths =>
-            {
-                last.bytes = last.bytes.zip(bytes).map(|(earlier, new)| earlier.saturating_add(new));
+            Some(last) if last.call == FileCall::Write && last.error.is_none() && last.paths == [path] => {
+                last.add_write(range);
             }
-            _ => self.push_operation(Operation { bytes, ..Operation::new(call, paths) }),
+            Some(_) | None => {
+                let mut operation = Operation::new(FileCall::Write, &[path]);
+                operation.add_write(range);
+                self.push_operation(operation);
+            }
         }
     }
 
-    /// Notes that a program tries to read a file, if it is the first to do so since the file has lost a
-    /// change.
+    /// Notes what a program finds at a path, if it is the first to read there since a change was lost.
     pub(crate) fn note_read(&mut self, path: &Path) {
-        if !self.unread_losses.is_empty() && self.unread_losses.remove(&self.describe(path)) {
-            self.push_operation(Operation::new(FileCall::Read, &[path]));
+        if self.unread_losses.is_empty() || !self.unread_losses.remove(&self.describe(path)) {
+            return;
         }
+
+        let found = std::fs::metadata(path).ok();
+        let error = found.is_none().then_some(MISSING_FILE);
+        let bytes = found.filter(Metadata::is_file).map(|file| file.len());
+        self.push_operation(Operation { bytes, error, ..Operation::new(FileCall::Read, &[path]) });
     }
 
     /// Notes an operation that fails because the disk is full.
@@ -94,11 +119,12 @@ impl Disk {
     pub(super) fn take_operations(&mut self) -> Vec<FileOperation> {
         self.has_new_change = false;
         let mut described = Vec::new();
-        for Operation { call, paths, bytes, error } in std::mem::take(&mut self.operations) {
+        for Operation { call, paths, bytes, ranges, error } in std::mem::take(&mut self.operations) {
             let mut paths = paths.iter().map(|path| self.describe(&hide_real_number(path)));
             let mut operation = FileOperation::new(call, paths.next().unwrap_or_default());
             operation.new_path = paths.next();
             operation.bytes = bytes;
+            operation.offsets = ranges.iter().map(|range| range.start).collect();
             operation.error = error.map(str::to_owned);
             if !is_volatile(&operation.path) {
                 described.push(operation);

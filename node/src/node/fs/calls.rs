@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::file::SyncScope;
-use crate::node::file_operation::{FileCall, FileOperation};
+use crate::node::file_operation::{FileCall, FileOperation, MISSING_FILE};
 use crate::node::program_disks::SyncOutcome;
 use crate::node::volume::{Entry, Inode, NameChange};
 
@@ -30,7 +30,15 @@ pub(super) enum Work {
     Close(Inode),
     /// The disk was full.
     Refusal,
-    Read,
+    Read(Finding),
+}
+
+/// What a read finds at its path.
+#[derive(Debug)]
+pub(super) enum Finding {
+    File { size: u64 },
+    Folder,
+    Nothing,
 }
 
 #[derive(Debug)]
@@ -61,7 +69,7 @@ impl Call {
         match self.work {
             Work::Edit(_) if self.name.is_some() => CallTiming::Change,
             Work::Sync { timing, .. } => timing,
-            Work::Edit(_) | Work::Close(_) | Work::Refusal | Work::Read => CallTiming::Instant,
+            Work::Edit(_) | Work::Close(_) | Work::Refusal | Work::Read(_) => CallTiming::Instant,
         }
     }
 
@@ -70,10 +78,16 @@ impl Call {
         let mut operation = FileOperation::new(self.name?, self.path.to_string());
         operation.new_path = self.new_path.as_deref().map(str::to_owned);
         match &self.work {
-            Work::Edit(Edit::Write { bytes, .. }) => operation.bytes = Some(bytes.len() as u64),
-            Work::Edit(Edit::Resize { size, .. }) => operation.bytes = Some(*size),
+            Work::Edit(Edit::Write { offset, bytes, .. }) => {
+                operation.bytes = Some(bytes.len() as u64);
+                operation.offsets = vec![*offset];
+            }
+            Work::Edit(Edit::Resize { size, .. }) | Work::Read(Finding::File { size }) => {
+                operation.bytes = Some(*size);
+            }
+            Work::Read(Finding::Nothing) => operation.error = Some(MISSING_FILE.to_owned()),
             Work::Refusal => operation.error = Some("ENOSPC".to_owned()),
-            Work::Edit(_) | Work::Sync { .. } | Work::Close(_) | Work::Read => {}
+            Work::Edit(_) | Work::Sync { .. } | Work::Close(_) | Work::Read(Finding::Folder) => {}
         }
         Some(operation)
     }

@@ -141,7 +141,7 @@ impl FileDisk {
                 self.unfinished_syncs.push_back(call);
             }
             Work::Close(file) => self.volume.close(file).expect(IN_MEMORY),
-            Work::Refusal | Work::Read => {}
+            Work::Refusal | Work::Read(_) => {}
         }
 
         // Removed files are kept until their removal is durable, and must not fill the memory.

@@ -11,6 +11,7 @@ use super::{Cache, Inode, Volume};
 use crate::base::hash::IndexSet;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_thousands;
+use crate::node::file_operation::describe_renaming;
 use crate::node::machine_settings::DiskModel;
 use crate::node::program_disks::DataLoss;
 
@@ -183,7 +184,9 @@ fn describe_change(change: &Change) -> String {
     let noun = match change.effect {
         Effect::Names(NameChange::Create | NameChange::Link, _) => "creation",
         Effect::Names(NameChange::Remove, _) => "removal",
-        Effect::Names(NameChange::Rename | NameChange::Replace, _) => "renaming",
+        Effect::Names(NameChange::Rename | NameChange::Replace, _) => {
+            return describe_renaming(&change.paths);
+        }
         Effect::Content(_, ref update) if update.freed.is_empty() => "extension",
         Effect::Content(..) => "truncation",
     };

@@ -10,7 +10,7 @@ use super::paths::Place;
 use super::{SharedView, Usage, View};
 use crate::base::hash::stable_hash;
 use crate::node::file_operation::FileCall;
-use crate::node::fs::calls::{Call, Edit, Work};
+use crate::node::fs::calls::{Call, Edit, Finding, Work};
 use crate::node::fs::root::Backend;
 use crate::node::fs::tree::Tree;
 use crate::node::fs::{File, FileType, Metadata, OpenOptions};
@@ -164,6 +164,11 @@ fn note_read(view: &mut View, place: &Place<'_>) {
     }
     let path = place.describe(view);
     if view.unread_losses.remove(&*path) {
-        view.record_on(path, FileCall::Read, Work::Read);
+        let finding = match place.target {
+            Some(inode) if view.tree.is_folder(inode) => Finding::Folder,
+            Some(inode) => Finding::File { size: view.tree.size_of(inode) },
+            None => Finding::Nothing,
+        };
+        view.record_on(path, FileCall::Read, Work::Read(finding));
     }
 }
