@@ -11,6 +11,7 @@ use super::node_option::{find_in_scenario, find_in_trace};
 use super::page::format_verdict;
 use super::run::write_temporary_trace;
 use super::tested_program::{RunArgs, note_unused, note_unused_program};
+use super::view::read_host_names;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
 use crate::base::text::file_names::to_path;
@@ -135,8 +136,10 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
 
     note_unused(&args.run.overrides.given(), "a trace is printed as it is");
     let window = args.window(find_in_trace)?;
+    let names = read_host_names(trace)?.unwrap_or_default();
     let file = open_text(trace)?;
-    let mut transcript = new_transcript(BufWriter::with_capacity(1 << 16, &mut *out), window);
+    let lines = BufWriter::with_capacity(1 << 16, &mut *out);
+    let mut transcript = new_transcript(lines, window).with_names(&names);
     let parsed = replay_trace(file, &mut transcript);
     let (printed_count, event_count) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
     let reader = parsed.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;

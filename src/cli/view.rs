@@ -393,6 +393,13 @@ fn export_failure(args: &Args, error: &ExportError) -> Failure {
 }
 
 /// Shows a trace without running anything. The result of the run is the last line of the trace.
+/// Returns the names of the hosts, if a test of hosts has written this trace.
+/// Their messages and logs have these names, and never their ids.
+pub(super) fn read_host_names(trace: &Path) -> Result<Option<Vec<String>>, Failure> {
+    let of_hosts = header(&read_first_line(trace)?).ok().filter(|header| header.protocol == HOST_PROTOCOL);
+    Ok(of_hosts.map(|header| header.list_names()))
+}
+
 fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
     if args.overrides.seed.is_some() || !args.overrides.set.is_empty() {
@@ -401,9 +408,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     }
 
     args.note_unused_run_options(TRACE_IS_SHOWN);
-    // The messages and logs of hosts have their names, and never their ids.
-    let of_hosts = header(&read_first_line(trace)?).ok().filter(|header| header.protocol == HOST_PROTOCOL);
-    let _names = of_hosts.map(|header| NodeLabels::show(header.list_names()));
+    let _names = read_host_names(trace)?.map(NodeLabels::show);
     let file = open_text(trace)?;
     let mut recorder = new_recorder(args.window());
     let invalid = |text: String| Failure::bad_scenario(format!("{path}: {text}"));

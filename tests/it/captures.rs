@@ -49,6 +49,16 @@ fn wireshark_reads_the_packets_of_a_trace_in_their_order_and_with_their_names() 
 }
 
 #[test]
+fn the_trace_of_a_test_of_hosts_is_shown_with_their_names() {
+    let trace = to_trace().replace(r#""protocol":"p""#, r#""protocol":"hosts""#);
+    let workspace = Workspace::with("run.jsonl", trace);
+    assert_says(&workspace.run(["replay", "run.jsonl"]), 0, &["app -> web"]);
+
+    assert_says(&workspace.run(["view", "run.jsonl"]), 0, &["run.html"]);
+    assert!(workspace.read("run.html").contains(r#""names":["web","app"]"#));
+}
+
+#[test]
 fn a_run_without_packets_has_no_capture() {
     let workspace = Workspace::with("run.jsonl", to_trace());
     let output = workspace.run("view run.jsonl --format pcapng --from 1s --out run.pcapng".split(' '));
