@@ -34,7 +34,7 @@ pub(super) fn adapt<'a>(events: &Events<'_>, proposals: &Proposals<'a>, steps: &
     let cited = nearest.clone().filter(is_required).collect();
     let splits = nearest.clone().filter(|candidate| is_split_of_step(events, candidate, steps)).take(FEW);
     if !steps.flows.is_service {
-        let mut proposals = Proposals { cited, ..proposals.clone() };
+        let mut proposals = Proposals { cited, flood: Vec::new(), ..proposals.clone() };
         // What a server stores for a retry follows no event of the request, so no rule ties it to that.
         let stored = nearest.filter(|candidate| {
             matches!(candidate.subject, Subject::Note(node, Note::File { .. }, _) if steps.is_serving(node, events.entries[candidate.position].at))
@@ -71,6 +71,7 @@ pub(super) fn adapt<'a>(events: &Events<'_>, proposals: &Proposals<'a>, steps: &
         absence: Vec::new(),
         stages,
         rest: Vec::new(),
+        flood: Vec::new(),
     }
 }
 

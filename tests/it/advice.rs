@@ -184,6 +184,45 @@ fn an_answer_is_stale_if_lin_kv_gives_another() {
     }
 }
 
+#[test]
+fn a_diagram_has_the_one_stale_answer_of_concurrent_reads_with_the_write_that_it_misses() {
+    let mut timeline = Timeline::default();
+    let mut see =
+        |millis: u64, event: TraceEvent<'_>| timeline.see(Time::from_nanos(millis * 1_000_000), &event);
+    let ask = |body: Json| JsonBody::new(body.to_string());
+    let [writer, reader] = [NodeId(0), NodeId(1)];
+    see(0, TraceEvent::Start(writer, 0));
+
+    // The reader polls two keys. Its answers are the same before and after the write.
+    for round in 1..=20 {
+        if round == 20 {
+            let write = json!({ "type": "write", "key": "b", "value": 3 });
+            see(1_950, TraceEvent::Asks(writer, Service::SeqKv, &ask(write)));
+            see(1_951, TraceEvent::Told(writer, Service::SeqKv, &ask(json!({ "type": "write_ok" }))));
+        }
+        for key in ["a", "b"] {
+            see(
+                100 * round,
+                TraceEvent::Asks(reader, Service::SeqKv, &ask(json!({ "type": "read", "key": key }))),
+            );
+        }
+        for _ in 0..2 {
+            let missing = json!({ "type": "error", "code": 20, "text": "no key" });
+            see(100 * round + 1, TraceEvent::Told(reader, Service::SeqKv, &ask(missing)));
+        }
+    }
+
+    let mut focus = Focus::default();
+    focus.nodes = vec![reader];
+    let rows: Vec<_> = timeline.select(&focus, 10).rows.iter().map(ToString::to_string).collect();
+    let stale: Vec<_> = rows.iter().filter(|row| row.contains("stale")).collect();
+    assert!(matches!(stale[..], [row] if row.contains("(stale: seq-kv")), "{rows:#?}");
+    assert!(!stale[0].contains("read key"), "an answer to one of two questions has a row of its own");
+    for part in ["write key b, value 3", "read key b"] {
+        assert!(rows.iter().any(|row| row.contains(part)), "{rows:#?}");
+    }
+}
+
 /// Runs two copies of a program that makes this mistake. Returns `None` if the test is skipped.
 fn run_program(mistake: &str, faults: &[Json]) -> Option<CommandOutput> {
     if skip_without(&["python3", TRACING]) {

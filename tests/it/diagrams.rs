@@ -9,11 +9,13 @@ use support::{BASIC_TRACING, Workspace, root, skip_without};
 
 mod absences;
 mod causes;
+mod floods;
 mod laws;
 mod remarks;
 mod replicas;
 mod scripted;
 mod states;
+mod streams;
 mod truth;
 
 /// Returns the diagram of a run of `flood` on a line of nodes, in which n0 broadcasts 3.

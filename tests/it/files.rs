@@ -4,13 +4,16 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 
+use expect_test::expect;
 use rumormill::cluster::{Cluster, ms};
 use rumormill::driver::Driver;
 use rumormill::fs::{self, File, Root};
 use rumormill::prelude::*;
+use rumormill::run::{of, read};
 use rumormill::sim::fault::FaultKind;
 use rumormill::solo::Solo;
 use rumormill::workload::echo::{Echo, Request, Response};
+use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
 use serde_json::json;
 
 /// A node that performs the commands in its setting at each start, and those in each request.
@@ -43,6 +46,10 @@ impl Node for Scripted {
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
 
+    fn inspect_state(&self) -> impl serde::Serialize {
+        self.remembers
+    }
+
     fn invariants() -> Invariants<Self> {
         Invariants::<Self>::new().monotonic_across_restarts(
             "no write is forgotten",
@@ -71,6 +78,7 @@ impl Scripted {
                 ["sync", path] => File::open(path)?.sync_all()?,
                 ["try-sync", path] => _ = File::open(path)?.sync_all(),
                 ["try-write", path] => _ = fs::write(path, "1"),
+                ["try-read", path] => _ = fs::read(path),
                 ["remember"] => self.remembers = true,
                 ["rename", from, to] => fs::rename(from, to)?,
                 ["count"] => {
@@ -227,6 +235,51 @@ fn a_repeated_sync_succeeds_without_the_data() {
         states.insert(show(&cluster.files(0)));
     }
     assert!(states.contains("a=1\0"), "{states:?}");
+}
+
+#[test]
+fn a_diagram_has_the_offsets_of_writes_a_lost_renaming_and_what_reads_find() {
+    let echo = |at, script| json!({ "at": at, "node": "n0", "request": { "type": "echo", "echo": script } });
+    let scenario = json!({
+        "name": "files", "nodes": 1, "protocol": { "scripted": null }, "workload": { "echo": { "time_limit": "1s" } },
+        "operations": [
+            echo("100ms", "append a 1, append a 22, sync a, sync ., rename a b"),
+            echo("300ms", "remember"),
+            echo("500ms", "try-read a, try-read b"),
+        ],
+        "faults": [
+            { "at": "200ms", "for": "10ms", "fault": { "kill": ["n0"] } },
+            { "at": "400ms", "for": "10ms", "fault": { "crash": ["n0"] } },
+        ],
+    });
+    let scenario = read(of::<Scripted>(), "files", &scenario.to_string()).unwrap();
+    let mut timeline = Timeline::default();
+    of::<Scripted>().run(&scenario, None, Some(&mut timeline));
+
+    // Without its first line, `expect!` would remove the indentation.
+    let diagram = format!(".\n{}", draw_diagram(&timeline, &Focus::default(), DiagramStyle::default()));
+    expect![[r#"
+        .
+                   n0
+          0.100 s  ●  c0: echo "append a 1, append a 22, sync a, sync ., rename a b"
+                   ◦  creates a
+                   ◦  writes 1 byte to a at offset 0
+                   ◦  writes 2 bytes to a at offset 1, and syncs it
+          0.101 s  ◦  syncs the folder .
+          0.102 s  ◦  renames a to b  (lost in the crash)
+          0.200 s  ┴  n0 is killed, and restarts at 0.210 s
+          0.300 s  ●  c1: echo remember  ⇒ state false → true
+          0.400 s  ┴  n0 crashes, loses the renaming of a to b, and restarts at 0.410 s
+                        ⇒ state true → false
+          0.500 s  ●  c2: echo "try-read a, try-read b"
+                   ◦  reads a, which has 3 bytes
+                   ◦  tries to read b, which does not exist
+                   ┆  4.6 s later
+          5.100 s  ●  c0: echo → no answer
+          5.300 s  ●  c1: echo remember → no answer
+          5.500 s  ●  c2: echo "try-read a, try-read b" → no answer
+    "#]]
+    .assert_eq(&diagram);
 }
 
 #[test]

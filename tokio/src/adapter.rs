@@ -15,7 +15,7 @@ use rumormill_node::NodeId;
 use rumormill_node::internal::files::{self, has_files};
 use rumormill_node::internal::streams::{KernelFinder, Stack, StreamKernel, to_kernel_finder};
 use rumormill_node::internal::{
-    DROPPED_CALL_NOTE, HostKind, Starting, number_variant, without_starting_nodes,
+    DROPPED_CALL_NOTE, HostKind, SLOW_TASKS, Starting, number_variant, without_starting_nodes,
 };
 use rumormill_node::node::{Ambient, Call, Context, Durability, Files, Invariants, Node, Rejection, Role};
 use rumormill_node::service::Answer;
@@ -25,7 +25,7 @@ use tokio::sync::oneshot;
 
 use crate::envelope::{Content, Rpc};
 use crate::host::Effect;
-use crate::runtime::{MAX_LAG, Runtime, SLOW_TASKS, Spawner, Turn};
+use crate::runtime::{MAX_LAG, Runtime, Spawner, Turn};
 use crate::streams::{flush_stack, send_held};
 use crate::{AsyncNode, AsyncRole, Envelope, Host, RequestOf};
 
@@ -354,6 +354,7 @@ impl<A: AsyncNode> Node for Async<A> {
                 }
             }
             Content::Stream(segment) => {
+                self.host.streams().stack.note_dead_stream(from, &segment, ctx);
                 self.run_streams(ctx, |stack, now| stack.receive(from, *segment, now));
             }
             Content::OutdatedStream => {

@@ -1,12 +1,13 @@
 //! What `rumormill-hosts` needs from this crate. Nothing here is promised to users.
 
+use rumormill_node::internal::SLOW_TASKS;
 use rumormill_node::node::{Context, Node};
 use rumormill_node::time::Span;
 
 pub use crate::runtime::MAX_LAG;
+use crate::runtime::Turn;
 pub use crate::runtime::simulated::SocketHooks;
 use crate::runtime::simulated::{self, Simulated};
-use crate::runtime::{SLOW_TASKS, Turn};
 
 /// A simulated runtime whose tasks may use `tokio::net`.
 pub struct HostRuntime(Simulated);

@@ -317,7 +317,8 @@ impl Timeline {
             return drawn.expect("a reader of packets draws once");
         }
 
-        let events = Events::new(self, focus);
+        let with_writes = self.to_whole_writes(focus.until.unwrap_or(Time::MAX));
+        let events = Events::new(with_writes.as_ref().unwrap_or(self), focus);
         let ranking = Ranking::new(&events);
         let candidates = candidates::find_candidates(&events, &ranking);
         let proposals = rules::propose(&events, &ranking, &candidates);

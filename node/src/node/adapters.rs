@@ -16,6 +16,32 @@ use crate::base::time::{Span, Time};
 /// The note of a handler that discards a reply, because nothing waits for it any more.
 pub const DROPPED_CALL_NOTE: &str = "ignores the reply: its call was dropped";
 
+/// The note of a handler that discards data, because no task can read from its connection any more.
+pub const DEAD_STREAM_NOTE: &str = "discards the data: its connection is dead";
+
+/// The rare path on which tasks that are ready wait for further inputs.
+pub const SLOW_TASKS: &str = "slow tasks";
+/// The rare path on which a write may be cut short, and the next one waits for an acknowledgement.
+pub(crate) const SMALL_BUFFERS: &str = "small buffers";
+/// The rare path on which a write is sent as two segments.
+pub(crate) const SPLIT_SEGMENTS: &str = "split segments";
+
+/// Returns whether a log line is the note about a rare path of the simulator, and not about one of a node.
+pub fn is_note_of_own_path(line: &str) -> bool {
+    // The search for a name is only a fast filter.
+    let is_note_of = |name| line.contains(name) && line == TakenPath(name).to_string();
+    [SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS].into_iter().any(is_note_of)
+}
+
+/// The note about a rare path that a handler takes.
+pub(crate) struct TakenPath<'a>(pub(crate) &'a str);
+
+impl fmt::Display for TakenPath<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "takes the rare path `{}`", self.0)
+    }
+}
+
 /// The delay of a timer that fires when the sleep of a served node ends. No parsed span is as long.
 pub const UNTIL_WOKEN: Span = Span::from_nanos(1 << 62);
 
@@ -78,12 +104,17 @@ impl DetachedContext {
 
     /// Does what [`Context::rare_path`] does.
     pub fn rare_path(&self, name: &'static str) -> bool {
-        let Some(switch) = &self.rare_paths.0 else { return false };
-        let is_taken = switch.decide(name, self.host_time, &mut || self.handler);
+        let is_taken = self.decide_rare_path(name);
         if is_taken {
-            self.note(&format_args!("takes the rare path `{name}`"));
+            self.note(&TakenPath(name));
         }
         is_taken
+    }
+
+    /// Does the same without a note, for a path that often has no effect.
+    pub(crate) fn decide_rare_path(&self, name: &'static str) -> bool {
+        let Some(switch) = &self.rare_paths.0 else { return false };
+        switch.decide(name, self.host_time, &mut || self.handler)
     }
 }
 

@@ -121,7 +121,7 @@ impl<'a, N: Node> Context<'a, N> {
         // `stream` creates the handler's generator anew, so its first word identifies the handler.
         let is_taken = switch.decide(name, self.env.host_time, &mut || self.env.stream().next_word());
         if is_taken {
-            self.note(format_args!("takes the rare path `{name}`"));
+            self.note(super::adapters::TakenPath(name));
         }
         is_taken
     }

@@ -5,7 +5,9 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::Node;
+use super::adapters::DEAD_STREAM_NOTE;
+use super::{Context, Node};
+use crate::base::id::NodeId;
 
 mod holds;
 mod pipe;
@@ -31,6 +33,13 @@ impl SharedStack {
     /// Locks the stack even after a panic, because the destructors of tasks then still need it.
     pub fn lock(&self) -> MutexGuard<'_, Stack> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Tells reports if no task will read the data of a segment, which the stack is about to receive.
+    pub fn note_dead_stream<N: Node>(&self, from: NodeId, segment: &Segment, ctx: &mut Context<'_, N>) {
+        if ctx.outbox.notes.0.is_some() && self.lock().discards(from, segment) {
+            ctx.note(DEAD_STREAM_NOTE);
+        }
     }
 }
 

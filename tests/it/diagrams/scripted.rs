@@ -324,6 +324,22 @@ fn a_long_run_keeps_a_bounded_part_of_its_traffic() {
 }
 
 #[test]
+fn a_flood_has_a_row_even_if_nothing_ties_it_to_the_failure() {
+    let mut script = Script::default();
+    script.at(1).write(0).answer(0);
+    for number in 0..150 {
+        script.at(2).deliver(1, 2, &json!({ "type": "chatter", "number": 100 + number }));
+    }
+    for millis in 3..20 {
+        script.at(millis).write(0).answer(0);
+    }
+    script.at(20).read(0).answer(0);
+
+    let text = script.draw(&script.focus(), 100, 14);
+    assert!(text.contains("chatter"), "{text}");
+}
+
+#[test]
 fn a_rare_line_between_the_cited_operations_outranks_their_routine() {
     let mut script = Script::default();
     script.at(1_000).write(0);

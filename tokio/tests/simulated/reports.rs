@@ -40,6 +40,20 @@ fn a_diagram_has_the_text_of_a_stream_and_no_acknowledgements() {
 }
 
 #[test]
+fn a_diagram_drops_the_data_for_a_stream_that_its_reader_has_closed() {
+    let text = report(async |host| {
+        let mut listener = host.listen(80).unwrap();
+        let mut client = host.connect(host.me(), 80).await.unwrap();
+        drop(listener.accept().await);
+        sleep_ms(10).await;
+        client.write_all(b"GET /ids").await.unwrap();
+        sleep_ms(10).await;
+        client.write_all(b"GET /more").await.unwrap();
+    });
+    assert_says(&text, &["GET /ids", "dropped: the connection is dead at n0"]);
+}
+
+#[test]
 fn a_node_names_the_tasks_that_have_not_ended() {
     let mut cluster = three_nodes().start();
     let place = format!("{}:{}", file!(), line!() + 3);

@@ -9,7 +9,7 @@ use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::{Observer, TraceEvent};
+use crate::sim::{Cause, Observer, TraceEvent};
 use crate::watch::selection::{Focus, Timeline};
 use crate::workload::Verdict;
 
@@ -30,7 +30,12 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
     }
 
     impl Observer for EventCounter {
-        fn see(&mut self, now: Time, _: &TraceEvent<'_>) {
+        fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+            // After a flood, the messages in flight alone would fill the part that is kept.
+            if matches!(event, TraceEvent::Drop(_, Cause::UnderWay, _)) {
+                return;
+            }
+
             self.count += u64::from(now <= self.until);
             self.earlier_count += u64::from(now < self.until);
         }

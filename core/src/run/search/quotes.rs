@@ -3,7 +3,7 @@
 //! This module does not know which line matters. It repeats the run with an observer, which gets the events
 //! of programs with their secrets masked.
 
-use rumormill_node::internal::DROPPED_CALL_NOTE;
+use rumormill_node::internal::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE};
 use serde::{Deserialize, Serialize};
 
 use super::advice::list_advice;
@@ -114,7 +114,8 @@ impl Observer for QuoteCollector {
                     self.rejections.insert(kind, CountedRejection { text, count: 1 });
                 }
             }
-            TraceEvent::Log(node, text) if !text.is_empty() && text != DROPPED_CALL_NOTE => {
+            TraceEvent::Log(_, "" | DEAD_STREAM_NOTE | DROPPED_CALL_NOTE) => {}
+            TraceEvent::Log(node, text) => {
                 let to_line = || format!("{node} at {}: {}", format_time(now), to_quote(text));
                 self.lines.entry(EventKind::of_line(text)).or_insert_with(to_line);
                 if self.lines.len() > MAX_KINDS {

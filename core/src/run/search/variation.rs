@@ -51,7 +51,7 @@ fn with_value(scenario: &Scenario, index: usize, json: &str) -> Scenario {
     copy
 }
 
-fn with_chance(scenario: &Scenario, name: &str, chance: Chance) -> Scenario {
+pub(crate) fn with_chance(scenario: &Scenario, name: &str, chance: Chance) -> Scenario {
     let mut chances = scenario.protocol.list_rare_paths();
     chances.insert(name.to_owned(), chance);
     chances.retain(|_, chance| *chance != Chance::NEVER);

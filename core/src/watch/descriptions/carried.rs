@@ -80,17 +80,16 @@ impl AsyncEnvelope<'_> {
     }
 }
 
-/// The place of a segment in a byte stream, from the header that `Segment` writes.
+/// The ports of a segment of a byte stream, from the header that `Segment` writes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct StreamPlace {
+pub(crate) struct StreamPorts {
     pub(crate) source_port: u64,
     pub(crate) port: u64,
-    seq: u64,
 }
 
-impl StreamPlace {
+impl StreamPorts {
     /// Returns `None` unless the body is a segment that a task can notice.
-    pub(crate) fn parse(fields: &Fields<'_>) -> Option<StreamPlace> {
+    pub(crate) fn parse(fields: &Fields<'_>) -> Option<StreamPorts> {
         let name = string_field(fields, "type")?;
         if !matches!(name.strip_prefix(STREAM_PREFIX)?, "connect" | "data" | "end" | "reset") {
             return None;
@@ -98,24 +97,16 @@ impl StreamPlace {
 
         let header = string_field(fields, "packet_header")?;
         let mut numbers = header.split(' ').map_while(|word| word.parse().ok());
-        Some(StreamPlace { source_port: numbers.next()?, port: numbers.next()?, seq: numbers.next()? })
+        Some(StreamPorts { source_port: numbers.next()?, port: numbers.next()? })
     }
 
-    /// Like [`parse`](StreamPlace::parse), but passes over most other bodies without parsing them.
-    pub(crate) fn from_body(body: &str) -> Option<StreamPlace> {
+    /// Like [`parse`](StreamPorts::parse), but passes over most other bodies without parsing them.
+    pub(crate) fn from_body(body: &str) -> Option<StreamPorts> {
         if body.contains(STREAM_PREFIX) {
-            StreamPlace::parse(&serde_json::from_str(body).ok()?)
+            StreamPorts::parse(&serde_json::from_str(body).ok()?)
         } else {
             None
         }
-    }
-
-    pub(crate) fn to_previous(self) -> StreamPlace {
-        StreamPlace { seq: self.seq.wrapping_sub(1), ..self }
-    }
-
-    pub(crate) fn to_next(self) -> StreamPlace {
-        StreamPlace { seq: self.seq.wrapping_add(1), ..self }
     }
 }
 

@@ -23,6 +23,8 @@ use rules::Proposals;
 
 /// A diagram with this many rows also shows what no rule proposes, and has twice the lanes.
 const ROWS_FOR_ALL: usize = 40;
+/// A diagram with this many rows shows some messages of a flood, even if no rule ties them to the failure.
+const ROWS_FOR_FLOOD: usize = 12;
 /// A stage ends when this many candidates have not fitted.
 /// One that shares a row may still fit when others do not.
 const MAX_MISFITS: usize = 24;
@@ -45,18 +47,35 @@ pub fn choose<'a>(
     proposals: &Proposals<'a>,
     max_rows: usize,
 ) -> Vec<&'a Candidate> {
-    let Proposals { cited, faults, absence, stages, rest } = proposals;
+    let Proposals { cited, flood, .. } = proposals;
+    let chosen = choose_around(cited, events, calls, proposals, max_rows);
+    let has_room = max_rows.max(cited.len()) >= ROWS_FOR_FLOOD;
+    if flood.is_empty() || !has_room || chosen.iter().any(|candidate| candidate.has_messages()) {
+        return chosen;
+    }
+    choose_around(&[&cited[..], flood].concat(), events, calls, proposals, max_rows)
+}
+
+/// Returns the `required` candidates, and as many others as fit into `max_rows`.
+fn choose_around<'a>(
+    required: &[&'a Candidate],
+    events: &'a Events<'a>,
+    calls: &CallPlaces,
+    proposals: &Proposals<'a>,
+    max_rows: usize,
+) -> Vec<&'a Candidate> {
+    let Proposals { faults, absence, stages, rest, .. } = proposals;
     let shows_all = max_rows >= ROWS_FOR_ALL;
-    let cited_nodes = cited.iter().flat_map(|candidate| &candidate.nodes);
+    let required_nodes = required.iter().flat_map(|candidate| &candidate.nodes);
     let mut choice = RowChoice {
         events,
         calls,
-        chosen: cited.iter().map(|candidate| (candidate.position, *candidate)).collect(),
-        lanes: cited_nodes.chain(events.focus.nodes.first()).copied().collect(),
+        chosen: required.iter().map(|candidate| (candidate.position, *candidate)).collect(),
+        lanes: required_nodes.chain(events.focus.nodes.first()).copied().collect(),
         max_lanes: if shows_all { 2 * SMALL_CLUSTER } else { SMALL_CLUSTER + 1 },
     };
 
-    // The cited requests are shown even if they alone exceed the limit.
+    // The required candidates are shown even if they alone exceed the limit.
     let max_rows = max_rows.max(choice.count_rows());
     choice.take(faults, max_rows);
     // What has not happened leaves a third of the free rows, so that the logs of programs have room.

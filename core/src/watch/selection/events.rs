@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use super::timeline::{Entry, Event, Fate, Outcome, Timeline};
+use super::timeline::{Entry, Event, Fate, Note, Outcome, Timeline};
 use super::wording::changes::summarize_changes;
 use super::wording::labels::Labeller;
 use super::{Focus, Tally};
@@ -91,6 +91,8 @@ pub struct Events<'a> {
     pub fatal_line: Option<Position>,
     /// The positions of the messages that arrive after a later one between the same nodes.
     pub(super) overtaken: IndexSet<Position>,
+    /// For each answer of a service that can belong to only one question: the position of that question.
+    pub(super) questions: IndexMap<Position, Position>,
     /// How often the run has each kind of change.
     pub(super) change_counts: IndexMap<u64, usize>,
     pub(super) repeats: Repeats,
@@ -148,7 +150,8 @@ impl<'a> Events<'a> {
             contrast: Contrast::new(timeline, entries, &texts, first_disturbance),
             first_disturbance,
             followed,
-            overtaken: find_overtaken(entries),
+            overtaken: find_overtaken(entries, &texts),
+            questions: find_questions(entries),
             fatal_line: None,
             change_counts: count_changes(entries),
             connections: Connections::new(entries),
@@ -170,6 +173,13 @@ impl<'a> Events<'a> {
         events.fatal_line = find_fatal_line(&events);
         events.repeats = find_repeats(&events);
         events
+    }
+
+    /// Returns the positions of the earlier events that [explain](Remarks::list_related) this one.
+    pub(super) fn list_related(&self, position: Position) -> Vec<Position> {
+        let serials = self.remarks.list_related(&self.entries[position]).iter();
+        let found = serials.map(|serial| self.entries.binary_search_by_key(serial, |entry| entry.serial));
+        found.flatten().map(Position).collect()
     }
 
     /// Returns whether an event carries a followed value, or what a cited request wrote.
@@ -370,6 +380,30 @@ fn count_events(entries: &[Entry], discarded: Tally) -> Tally {
         total.add(&entry.event, 1);
     }
     total
+}
+
+/// Returns the answers whose node has asked their service only once since it last had no question open, each
+/// with that question. Answers carry no id, and may overtake each other.
+fn find_questions(entries: &[Entry]) -> IndexMap<Position, Position> {
+    // For each node and service: the number of open questions, and the question if it is the only one.
+    let mut open: IndexMap<_, (usize, Option<Position>)> = IndexMap::default();
+    let mut questions = IndexMap::default();
+    for (position, entry) in Position::enumerate(entries) {
+        match entry.event {
+            Event::Note(node, Note::Asks(service)) => {
+                let (count, only) = open.entry((node, service)).or_default();
+                *only = (*count == 0).then_some(position);
+                *count += 1;
+            }
+            Event::Note(node, Note::Told(service) | Note::MissesAnswer(service)) => {
+                let (count, only) = open.entry((node, service)).or_default();
+                *count = count.saturating_sub(1);
+                questions.extend(only.take().map(|question| (position, question)));
+            }
+            _ => {}
+        }
+    }
+    questions
 }
 
 fn count_changes(entries: &[Entry]) -> IndexMap<u64, usize> {

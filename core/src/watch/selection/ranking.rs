@@ -35,6 +35,8 @@ use wrong_state::list_last_writers;
 
 /// Maximum distance of a shown event. A small failure gets a small diagram, whatever room there is.
 const MAX_DISTANCE: u32 = 24;
+/// Maximum distance of a step for which a diagram says that it takes a rare path of the simulator.
+const MAX_OWN_PATH_DISTANCE: u32 = 3 * EARLIER;
 /// Maximum number of messages that show what a cluster keeps repeating.
 const MAX_ROUND: usize = 8;
 
@@ -74,11 +76,14 @@ impl Ranking {
             *distance < 2 * EARLIER || !round.iter().any(|message| is_idle_copy(events, *cause, *message))
         });
 
+        let stale_reads = list_stale_reads(events, &causes);
+        causes.extend(&stale_reads);
         causes.extend(list_pivots(events, &graph));
         causes.sort_by_key(|(distance, _)| *distance);
         let bursts = fold_bursts(events, &absence, &mut causes);
 
-        let mut series = split_series(events, &with_copies(events, &graph, &absence), &causes, &bursts);
+        let singles = bursts.keys().copied().chain(stale_reads.iter().map(|(_, note)| *note)).collect();
+        let mut series = split_series(events, &with_copies(events, &graph, &absence), &causes, singles);
         // The count of a livelock's messages would only be that of the kept ones.
         let mut repeating =
             with_copies(events, &graph, if events.focus.is_livelock() { &absence } else { &round });
@@ -117,6 +122,26 @@ fn list_pivots(events: &Events<'_>, graph: &CauseGraph) -> Vec<(u32, Position)> 
             (distance..)
                 .zip(inputs.filter(|input| !matches!(entries[*input].event, Event::Note(_, Note::Timer)))),
         );
+    }
+    ranked
+}
+
+/// Returns a few stale answers of stores, each with its question and the write that it has missed, and with
+/// their distance. They are the nearest among the `causes`, or else the last ones that a main node has got.
+fn list_stale_reads(events: &Events<'_>, causes: &[(u32, Position)]) -> Vec<(u32, Position)> {
+    let Events { entries, remarks, focus, .. } = events;
+    let main_nodes = focus.list_main_nodes();
+    let at_main_nodes = (0..entries.len()).rev().map(Position).filter(|position| {
+        entries[*position].event.receiver().is_some_and(|node| main_nodes.contains(&node))
+    });
+
+    let positions = causes.iter().map(|(_, cause)| *cause).chain(at_main_nodes);
+    let answers: IndexSet<Position> =
+        positions.filter(|answer| remarks.is_stale(&entries[*answer])).collect();
+    let mut ranked = Vec::new();
+    for (distance, answer) in (EARLIER..).step_by(2 * EARLIER as usize).zip(answers).take(FEW) {
+        ranked.push((distance, answer));
+        ranked.extend(events.list_related(answer).into_iter().map(|related| (distance, related)));
     }
     ranked
 }
@@ -222,12 +247,13 @@ fn choose_round(events: &Events<'_>, steady: &SteadyState<'_>) -> Vec<Position> 
 
 /// Splits the series of repeats so that each of these messages begins a series, and so a row.
 /// A shared row would fold numbers into a range. So a repeat with other numbers begins a series, too, if the
-/// event shows the absence, leads directly to the failure or serves a request.
+/// event shows the absence, leads directly to the failure or serves a request. Each of the `singles` is a
+/// series of its own, as for the row of a burst, which counts its messages itself.
 fn split_series(
     events: &Events<'_>,
     absence: &[Position],
     causes: &[(u32, Position)],
-    bursts: &IndexMap<Position, Position>,
+    singles: Vec<Position>,
 ) -> Vec<Series> {
     let Events { entries, repeats, texts, .. } = events;
     let messages = causes.iter().copied().filter(|(_, cause)| entries[*cause].event.is_message());
@@ -241,9 +267,8 @@ fn split_series(
         }
     }
 
-    // The row of a burst counts its messages itself, so each is a series of its own.
-    firsts.extend(bursts.keys().copied());
-    firsts.extend(bursts.keys().filter_map(|message| repeats.find_next(*message)));
+    firsts.extend(&singles);
+    firsts.extend(singles.into_iter().filter_map(|single| repeats.find_next(single)));
     repeats.split_at(&firsts)
 }
 
@@ -271,6 +296,13 @@ fn rank_causes(
 
     ranked.retain(|(distance, _)| *distance <= MAX_DISTANCE);
     ranked.sort_by_key(|(distance, _)| *distance);
+
+    // Shrinking removes the paths that a failure does not need, but a run takes the others all the time.
+    let mut paths = IndexSet::default();
+    ranked.retain(|(distance, cause)| {
+        let is_own_path = matches!(events.entries[*cause].event, Event::Note(_, Note::OwnPath));
+        !is_own_path || (*distance <= MAX_OWN_PATH_DISTANCE && paths.len() < FEW && paths.insert(*cause))
+    });
     ranked
 }
 
@@ -298,8 +330,12 @@ fn list_events(
     let Events { entries, texts, .. } = events;
     let mut ranked = Vec::new();
     for &effect in &step.effects {
-        if matches!(entries[effect].event, Event::Note(..)) {
-            ranked.push((distance + weigh(note_counts[&texts.at(effect).outline]), effect));
+        match entries[effect].event {
+            Event::Note(_, Note::OwnPath) => ranked.push((distance, effect)),
+            Event::Note(..) => {
+                ranked.push((distance + weigh(note_counts[&texts.at(effect).outline]), effect))
+            }
+            _ => {}
         }
     }
 
@@ -314,6 +350,10 @@ fn list_events(
 
     if let Some(input) = step.input {
         let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
+        if is_timer {
+            ranked.extend(find_postponement(events, input).map(|note| (distance, note)));
+        }
+
         if !is_timer || distance == 0 {
             ranked.push((distance, input));
         } else if !entries[input].changes.is_empty() {
@@ -323,6 +363,20 @@ fn list_events(
         }
     }
     ranked
+}
+
+/// Returns the note of a rare path that may have postponed the work of a timer: the last one at its node
+/// since the previous timer.
+fn find_postponement(events: &Events<'_>, timer: Position) -> Option<Position> {
+    let node = events.entries[timer].event.actor();
+    for (position, entry) in Position::enumerate(&events.entries[..timer.0]).rev() {
+        match entry.event {
+            Event::Note(other, Note::OwnPath) if Some(other) == node => return Some(position),
+            Event::Note(other, Note::Timer) if Some(other) == node => return None,
+            _ => {}
+        }
+    }
+    None
 }
 
 /// Returns the steps from which the search for causes starts, each with its initial distance.

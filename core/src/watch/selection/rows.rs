@@ -643,8 +643,10 @@ impl<'a> RowWriter<'a> {
     /// Says which writes a node loses at this position.
     fn describe_loss(&self, node: NodeId, position: Position) -> String {
         let losses = self.events.lives.list_losses(position);
-        // The losses need no list if the row of the restart shows them as a change of state.
-        if losses.is_empty() || self.has_change_at_restart(node, position) {
+        // The row of the restart may show what a durable state has lost, but not what happened to a file.
+        let is_shown_at_restart =
+            !self.events.entries[position].lists_lost_files && self.has_change_at_restart(node, position);
+        if losses.is_empty() || is_shown_at_restart {
             return life_verb(Life::LosesWrites, 1).to_owned();
         }
 
@@ -954,6 +956,7 @@ fn name_service(note: Note, label: Label) -> Label {
         | Note::Stalls(_)
         | Note::File { .. }
         | Note::Split
+        | Note::OwnPath
         | Note::Waits => return label,
     };
     Label { head, ..label }
@@ -989,6 +992,7 @@ pub fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
     Some(match fate {
         Fate::Delivered => return None,
         Fate::Unsent(failure) => failure.describe().to_owned(),
+        Fate::Discarded => format!("dropped: the connection is dead at {dst}"),
         Fate::Dropped(Cause::Loss) => "lost".to_owned(),
         Fate::Dropped(Cause::Cut(_)) => "dropped".to_owned(),
         Fate::Dropped(Cause::Down | Cause::CrashedWhilePaused) => format!("dropped: {dst} is down"),

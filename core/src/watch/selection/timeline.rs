@@ -5,14 +5,13 @@
 //! lines are kept up to a limit.
 
 use rumormill_node::internal::files::PREVENTED;
-use rumormill_node::internal::is_log_file;
-
-use rumormill_node::internal::DROPPED_CALL_NOTE;
+use rumormill_node::internal::streams::STREAM_PREFIX;
+use rumormill_node::internal::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, is_log_file, is_note_of_own_path};
 
 use super::wording::changes::Change;
 use super::wording::event_kind::EventKind;
 use super::{Absence, Focus, Tally};
-use crate::base::hash::{IndexSet, hash_of};
+use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
@@ -30,9 +29,11 @@ use crate::workload::ReadOrWrite;
 
 mod handlers;
 mod syncs;
+pub(super) mod writes;
 
 use handlers::Handlers;
 use syncs::BackgroundSyncs;
+use writes::Progress;
 
 /// Maximum number of messages and notes that are kept.
 const MAX_TRAFFIC: usize = 100_000;
@@ -43,6 +44,9 @@ const MAX_TEXT_BYTES: usize = 16 << 20;
 const PINNED_AFTER_CITED: usize = 500;
 /// Number of events before a failure that are kept of a long run, if its length is known.
 const WINDOW_EVENTS: u64 = 10_000;
+/// Maximum number of messages that are kept of those in flight at the end. A flood may have so many that they
+/// would displace all that have arrived.
+const MAX_IN_FLIGHT: usize = 10_000;
 const MAX_ERROR_CHARS: usize = 200;
 /// Maximum length of a lost change of a node's state, in characters.
 const MAX_CHANGE_CHARS: usize = 60;
@@ -64,6 +68,8 @@ pub struct Timeline {
     pub(crate) has_duplicates: bool,
     /// The serial numbers of the replies that have arrived after their calls were dropped.
     pub(super) ignored_replies: IndexSet<u64>,
+    /// The arrivals of the writes that are drawn in parts, by their serial numbers.
+    pub(super) partial_writes: IndexMap<u64, Progress>,
     /// The serial number of the latest message that was delivered.
     last_delivery: u64,
     focus: Option<Focus>,
@@ -74,6 +80,8 @@ pub struct Timeline {
     pin_next: usize,
     /// Number of messages and notes in the instant of a livelock so far.
     looping_count: u64,
+    /// Number of messages so far that are in flight at the end.
+    in_flight_count: usize,
     /// The number of events so far.
     serial: u64,
     down_nodes: IndexSet<NodeId>,
@@ -130,6 +138,8 @@ pub struct Entry {
     pub(super) send_number: Option<u64>,
     /// What the handler of this input has changed.
     pub(super) changes: Box<[Change]>,
+    /// Whether it lists what files have lost, and not what a durable state has.
+    pub(super) lists_lost_files: bool,
     is_pinned: bool,
 }
 
@@ -144,6 +154,7 @@ impl Entry {
             cause: None,
             send_number: None,
             changes: Box::default(),
+            lists_lost_files: false,
             is_pinned: false,
         }
     }
@@ -230,6 +241,8 @@ pub enum Fate {
     Delivered,
     Dropped(Cause),
     Unsent(SendFailure),
+    /// It has reached its node, but belongs to a connection from which no task can read.
+    Discarded,
 }
 
 /// What happens at one node, apart from messages and requests.
@@ -258,6 +271,8 @@ pub enum Note {
     },
     /// A fault cuts the data that a program receives.
     Split,
+    /// A handler takes one of the simulator's own rare paths, such as `small buffers`.
+    OwnPath,
     /// Threads wait from now until the end of the run.
     Waits,
 }
@@ -431,6 +446,12 @@ impl Timeline {
                 self.discarded.add(&event, 1);
                 return;
             }
+        }
+
+        self.in_flight_count += usize::from(event.is_in_flight());
+        if event.is_in_flight() && self.in_flight_count > MAX_IN_FLIGHT {
+            self.discarded.add(&event, 1);
+            return;
         }
 
         // `is_below(n)` says whether less than 1/n of the room is used.
@@ -633,6 +654,29 @@ impl Timeline {
         }
     }
 
+    /// Records that the latest message has data for a dead connection, if that message has an entry.
+    fn mark_discarded(&mut self) {
+        if let Ok(index) = self.entries.binary_search_by_key(&self.last_delivery, |entry| entry.serial)
+            && let Event::Message(_, fate) = &mut self.entries[index].event
+        {
+            *fate = Fate::Discarded;
+        }
+    }
+
+    /// Returns whether an event after the end tells something about the time before it.
+    fn looks_back(&self, event: &TraceEvent<'_>) -> bool {
+        match *event {
+            // A wait is reported at the end of the run, but begins earlier.
+            TraceEvent::Wait { .. } => true,
+            // The segment may be the rest of a write of which a part has arrived.
+            TraceEvent::Deliver(envelope, message) | TraceEvent::Drop(envelope, _, message) => {
+                envelope.sent <= self.end()
+                    && message.type_name().is_some_and(|name| name.starts_with(STREAM_PREFIX))
+            }
+            _ => false,
+        }
+    }
+
     /// Makes a call the body of the last entry, if that is the crash which has prevented it.
     fn push_prevented_call(&mut self, operation: &FileOperation) {
         if let Some(Entry { event: Event::Life(_, Life::Crashes), body, .. }) = self.entries.last_mut() {
@@ -677,8 +721,7 @@ fn shorten_change(change: &str) -> String {
 
 impl Observer for Timeline {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        // A wait is reported at the end of the run, but begins earlier.
-        if now > self.end() && !matches!(event, TraceEvent::Wait { .. }) {
+        if now > self.end() && !self.looks_back(event) {
             return;
         }
 
@@ -701,7 +744,8 @@ impl Observer for Timeline {
             TraceEvent::FilesLost(node, text) => {
                 let event = Event::Life(node, Life::LosesWrites);
                 let losses = split_losses(text).collect::<Vec<_>>().join("\n");
-                self.entries.push(Entry::new(now, self.serial, event, &losses));
+                self.entries
+                    .push(Entry { lists_lost_files: true, ..Entry::new(now, self.serial, event, &losses) });
             }
             TraceEvent::ChangeLost(_, change) => self.push_lost_change(change),
             TraceEvent::Split(node, text) => self.push_note(now, node, Note::Split, Body::Text(text)),
@@ -744,6 +788,10 @@ impl Observer for Timeline {
                 self.push_message(now, envelope, fate, message);
             }
             TraceEvent::Log(_, DROPPED_CALL_NOTE) => self.mark_ignored_reply(),
+            TraceEvent::Log(_, DEAD_STREAM_NOTE) => self.mark_discarded(),
+            TraceEvent::Log(node, line) if is_note_of_own_path(line) => {
+                self.push_note(now, node, Note::OwnPath, Body::Text(line));
+            }
             TraceEvent::Log(node, line) if !line.trim().is_empty() => {
                 self.last_line = Some((now, node));
                 self.push_note(now, node, Note::Log, Body::Text(line));

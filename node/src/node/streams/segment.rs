@@ -38,6 +38,8 @@ pub struct Segment {
     pub(super) packet: Packet,
     /// Whether the stack has had it already, while its node was paused.
     pub(super) is_handled: bool,
+    /// Whether the stack has then discarded its data.
+    pub(super) is_discarded: bool,
 }
 
 /// The fields of a message whose type begins with `stream:`.
@@ -89,7 +91,7 @@ impl SegmentBody {
 
 impl Segment {
     pub fn new(packet: Packet) -> Segment {
-        Segment { packet, is_handled: false }
+        Segment { packet, is_handled: false, is_discarded: false }
     }
 
     pub fn as_packet(&self) -> &Packet {

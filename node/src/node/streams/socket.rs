@@ -9,7 +9,7 @@ use super::pipe::Pipe;
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
-use crate::node::adapters::DetachedContext;
+use crate::node::adapters::{DetachedContext, SMALL_BUFFERS, SPLIT_SEGMENTS, TakenPath};
 use crate::node::file_support::wait_for_calls;
 use crate::node::tcp::{Connection, Failure, Flow, MAX_SEGMENT_BYTES, PacketType, Phase, Slot};
 use crate::node::{Context, Node};
@@ -224,22 +224,28 @@ impl SocketCall<'_> {
 
         let mut length = bytes.len().min(flow_of(connection).room_bytes()).min(MAX_SEGMENT_BYTES);
         if length == 0 || socket.full_since.is_some() {
+            if let Some(disturbance) = disturbance.filter(|_| length > 0 && socket.writer.is_none()) {
+                disturbance.context.note(&TakenPath(SMALL_BUFFERS));
+            }
             return wait(&mut socket.writer, waker);
         }
 
         let mut cut = None;
         if let Some(disturbance) = disturbance {
             let min_length = length.min(disturbance.whole_write_bytes);
-            if disturbance.context.rare_path("small buffers") {
+            if disturbance.context.decide_rare_path(SMALL_BUFFERS) {
                 socket.full_since = Some(connection.count_timeouts());
                 disturbance.has_filled_buffer = true;
-                length = disturbance.draw_length(length).max(min_length);
+                let shorter = disturbance.draw_length(length).max(min_length);
+                if std::mem::replace(&mut length, shorter) > shorter {
+                    disturbance.context.note(&TakenPath(SMALL_BUFFERS));
+                }
             } else {
                 length = disturbance.shorten(length).max(min_length);
             }
 
             // The parts have latencies of their own, so the reader may wait in the middle of any write.
-            if length > 1 && disturbance.context.rare_path("split segments") {
+            if length > 1 && disturbance.context.rare_path(SPLIT_SEGMENTS) {
                 cut = Some(disturbance.draw_length(length - 1));
             }
         }

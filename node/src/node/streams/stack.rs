@@ -240,7 +240,7 @@ impl Stack {
             return;
         }
 
-        let Segment { mut packet, is_handled } = segment;
+        let Segment { mut packet, is_handled, .. } = segment;
         packet.from = to_address(from, packet.from.port());
         packet.to = to_address(self.me, packet.to.port());
         let endpoints = (packet.to, packet.from);
@@ -266,6 +266,18 @@ impl Stack {
         }
     }
 
+    /// Returns whether a segment that has arrived has data for a connection from which no task can read.
+    pub(super) fn discards(&self, from: NodeId, segment: &Segment) -> bool {
+        let Segment { packet, is_handled, is_discarded } = segment;
+        if *is_handled || packet.kind != PacketType::Data {
+            return *is_discarded;
+        }
+
+        let endpoints = (to_address(self.me, packet.to.port()), to_address(from, packet.from.port()));
+        let has_reader = self.connections.get(endpoints).is_some_and(|it| it.has_reader_for(packet));
+        !has_reader || self.faults.dropped.contains(&endpoints)
+    }
+
     /// Answers a packet that belongs to no connection.
     fn answer_stray(&mut self, packet: &Packet, now: Time) {
         match (packet.kind, self.listeners.get(&packet.to.port())) {
@@ -289,6 +301,7 @@ impl Stack {
             return;
         }
 
+        segment.is_discarded = self.discards(from, segment);
         self.receive(from, segment.clone(), now);
         segment.is_handled = true;
     }

@@ -192,13 +192,22 @@ impl<E: SocketEnd> Connection<E> {
         self.undelivered.len() - self.split.held_bytes
     }
 
+    /// Returns whether a program can still read the data of a packet.
+    pub(crate) fn has_reader_for(&self, packet: &Packet) -> bool {
+        !self.has_ended() && !self.is_orphan && self.is_ack_valid(packet)
+    }
+
+    /// Each connection has sequence numbers of its own, so this is false for the packets of an earlier one
+    /// with the same endpoints.
+    fn is_ack_valid(&self, packet: &Packet) -> bool {
+        (self.initial_seq + 1..=self.next_seq).contains(&packet.ack)
+    }
+
     /// Handles a packet from the peer (RFC 9293, 3.10.7). Its data reaches the program in the next exchange.
     pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
         self.set_clock(now);
 
-        // Each connection has sequence numbers of its own, so this is false for the packets of an earlier one
-        // with the same endpoints.
-        let is_ack_valid = (self.initial_seq + 1..=self.next_seq).contains(&packet.ack);
+        let is_ack_valid = self.is_ack_valid(&packet);
         let is_in_window =
             (self.expected_seq..=self.expected_seq + MAX_UNACKED_SEGMENTS).contains(&packet.seq);
         match (self.phase, packet.kind) {

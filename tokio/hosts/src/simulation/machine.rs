@@ -418,6 +418,7 @@ impl Node for Machine {
             self.count_own_packet(ctx.host_time());
         }
         self.run.causes.borrow_mut().note_packet(from, ctx.me(), segment.as_packet(), ctx.host_time());
+        self.stack.note_dead_stream(from, &segment, ctx);
 
         match (segment.as_datagram(), &self.program) {
             (Some(datagram), Some(program)) => lock(&program.kernel).deliver_datagram(from, datagram.clone()),

@@ -207,6 +207,70 @@ fn a_diagram_shows_the_short_read_that_is_the_cause() {
 }
 
 #[test]
+fn a_diagram_has_whole_writes_and_no_rare_path_that_the_failure_does_not_need() {
+    let test = new_test("whole-writes", |sim| {
+        sim.host::<()>("db", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                let mut stream = listener.accept().await?.0;
+                tokio::spawn(async move { stream.read_to_end(&mut Vec::new()).await });
+            }
+        });
+        sim.clients("app", 1, async |_| Ok(())).step("send", async |(), _| {
+            let mut stream = TcpStream::connect("db:7").await?;
+            for line in ["LOGIN alice", "SELECT orders", "DELETE all"] {
+                stream.write_all(line.as_bytes()).await?;
+                sleep(SECOND / 1_000).await;
+            }
+            sleep(SECOND).await;
+            panic!("draw it");
+        });
+    });
+    let message = check(limit_shrinking(test, 0), 1).unwrap();
+    let starts =
+        ["LOGIN alice", "SELECT orders", "DELETE all"].map(|line| message.find(line).expect(&message));
+    assert!(starts.is_sorted(), "{message}");
+    for noise in ["rare path", "in parts"] {
+        assert!(!message.contains(noise), "{message}");
+    }
+}
+
+#[test]
+fn a_diagram_has_the_rare_path_that_is_the_cause() {
+    let test = new_test("needs-slow-tasks", |sim| {
+        sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("hurry", async |(), _| {
+            let began = Instant::now();
+            tokio::task::yield_now().await;
+            assert!(began.elapsed() < SECOND / 500, "too slow");
+            Ok(())
+        });
+    });
+    find_row(&check(test, 5).unwrap(), "takes the rare path `slow tasks`");
+}
+
+#[test]
+fn a_diagram_drops_the_data_for_a_connection_that_its_host_has_closed() {
+    let test = new_test("dead-connection", |sim| {
+        sim.host::<()>("db", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                drop(listener.accept().await?);
+            }
+        });
+        sim.clients("app", 1, async |_| Ok(())).step("send", async |(), _| {
+            let mut stream = TcpStream::connect("db:7").await?;
+            for _ in 0..2 {
+                sleep(SECOND / 10).await;
+                stream.write_all(b"LOGIN alice").await?;
+            }
+            Ok(())
+        });
+    });
+    let message = check(test, 1).unwrap();
+    assert_says(Some(find_row(&message, "LOGIN")), &["╳", "the connection is dead at db"]);
+}
+
+#[test]
 fn even_without_time_to_shrink_a_saved_run_has_no_kill_that_its_hosts_do_not_allow() {
     let test = new_test("idle-faults", |sim| {
         sim.host("bystander", echo).with_faults([Fault::Kill]);

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use super::hosts::FailingRun;
+use crate::base::ratio::Chance;
 use crate::base::text::printable;
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultEffect, fault_effects};
@@ -15,6 +16,7 @@ use crate::run::search::protocol::role_names::show_role_names;
 use crate::run::search::protocol::{Protocol, read_file};
 use crate::run::search::shrink::position::SearchPosition;
 use crate::run::search::shrink::search::Search;
+use crate::run::search::variation::with_chance;
 use crate::run::testing::test_failure::{draw, explain, to_text};
 use crate::run::testing::whole_run::to_run_path;
 use crate::scenario::Scenario;
@@ -139,6 +141,17 @@ impl<'a> ShrunkRun<'a> {
             self.smallest = shrunk.scenario;
             self.summary = shrunk.summary;
             self.position = shrunk.position;
+        }
+        if self.position.is_some() {
+            self.remove_needless_paths();
+        }
+    }
+
+    /// Switches off each rare path without which the run fails, too, so that no diagram blames it.
+    /// That takes one run for each, so it is done although shrinking was cut short.
+    fn remove_needless_paths(&mut self) {
+        for name in self.smallest.protocol.list_rare_paths().keys() {
+            self.try_simpler(with_chance(&self.smallest, name, Chance::NEVER));
         }
     }
 

@@ -153,6 +153,7 @@ fn find_traffic(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     for &series in &ranking.series {
         let position = series.position;
         match entries[position].event {
+            Event::Note(_, Note::OwnPath) if !ranking.causes.contains(&position) => {}
             Event::Note(node, note) => {
                 if !is_redundant_note(events, position, node, note) {
                     let subject = Subject::Note(node, note, series);
@@ -224,6 +225,10 @@ impl Candidate {
         if offender == Some(dst) || (fate != Fate::Delivered && offender != Some(*receiver)) {
             *receiver = dst;
         }
+    }
+
+    pub(super) fn has_messages(&self) -> bool {
+        matches!(self.subject, Subject::Messages(_) | Subject::Burst(_))
     }
 
     /// Returns its series: one for a note, one for each of its messages, and none for other events.

@@ -194,9 +194,8 @@ fn joins(events: &Events<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
             a == b && is_uniform && !has_details && earlier.at == later.at && is_new_node
         }
         // A question to a service and its answer.
-        (Subject::Note(a, Note::Asks(_), asked), Subject::Note(b, Note::Told(_), told)) => {
-            let is_answer = events.origins[asked.position].input == events.origins[told.position].input;
-            a == b && row.len() == 1 && is_answer
+        (Subject::Note(_, Note::Asks(_), asked), Subject::Note(_, Note::Told(_), told)) => {
+            row.len() == 1 && events.questions.get(&told.position) == Some(&asked.position)
         }
         (Subject::Note(_, Note::Timer | Note::HasSynced, _), _) => false,
         (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,

@@ -4,6 +4,7 @@
 //! for what programs do beside messages: they log, use files and stall. Where such a rule has a choice, it
 //! prefers what is close to the cited requests.
 
+use std::cmp::Reverse;
 use std::hash::Hash;
 
 use super::candidates::{Candidate, Subject};
@@ -26,6 +27,8 @@ use disks::list_disk_steps;
 const FIRST_FAULTS: usize = 4;
 /// The last warnings of this many kinds are shown.
 const MAX_WARNINGS: usize = 3;
+/// Minimum number of messages on one link that count as a flood, apart from periodic ones.
+const MIN_FLOOD: usize = 100;
 /// A run with at most this many requests can show them all.
 const SMALL_RUN: usize = 8;
 /// Only this many events are searched for what happens during a stall, and this many reads for a value.
@@ -43,6 +46,8 @@ pub struct Proposals<'a> {
     /// The causes and what is unusual, context, and the ends of faults.
     pub stages: [List<'a>; 3],
     pub rest: List<'a>,
+    /// The messages that stand for a flood, if the diagram would otherwise have none.
+    pub flood: List<'a>,
 }
 
 /// Applies all rules, and returns their candidates in the order in which they get room in a diagram.
@@ -73,7 +78,7 @@ pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [C
     // A check may be about anything, so what replicas have missed only takes turns with the other rules.
     let absence = if events.focus.is_check { Vec::new() } else { absence };
     let cited = rules.requests(|request| request.role >= Role::Cited);
-    Proposals { cited, faults: first_faults, absence, stages, rest: rules.nearest }
+    Proposals { cited, faults: first_faults, absence, stages, flood: rules.flood(), rest: rules.nearest }
 }
 
 fn is_line(candidate: &Candidate) -> bool {
@@ -83,7 +88,7 @@ fn is_line(candidate: &Candidate) -> bool {
 /// Returns whether a candidate is a note about a service, a disk, a connection or a thread.
 fn is_use_of_resource(candidate: &Candidate) -> bool {
     let Subject::Note(_, note, _) = candidate.subject else { return false };
-    !matches!(note, Note::Log | Note::Timer | Note::Emits)
+    !matches!(note, Note::Log | Note::Timer | Note::Emits | Note::OwnPath)
 }
 
 fn is_loss(candidate: &Candidate) -> bool {
@@ -249,7 +254,7 @@ impl<'a> Rules<'a> {
         match candidate.subject {
             Subject::Note(
                 _,
-                Note::Timer | Note::File { .. } | Note::Waits | Note::Stalls(_) | Note::Split,
+                Note::Timer | Note::File { .. } | Note::Waits | Note::Stalls(_) | Note::Split | Note::OwnPath,
                 _,
             ) => false,
             Subject::Note(..) | Subject::Messages(_) => {
@@ -383,6 +388,24 @@ impl<'a> Rules<'a> {
         let warnings = lines.filter(|line| is_loud(&self.entry(line).body)).collect();
         let kinds = group_by(warnings, |line| self.events.texts.at(line.position).template);
         kinds.iter().take(MAX_WARNINGS).map(|kind| kind[0]).collect()
+    }
+
+    /// Returns a candidate for each of the few most flooded links: the last of those with the most messages.
+    fn flood(&self) -> List<'a> {
+        let count_messages = |candidate: &&Candidate| -> usize {
+            candidate.series().iter().filter(|series| !series.is_on_schedule).map(|series| series.count).sum()
+        };
+        let messages = self.all.iter().filter(|candidate| candidate.has_messages()).collect();
+        let mut links = Vec::new();
+        for link in group_by(messages, |candidate| candidate.nodes.clone()) {
+            let count: usize = link.iter().map(count_messages).sum();
+            if count >= MIN_FLOOD {
+                links.extend(link.into_iter().max_by_key(count_messages).map(|largest| (count, largest)));
+            }
+        }
+
+        links.sort_by_key(|(count, _)| Reverse(*count));
+        links.into_iter().take(FEW).map(|(_, candidate)| candidate).collect()
     }
 
     /// Returns the log lines since the first disturbance whose kind is rare, the rarest kind first.

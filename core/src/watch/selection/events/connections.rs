@@ -4,7 +4,7 @@ use super::indices::Position;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::text::format_thousands;
-use crate::watch::descriptions::carried::StreamPlace;
+use crate::watch::descriptions::carried::StreamPorts;
 use crate::watch::selection::timeline::{Entry, Event};
 
 /// Maximum number of connections that a row lists. More are only counted.
@@ -23,9 +23,9 @@ impl Connections {
         let mut connections = Connections::default();
         for (position, entry) in Position::enumerate(entries) {
             let Event::Message(envelope, _) = entry.event else { continue };
-            let Some(place) = StreamPlace::from_body(&entry.body) else { continue };
+            let Some(ports) = StreamPorts::from_body(&entry.body) else { continue };
 
-            let mut ends = [(envelope.src, place.source_port), (envelope.dst, place.port)];
+            let mut ends = [(envelope.src, ports.source_port), (envelope.dst, ports.port)];
             ends.sort_unstable();
             let pair = ends.map(|(node, _)| node);
             let (index, _) = ports_by_pair.entry(pair).or_default().insert_full(ends);

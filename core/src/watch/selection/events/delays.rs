@@ -2,6 +2,7 @@
 //! This module looks at links and times, and does not know what a message says.
 
 use super::indices::Position;
+use super::texts::Texts;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -24,7 +25,8 @@ impl Departure {
 }
 
 /// Returns the positions of the messages that arrive after a message which was sent later on the same link.
-pub(super) fn find_overtaken(entries: &[Entry]) -> IndexSet<Position> {
+/// Packets that only manage a connection do not count, because no program notices their order.
+pub(super) fn find_overtaken(entries: &[Entry], texts: &Texts) -> IndexSet<Position> {
     let mut number_counts: IndexMap<u64, usize> = IndexMap::default();
     for number in entries.iter().filter_map(|entry| entry.send_number) {
         *number_counts.entry(number).or_default() += 1;
@@ -37,6 +39,10 @@ pub(super) fn find_overtaken(entries: &[Entry]) -> IndexSet<Position> {
         else {
             continue;
         };
+
+        if !texts.at(position).has_data() {
+            continue;
+        }
 
         // Equal messages that have waited for one sync all have the number of the last.
         let number = entry.send_number.filter(|number| number_counts[number] == 1);

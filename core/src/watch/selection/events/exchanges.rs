@@ -151,7 +151,7 @@ fn list_calls(entries: &[Entry]) -> Vec<Call<'_>> {
                 {
                     *remark = None;
                 }
-                *remark = remarks.get(&entry.serial).copied().or(*remark);
+                *remark = remarks.get(&entry.serial).map(|answer| answer.remark).or(*remark);
             }
             Event::Ends { operation, outcome, .. } => {
                 if let Some((node, access, request)) = invoked.swap_remove(&operation)

@@ -2,14 +2,17 @@
 //!
 //! They follow from the events of a timeline. Where these allow another explanation, there is no remark.
 
+use super::contrast::FEW;
 use super::exchanges::Header;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::text::format_thousands;
 use crate::base::time::Time;
+use crate::node::file_operation::describe_renaming;
 use crate::node::service::Service;
 use crate::sim::Envelope;
 use crate::sim::fault::FaultKind;
+use crate::watch::selection::timeline::writes::Progress;
 use crate::watch::selection::timeline::{Entry, Event, Fate, Life, Note, Timeline};
 
 pub(crate) mod stores;
@@ -29,11 +32,15 @@ pub(crate) enum Remark {
     NoTopology,
     /// An async node discards a reply, because no task waits for it any longer.
     IgnoredReply,
+    /// A later power loss undoes the renaming of a file.
+    LostRenaming,
+    /// A write arrives in parts, and its receiver does not wait for all of them.
+    InParts(Progress),
 }
 
 impl Remark {
-    fn describe(self) -> &'static str {
-        match self {
+    fn describe(self) -> String {
+        let text = match self {
             Remark::Stale(Service::SeqKv) => "stale: seq-kv is only sequentially consistent",
             Remark::Stale(_) => "stale: lww-kv is only eventually consistent",
             Remark::NotCreated => "lww-kv ignores create_if_not_exists",
@@ -41,26 +48,59 @@ impl Remark {
             Remark::KeptDuringKill => "queued during the kill",
             Remark::NoTopology => "as in Maelstrom it gets no new topology",
             Remark::IgnoredReply => "ignored: its call was dropped",
-        }
+            Remark::LostRenaming => "lost in the crash",
+            Remark::InParts(Progress { arrived_bytes, total_bytes }) => {
+                let [arrived, total] =
+                    [arrived_bytes, total_bytes].map(|count| format_thousands(count as u64));
+                return format!("arrives in parts: {arrived} of {total} bytes");
+            }
+        };
+        text.to_owned()
     }
 }
 
-/// The remarks of a run, by the serial numbers of their events.
-pub(crate) struct Remarks(IndexMap<u64, Remark>);
+/// The remarks of a run. Events are given by their serial numbers.
+#[derive(Default)]
+pub(crate) struct Remarks {
+    by_event: IndexMap<u64, Remark>,
+    related: IndexMap<u64, Vec<u64>>,
+}
 
 impl Remarks {
     pub(crate) fn new(timeline: &Timeline) -> Remarks {
         let entries = timeline.gapless_entries();
-        let mut remarks = Remarks(stores::check_answers(entries));
+        let mut remarks = Remarks::default();
+        for (serial, answer) in stores::check_answers(entries) {
+            remarks.by_event.insert(serial, answer.remark);
+            remarks.related.insert(serial, [answer.question].into_iter().chain(answer.last_write).collect());
+        }
+
+        remarks.add_lost_renamings(entries);
         remarks.add_kills(timeline, entries);
-        remarks.0.extend(timeline.ignored_replies.iter().map(|serial| (*serial, Remark::IgnoredReply)));
-        remarks.add_duplicates(timeline, entries);
         remarks
+            .by_event
+            .extend(timeline.ignored_replies.iter().map(|serial| (*serial, Remark::IgnoredReply)));
+        remarks.add_duplicates(timeline, entries);
+        for (serial, progress) in &timeline.partial_writes {
+            remarks.by_event.insert(*serial, Remark::InParts(*progress));
+        }
+        remarks
+    }
+
+    /// Returns the serial numbers of the earlier events without which an event cannot be understood: the
+    /// question of a stale answer and the write that it misses, or the last renamings that a crash undoes.
+    pub(crate) fn list_related(&self, entry: &Entry) -> &[u64] {
+        self.related.get(&entry.serial).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns whether an event is an answer from an older state of a store.
+    pub(crate) fn is_stale(&self, entry: &Entry) -> bool {
+        matches!(self.by_event.get(&entry.serial), Some(Remark::Stale(_)))
     }
 
     /// Returns whether an event is a reply that has arrived after its call was dropped.
     pub(crate) fn is_ignored_reply(&self, entry: &Entry) -> bool {
-        self.0.get(&entry.serial) == Some(&Remark::IgnoredReply)
+        self.by_event.get(&entry.serial) == Some(&Remark::IgnoredReply)
     }
 
     /// Returns the remarks for a row that stands for these events. One that holds only for some has a count.
@@ -70,7 +110,7 @@ impl Remarks {
         // A request to a service and its answer count once.
         for entry in events.filter(|entry| !matches!(entry.event, Event::Note(_, Note::Asks(_)))) {
             total += 1;
-            if let Some(remark) = self.0.get(&entry.serial) {
+            if let Some(remark) = self.by_event.get(&entry.serial) {
                 *counts.entry(*remark).or_default() += 1;
             }
         }
@@ -78,9 +118,26 @@ impl Remarks {
         let mut texts = Vec::new();
         for (remark, count) in counts {
             let share = if count < total { format_thousands(count) + " of them " } else { String::new() };
-            texts.push(share + remark.describe());
+            texts.push(share + &remark.describe());
         }
         texts
+    }
+
+    /// Marks the renamings that losses of writes undo. Of several with the same paths, it is the last one.
+    fn add_lost_renamings(&mut self, entries: &[Entry]) {
+        // For each node, its renamings since its last loss, by the words with which a loss lists them.
+        let mut renamings: IndexMap<Option<NodeId>, IndexMap<String, u64>> = IndexMap::default();
+        for entry in entries {
+            if entry.paths.len() == 2 {
+                let own = renamings.entry(entry.event.actor()).or_default();
+                own.insert(describe_renaming(&entry.paths), entry.serial);
+            } else if entry.lists_lost_files {
+                let own = renamings.swap_remove(&entry.event.actor()).unwrap_or_default();
+                let lost: Vec<u64> = entry.body.lines().filter_map(|loss| own.get(loss).copied()).collect();
+                self.by_event.extend(lost.iter().map(|serial| (*serial, Remark::LostRenaming)));
+                self.related.insert(entry.serial, lost.into_iter().rev().take(FEW).collect());
+            }
+        }
     }
 
     /// Marks each arrival of a message after its first, unless its node may have sent it twice.
@@ -112,7 +169,7 @@ impl Remarks {
                 timeline.has_duplicates && (has_id || input_count <= 1)
             };
             if is_copy {
-                self.0.insert(entry.serial, Remark::Duplicated);
+                self.by_event.insert(entry.serial, Remark::Duplicated);
             }
         }
     }
@@ -139,7 +196,7 @@ impl Remarks {
                 && envelope.dst == node
                 && envelope.sent < entry.at
             {
-                self.0.insert(entry.serial, Remark::KeptDuringKill);
+                self.by_event.insert(entry.serial, Remark::KeptDuringKill);
             }
         }
 
@@ -147,7 +204,7 @@ impl Remarks {
             && let Some(crash) = find_life(outage, node, Life::Crashes)
             && is_without_neighbours(node, later)
         {
-            self.0.insert(outage[crash].serial, Remark::NoTopology);
+            self.by_event.insert(outage[crash].serial, Remark::NoTopology);
         }
     }
 }

@@ -111,8 +111,11 @@ pub(crate) fn find_repeats(events: &Events<'_>) -> Repeats {
             }
             Event::Message(_, Fate::Delivered) if content == Content::TcpOpen => continue,
             Event::Message(envelope, fate) => (envelope.src, Some((envelope.dst, fate)), None),
-            // Stalls, waits and splits do not repeat each other, and the order of file operations matters.
-            Event::Note(_, Note::Stalls(_) | Note::Waits | Note::Split | Note::File { .. }) => {
+            // What the simulator does to a program is no repeat, and the order of file operations matters.
+            Event::Note(
+                _,
+                Note::Stalls(_) | Note::Waits | Note::Split | Note::OwnPath | Note::File { .. },
+            ) => {
                 repeats.series.push(Series::single(position));
                 continue;
             }

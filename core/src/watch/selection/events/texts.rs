@@ -97,7 +97,7 @@ fn choose_text(entry: &Entry) -> (TextFormat, &str) {
         Event::Note(_, Note::HasSynced) => (TextFormat::Plain, "has synced"),
         Event::Note(_, Note::File { kind, .. }) => (TextFormat::OfKind(kind), body),
         Event::Note(_, Note::Split) => (TextFormat::OfKind(EventKind::of_line("split")), body),
-        Event::Note(_, Note::Timer | Note::Stalls(_) | Note::Waits)
+        Event::Note(_, Note::Timer | Note::Stalls(_) | Note::Waits | Note::OwnPath)
         | Event::Ends { outcome: Outcome::Error(_), .. } => (TextFormat::Plain, body),
         // A response is labelled only if it is shown, because it can be long.
         Event::Ends { .. } => (TextFormat::Plain, ""),

@@ -7,7 +7,7 @@
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc, StreamPlace};
+use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc, StreamPorts};
 use crate::watch::selection::events::Events;
 use crate::watch::selection::events::indices::Position;
 use crate::watch::selection::events::repeats::Series;
@@ -36,8 +36,8 @@ pub(crate) struct HandlerStep {
     pub(crate) sender: Option<StepId>,
     /// If its input is the reply of an async node: the step that has received the call.
     pub(crate) callee: Option<StepId>,
-    /// If its input is a segment of a byte stream: the earlier steps that have received those next to it.
-    pub(crate) adjacent: Vec<StepId>,
+    /// If its input is a segment of a byte stream: the step that has received the one before it.
+    pub(crate) adjacent: Option<StepId>,
     pub(crate) influence: Influence,
     /// A hash of the kinds of its input, effects and changes. Unlike its kind, it ignores delays and values.
     pub(crate) action: u64,
@@ -142,19 +142,15 @@ impl CauseGraph {
         }
     }
 
-    /// Sets `adjacent` of each step. A task reads a segment as the continuation of the one before it, and
-    /// reads one that has come too early only when the gap is closed.
+    /// Sets `adjacent` of each step. A task reads a segment as the continuation of the one before it.
     fn link_segments(&mut self, events: &Events<'_>) {
         let mut arrivals: IndexMap<_, StepId> = IndexMap::default();
         for (index, step) in (0..).map(StepId).zip(&mut self.steps) {
             if let Some(entry) = step.input.map(|input| &events.entries[input])
                 && let Event::Message(envelope, Fate::Delivered) = entry.event
-                && let Some(place) = StreamPlace::from_body(&entry.body)
+                && let Some(ports) = StreamPorts::from_body(&entry.body)
             {
-                for other in [place.to_previous(), place.to_next()] {
-                    step.adjacent.extend(arrivals.get(&(envelope.src, envelope.dst, other)));
-                }
-                arrivals.entry((envelope.src, envelope.dst, place)).or_insert(index);
+                step.adjacent = arrivals.insert((envelope.src, envelope.dst, ports), index);
             }
         }
     }
@@ -270,7 +266,7 @@ impl HandlerStep {
             effects: Vec::new(),
             sender: None,
             callee: None,
-            adjacent: Vec::new(),
+            adjacent: None,
             influence: Influence::Unseen,
             action: 0,
             frequency: 1,

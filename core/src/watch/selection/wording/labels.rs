@@ -16,7 +16,7 @@ use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::watch::descriptions::Fields;
 use crate::watch::descriptions::carried::{
-    AsyncEnvelope, CarriedText, StreamPlace, describe_bytes, read_text, strip_frame,
+    AsyncEnvelope, CarriedText, StreamPorts, describe_bytes, read_text, strip_frame,
 };
 
 /// Keys that match a reply with its request.
@@ -254,7 +254,7 @@ impl Labeller<'_> {
         match name.split(':').next().unwrap_or_default() {
             "tcp" | "udp" | "data" => {}
             "connect" => {
-                let port = StreamPlace::parse(packet).map(|place| format!("port {}", place.port));
+                let port = StreamPorts::parse(packet).map(|ports| format!("port {}", ports.port));
                 return (Label { head: name, fields: port.into_iter().collect() }, Content::Readable);
             }
             "end" | "reset" => return (Label::plain(format!("{name} of stream")), Content::Readable),
@@ -277,7 +277,7 @@ impl Labeller<'_> {
         match packet.get("content") {
             Some(content) => (self.label_decoded(name, &data, content.get()), Content::Readable),
             None => match label_binary(name, &data) {
-                (label, Content::Opaque) if StreamPlace::parse(packet).is_some() => {
+                (label, Content::Opaque) if StreamPorts::parse(packet).is_some() => {
                     (label, Content::StreamBytes)
                 }
                 labelled => labelled,

@@ -8,11 +8,19 @@ use crate::watch::selection::events::contrast::FEW;
 use crate::watch::selection::events::indices::Position;
 use crate::watch::selection::timeline::{Life, Note};
 
-/// Returns the file operations that explain a crash, or nothing if the candidate is no crash.
-/// First comes the last read of a file that has lost changes, then the last operation of each kind before the
+/// Returns the file operations that explain a fault. For a loss of writes, these are the renamings that it
+/// undoes, however old they are.
+pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, fault: &Candidate) -> List<'a> {
+    match fault.subject {
+        Subject::Life(node, Life::Crashes) => list_steps_of_crash(rules, node, fault),
+        Subject::Life(_, Life::LosesWrites) => rules.at_positions(&rules.events.list_related(fault.position)),
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the last read of a file that has lost changes, then the last operation of each kind before the
 /// crash, and then a few more such reads.
-pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<'a> {
-    let Subject::Life(node, Life::Crashes) = crash.subject else { return Vec::new() };
+fn list_steps_of_crash<'a>(rules: &Rules<'a>, node: NodeId, crash: &Candidate) -> List<'a> {
     let events = rules.events;
     let entries = events.entries;
     let loss = events.lives.by_node[&node].iter().find(|(position, life)| {

@@ -1,7 +1,8 @@
 //! Finds the answers of seq-kv and lww-kv that lin-kv would not have given.
 //!
 //! Requests have the order in which their store has executed them. But answers carry no id, and may overtake
-//! each other. So an answer gets a remark only if that holds whichever open request it belongs to.
+//! each other. So an answer gets a remark only if that holds whichever open request it belongs to, or if
+//! concurrent reads have more such answers than lin-kv would have given.
 
 use super::Remark;
 use crate::base::hash::IndexMap;
@@ -11,13 +12,35 @@ use crate::node::ErrorCode;
 use crate::node::service::{Ask, Reply, Service, parse_request};
 use crate::node::wire::decode;
 use crate::watch::selection::events::exchanges::Header;
-use crate::watch::selection::timeline::{Entry, Event, Note};
+use crate::watch::selection::timeline::{Entry, Event, Life, Note};
 
 /// Maximum number of requests with which an answer is compared, and of possible values of a key.
 const MAX_CANDIDATES: usize = 64;
 
+/// An answer that deserves a remark. Events are given by their serial numbers.
+#[derive(Clone, Copy)]
+pub(crate) struct OddAnswer {
+    pub(crate) remark: Remark,
+    /// A request to which it may belong.
+    pub(crate) question: u64,
+    /// The last request before that which may have changed its key.
+    pub(crate) last_write: Option<u64>,
+}
+
+/// What is known about a key.
+#[derive(Clone, Default)]
+struct Latest {
+    /// The values that its latest write may have had. The list is empty if they are unknown.
+    values: Vec<Value>,
+    /// The serial number of the last request that may have changed it.
+    write: Option<u64>,
+}
+
 /// A request to a store.
 struct Question {
+    serial: u64,
+    /// The index of the first question of its [`Burst`].
+    burst: usize,
     service: Service,
     ask: Ask,
     /// The answers that may be its own, with the serial numbers of their events.
@@ -34,27 +57,69 @@ struct Burst {
     answer_count: usize,
 }
 
-/// Returns the remarks on the answers among these events, by their serial numbers.
-pub(crate) fn check_answers(entries: &[Entry]) -> IndexMap<u64, Remark> {
-    // The values that the latest write of a key may have had. The list is empty if they are unknown.
-    let mut latest: IndexMap<(Service, Value), Vec<Value>> = IndexMap::default();
-    let mut remarks: IndexMap<u64, Option<Remark>> = IndexMap::default();
-    for question in list_questions(entries) {
+/// Returns the odd answers among these events, by their serial numbers.
+pub(crate) fn check_answers(entries: &[Entry]) -> IndexMap<u64, OddAnswer> {
+    let questions = list_questions(entries);
+    let mut keys: IndexMap<(Service, Value), Latest> = IndexMap::default();
+    let mut answers: IndexMap<u64, Option<OddAnswer>> = IndexMap::default();
+    let mut bursts: IndexMap<usize, Vec<(&Question, Latest)>> = IndexMap::default();
+    for question in &questions {
         let (Ask::Read { key } | Ask::Write { key, .. } | Ask::Cas { key, .. }) = &question.ask else {
             continue;
         };
 
-        let values = latest.entry((question.service, key.clone())).or_default();
+        let latest = keys.entry((question.service, key.clone())).or_default();
         for (serial, reply) in &question.answers {
-            let remark = question.check(reply, values);
-            let common = remarks.entry(*serial).or_insert(remark);
-            if *common != remark {
+            let remark = question.check(reply, &latest.values);
+            let odd = remark.map(|remark| question.to_odd_answer(remark, latest));
+            let common = answers.entry(*serial).or_insert(odd);
+            if common.map(|answer| answer.remark) != remark {
                 *common = None;
             }
         }
-        question.apply(values);
+        bursts.entry(question.burst).or_default().push((question, latest.clone()));
+        question.apply(latest);
     }
-    remarks.into_iter().filter_map(|(serial, remark)| Some((serial, remark?))).collect()
+
+    let mut odd: IndexMap<_, _> =
+        answers.into_iter().filter_map(|(serial, it)| Some((serial, it?))).collect();
+    // Only if the events begin with the run, a key without a write is known to be missing.
+    if entries.first().is_some_and(|entry| matches!(entry.event, Event::Life(_, Life::Starts))) {
+        odd.extend(bursts.values().filter_map(|burst| match_reads(burst)).flatten());
+    }
+    odd
+}
+
+/// Returns the answers of concurrent reads that are left when each read has taken the one that lin-kv would
+/// have given it. Equal answers are matched in their order. Returns `None` for any other burst, and if an
+/// answer or the value of a key is unknown.
+fn match_reads(burst: &[(&Question, Latest)]) -> Option<Vec<(u64, OddAnswer)>> {
+    let is_known_read = |(question, latest): &(&Question, Latest)| {
+        matches!(question.ask, Ask::Read { .. })
+            && question.answers.len() == burst.len()
+            && (latest.write.is_none() || latest.values.len() == 1)
+    };
+    if !burst.iter().all(is_known_read) {
+        return None;
+    }
+
+    let is_fresh = |reply: &Reply, latest: &Latest| match reply {
+        Reply::ReadOk { value } => latest.values.contains(value),
+        _ => latest.write.is_none(),
+    };
+    let (first, _) = burst.first()?;
+    let pairs = burst.iter().zip(&first.answers);
+    let (mut reads, mut answers): (Vec<_>, Vec<_>) =
+        pairs.filter(|((_, latest), (_, reply))| !is_fresh(reply, latest)).unzip();
+    reads.retain(|(_, latest)| {
+        let own = answers.iter().position(|(_, reply)| is_fresh(reply, latest));
+        own.map(|index| answers.remove(index)).is_none()
+    });
+
+    let stale = reads.into_iter().zip(answers).map(|((question, latest), (serial, _))| {
+        (*serial, question.to_odd_answer(Remark::Stale(question.service), latest))
+    });
+    Some(stale.collect())
 }
 
 fn list_questions(entries: &[Entry]) -> Vec<Question> {
@@ -73,7 +138,14 @@ fn list_questions(entries: &[Entry]) -> Vec<Question> {
         if note == Note::Asks(service) {
             if let Some(ask) = parse_request(&entry.body).filter(|ask| service.answers(ask)) {
                 burst.questions.push(questions.len());
-                questions.push(Question { service, ask, answers: Vec::new(), is_answered: false });
+                questions.push(Question {
+                    serial: entry.serial,
+                    burst: burst.questions[0],
+                    service,
+                    ask,
+                    answers: Vec::new(),
+                    is_answered: false,
+                });
             }
         } else if burst.questions.is_empty() {
             // A request was open before the first event, so the answers until now may be matched wrongly.
@@ -112,6 +184,10 @@ impl Burst {
 }
 
 impl Question {
+    fn to_odd_answer(&self, remark: Remark, latest: &Latest) -> OddAnswer {
+        OddAnswer { remark, question: self.serial, last_write: latest.write }
+    }
+
     /// Returns the remark on an answer, if the key has one of these values.
     fn check(&self, reply: &Reply, values: &[Value]) -> Option<Remark> {
         let is_fresh = match (&self.ask, reply) {
@@ -128,14 +204,18 @@ impl Question {
         if is_fresh { None } else { Some(Remark::Stale(self.service)) }
     }
 
-    /// Updates the values that the key may have.
-    fn apply(&self, values: &mut Vec<Value>) {
+    /// Updates what is known about the key.
+    fn apply(&self, latest: &mut Latest) {
+        let Latest { values, write } = latest;
         let success_count = self.answers.iter().filter(|(_, reply)| *reply == Reply::CasOk).count();
         match &self.ask {
-            Ask::Read { .. } | Ask::Timestamp => {}
-            // seq-kv may execute a `cas` that changes nothing in an older state.
-            Ask::Cas { from, to, .. } if from == to && self.service == Service::SeqKv => {}
-            Ask::Cas { .. } if self.is_answered && success_count == 0 => {}
+            Ask::Read { .. } | Ask::Timestamp => return,
+            Ask::Cas { .. } if self.is_answered && success_count == 0 => return,
+            // seq-kv may execute a `cas` that changes nothing in an older state. It may still create its key.
+            Ask::Cas { from, to, .. } if from == to && self.service == Service::SeqKv => {
+                write.get_or_insert(self.serial);
+                return;
+            }
             Ask::Cas { to, .. } if !self.is_answered || success_count < self.answers.len() => {
                 if (1..MAX_CANDIDATES).contains(&values.len()) {
                     values.push(to.clone());
@@ -145,6 +225,7 @@ impl Question {
             }
             Ask::Write { value, .. } | Ask::Cas { to: value, .. } => *values = vec![value.clone()],
         }
+        *write = Some(self.serial);
     }
 }
 

@@ -16,7 +16,7 @@ use crate::base::id::NodeId;
 const MAX_STEPS: usize = 200;
 /// The length of the link from a message to the step that has sent it. A direct chain comes before all else.
 const SENT: u32 = 1;
-/// The length of the link from a segment of a byte stream to one next to it.
+/// The length of the link from a segment of a byte stream to the one before it.
 const ADJACENT: u32 = 2;
 /// The length of the shortest link to an earlier step of the same node, and the unit of other additions.
 pub(in crate::watch::selection) const EARLIER: u32 = 3;
@@ -64,7 +64,7 @@ pub(in crate::watch::selection) fn list_causes(graph: &CauseGraph, index: StepId
         causes.push((callee, SENT));
     }
 
-    causes.extend(step.adjacent.iter().map(|adjacent| (*adjacent, ADJACENT)));
+    causes.extend(step.adjacent.map(|adjacent| (adjacent, ADJACENT)));
     if !step.is_drop {
         causes.extend(list_earlier(graph, step.node, index));
     }
