@@ -138,7 +138,7 @@ fn a_journal_is_emptied_before_the_name_of_its_snapshot_is_durable() {
         .seed(2)
         .check(
             &[
-                "snapshot.new, and syncs it",
+                "snapshot.new at offset 0, and syncs it",
                 "truncates data/journal",
                 "renames data/snapshot.new",
                 "n0 crashes, loses",
@@ -155,7 +155,7 @@ fn a_snapshot_is_renamed_without_a_sync() {
         .seed(2)
         .check(
             &["to data/snapshot.new", "renames", "syncs the folder", "truncates data/journal", "loses"],
-            &["new, and syncs"],
+            &["new at offset 0, and syncs"],
         );
 }
 
@@ -200,10 +200,10 @@ fn a_node_answers_before_its_sync_has_finished() {
 
 #[test]
 fn a_server_empties_its_log_at_a_restart() {
-    Case::of_store("g-set", "forgets")
-        .adds(&[100, 200])
-        .take_down(1_000, "kill")
-        .check(&["to data/log, and syncs it", "n0 is killed", "truncates data/log to 0 bytes"], &[]);
+    Case::of_store("g-set", "forgets").adds(&[100, 200]).take_down(1_000, "kill").check(
+        &["to data/log at offset 0, and syncs it", "n0 is killed", "truncates data/log to 0 bytes"],
+        &[],
+    );
 }
 
 #[test]
@@ -211,7 +211,7 @@ fn a_server_acknowledges_writes_after_a_restart_without_storing_them() {
     Case::of_store("g-set", "drops")
         .adds(&[100, 2_000])
         .take_down(1_000, "kill")
-        .check(&["to data/log, and syncs it", "n0 is killed", "add 12 → ok", "lacks 12"], &[]);
+        .check(&["to data/log at offset 0, and syncs it", "n0 is killed", "add 12 → ok", "lacks 12"], &[]);
 }
 
 #[test]
@@ -552,12 +552,7 @@ for name in a b c d version w x y z; do echo 1 > $name; done; sleep 100""""#;
     let faults = json!([{ "at": "0.5s", "for": "100ms", "fault": { "crash": ["db"] } }]);
     workspace.write("crash.json", json!({ "name": "crash", "seed": 1, "faults": faults }).to_string());
 
-    let shown = [
-        "of data/version",
-        "other changes",
-        "tries to read data/version, which does not exist",
-        "no version",
-    ];
+    let shown = ["of data/version", "other changes", "reads data/version, which has 0 bytes", "no version"];
     let output = check(&workspace, "\"$RUMORMILL\" run crash.json --html page.html", &shown, &[]);
     assert!(workspace.read("page.html").contains(r#""line":"no version""#));
 

@@ -2,11 +2,13 @@
 
 use std::io::Write as _;
 use std::process::Command;
+use std::sync::Arc;
 
 use rumormill_hosts::internal::{digest_runs, limit_shrinking};
 use rumormill_hosts::{Fault, NetworkFault, OrUnknown as _, Result, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
+use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::store::{Bug, add_store};
@@ -237,15 +239,29 @@ fn a_diagram_has_whole_writes_and_no_rare_path_that_the_failure_does_not_need() 
 
 #[test]
 fn a_diagram_has_the_rare_path_that_is_the_cause() {
+    async fn count(mut stream: TcpStream, counter: Arc<Mutex<u32>>) -> std::io::Result<()> {
+        stream.read_u32().await?;
+        let old = *counter.lock().await;
+        tokio::task::yield_now().await;
+        assert_eq!(std::mem::replace(&mut *counter.lock().await, old + 1), old);
+        stream.write_all(b"DONE").await
+    }
+
     let test = new_test("needs-slow-tasks", |sim| {
-        sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("hurry", async |(), _| {
-            let began = Instant::now();
-            tokio::task::yield_now().await;
-            assert!(began.elapsed() < SECOND / 500, "too slow");
-            Ok(())
+        sim.host::<()>("db", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            let counter = Arc::default();
+            loop {
+                tokio::spawn(count(listener.accept().await?.0, Arc::clone(&counter)));
+            }
+        });
+        sim.clients("app", 2, async |_| Ok(())).step("count", async |(), _| {
+            let mut stream = TcpStream::connect("db:7").await.or_unknown()?;
+            stream.write_all(b"INCR").await.or_unknown()?;
+            stream.read_u32().await.or_unknown().map(drop)
         });
     });
-    find_row(&check(test, 5).unwrap(), "takes the rare path `slow tasks`");
+    find_row(&check(test, 20).unwrap(), "takes the rare path `slow tasks`");
 }
 
 #[test]
