@@ -18,6 +18,16 @@ type ClockGettime = unsafe extern "C" fn(clockid_t, *mut timespec) -> c_int;
 /// The function of the C library, which is faster than the system call.
 static REAL_CLOCK: OnceLock<Option<ClockGettime>> = OnceLock::new();
 
+/// A function that may make a system call in place of Linux. It needs arguments that are valid for the call.
+type Router = unsafe fn(c_long, [c_long; 6]) -> Option<c_long>;
+
+static ROUTER: OnceLock<Router> = OnceLock::new();
+
+/// Offers each later call of `syscall` to a function, apart from those for random numbers and timed waits.
+pub fn route_system_calls_with(router: Router) {
+    _ = ROUTER.set(router);
+}
+
 // SAFETY: the loader calls each function of this section before `main`, and this one needs nothing of std's
 // runtime.
 #[unsafe(link_section = ".init_array")]
@@ -199,7 +209,9 @@ unsafe extern "C" fn syscall(
             }
             result
         } else {
-            call_kernel(number, [a, b, c, d, e, f])
+            let arguments = [a, b, c, d, e, f];
+            let routed = ROUTER.get().and_then(|route| route(number, arguments));
+            routed.unwrap_or_else(|| call_kernel(number, arguments))
         }
     }
 }

@@ -9,7 +9,7 @@ use rumormill_node::node::AmbientValues;
 
 pub(crate) mod clock_loops;
 mod hash_keys;
-mod libc_functions;
+pub(crate) mod libc_functions;
 mod thread_rngs;
 
 use hash_keys::HashKeys;

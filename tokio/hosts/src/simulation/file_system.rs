@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
+use std::ops::Range;
 use std::os::fd::RawFd;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,11 +21,14 @@ use super::refusal::Refusal;
 mod attributes;
 mod open_file;
 mod paths;
+mod range_locks;
 
+use attributes::find_inode;
 pub(super) use attributes::{Attributes, Status};
 pub(super) use open_file::OpenFile;
 use paths::Resolver;
 pub(super) use paths::{Entry, OwnPath, Place};
+pub(super) use range_locks::RangeLock;
 
 /// The descriptors of simulated files. They lie below those of sockets, and above any that Linux gives out.
 const FIRST_FD: RawFd = 1 << 29;
@@ -190,6 +194,34 @@ impl FileSystem {
 
     fn touch(&self, fd: RawFd) -> FileResult<()> {
         self.set_time(&self.file(fd)?.metadata()?, self.now);
+        Ok(())
+    }
+
+    /// Returns a lock of another open file that keeps this one from taking the wanted lock.
+    pub(super) fn find_conflict(&self, fd: RawFd, wanted: &RangeLock) -> FileResult<Option<RangeLock>> {
+        let file = self.file(fd)?;
+        let inode = find_inode(&file.metadata()?);
+        for other in self.open_files.values().filter(|it| !Arc::ptr_eq(&it.range_locks, &file.range_locks)) {
+            if let Some(conflict) = lock(&other.range_locks).find_conflict(wanted)
+                && find_inode(&other.metadata()?) == inode
+            {
+                return Ok(Some(conflict));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Takes a lock, and returns false if another open file has a conflicting one.
+    pub(super) fn try_lock_range(&self, fd: RawFd, wanted: RangeLock) -> FileResult<bool> {
+        let is_free = self.find_conflict(fd, &wanted)?.is_none();
+        if is_free {
+            lock(&self.file(fd)?.range_locks).add(wanted);
+        }
+        Ok(is_free)
+    }
+
+    pub(super) fn unlock_range(&self, fd: RawFd, bytes: &Range<u64>) -> FileResult<()> {
+        lock(&self.file(fd)?.range_locks).release(bytes);
         Ok(())
     }
 

@@ -115,6 +115,7 @@ mod refused;
 mod sockets;
 mod status;
 mod streams;
+pub(super) mod system_calls;
 mod variables;
 
 /// A function of the C library. It is looked up before `main`, because a signal handler or the child of a

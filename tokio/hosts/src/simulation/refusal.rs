@@ -32,6 +32,7 @@ pub(super) enum Refusal {
     RealFile(&'static str, PathBuf),
     /// What the simulated disk lacks.
     RareFileCall(&'static str),
+    WaitForLock,
     ForeignFile,
     /// A function would have to wait.
     Blocking(&'static str),
@@ -53,6 +54,7 @@ impl Refusal {
             Refusal::ClockLoop => super::clocks::describe_loop(),
             Refusal::Quanta => "starts the clock of the crate quanta".to_owned(),
             Refusal::RealFile(call, path) => format!("changes the real file {path:?} (`{call}`)"),
+            Refusal::WaitForLock => "waits for a lock on a file".to_owned(),
             Refusal::ForeignFile => "uses a file of another host, or of an earlier start or run".to_owned(),
             Refusal::Blocking(call) => format!("waits in `{call}` on a blocking socket"),
             Refusal::RealDescriptor => "uses a real socket, pipe or device".to_owned(),
@@ -82,6 +84,7 @@ impl Refusal {
                  left from a real run, move it away. Otherwise give the host a path that does not exist"
             }
             Refusal::RareFileCall(_) => "configure the code to use only plain files, with reads and writes",
+            Refusal::WaitForLock => "open the file only once on each host, or use `try_lock`",
             Refusal::ForeignFile => "open files inside their host, and keep none in a static. Log to stderr",
             Refusal::Blocking(_) => "use `tokio::net`, or call `set_nonblocking(true)` first",
             Refusal::RealDescriptor => {

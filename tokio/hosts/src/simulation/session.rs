@@ -15,6 +15,7 @@ use rumormill_core::scenario::Date;
 use rumormill_node::NodeId;
 
 use super::delivery::Findings;
+use super::libc_functions::system_calls::route_system_call;
 use super::refusal::Hint;
 use super::step_counts::StepCounts;
 use crate::sim::HostPlan;
@@ -125,6 +126,7 @@ impl Session {
     /// Begins a session. If a test with the same name is running, this waits for its end.
     pub(super) fn open(test: Test) -> OpenSession {
         rumormill_ambient::internal::report_clock_loops_with(super::clocks::refuse_clock_loop);
+        rumormill_ambient::internal::route_system_calls_with(route_system_call);
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         let session = Arc::new(Session {
             outline: Outline::of(&test.to_sim()),

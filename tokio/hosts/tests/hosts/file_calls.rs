@@ -4,6 +4,7 @@ use std::ffi::{CStr, CString};
 use std::fmt::Debug;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -205,6 +206,37 @@ fn streams_and_listings_of_c_have_the_results_of_the_real_disk() {
             libc::closedir(listing);
             vec![format!("{results:?}"), format!("{:?}", CStr::from_ptr(line.as_ptr()))]
         }
+    });
+}
+
+#[test]
+#[expect(unsafe_code, reason = "it calls the C library")]
+fn locks_on_ranges_through_syscall_have_the_results_of_the_real_disk() {
+    compare("range-locks", |folder| {
+        let open = || File::options().read(true).append(true).create(true).open(folder.join("file")).unwrap();
+        let mut files = [open(), open(), open()];
+        let mut rng = Key::new(1, "locks").stream();
+        let mut call = |index: usize| {
+            if index.is_multiple_of(20) {
+                files[rng.below(2) as usize] =
+                    if index.is_multiple_of(40) { open() } else { files[2].try_clone().unwrap() };
+            }
+            let mut lock = libc::flock {
+                l_type: rng.pick_one(&[libc::F_RDLCK, libc::F_WRLCK, libc::F_UNLCK]) as _,
+                l_whence: libc::SEEK_SET as _,
+                l_start: rng.below(12) as i64,
+                l_len: rng.pick_one(&[-2, 0, 1, 1, 3]),
+                l_pid: 0,
+            };
+            let asks = i32::from(lock.l_type) != libc::F_UNLCK && rng.below(3) == 0;
+            let command = if asks { libc::F_OFD_GETLK } else { libc::F_OFD_SETLK };
+            let fd = files[rng.below(3) as usize].as_raw_fd();
+            // SAFETY: both commands take a lock.
+            let result = unsafe { libc::syscall(libc::SYS_fcntl, fd, command, &raw mut lock) };
+            let error = (result < 0).then(|| io::Error::last_os_error().kind());
+            format!("{error:?}, {}", i32::from(lock.l_type) == libc::F_UNLCK)
+        };
+        (0..400).map(&mut call).collect()
     });
 }
 

@@ -159,7 +159,7 @@ fn what_the_disk_lacks_is_refused_by_name() {
     assert_says(run(|| symlink("a", "b")).as_deref(), &["REFUSED  app uses a symbolic link", "plain files"]);
     assert_says(run(|| fs::hard_link("Cargo.toml", "b")).as_deref(), &["a hard link"]);
     let lock_twice = || [File::create("a")?, File::create("a")?].iter().try_for_each(File::lock);
-    assert_says(run(lock_twice).as_deref(), &["would have to wait"]);
+    assert_says(run(lock_twice).as_deref(), &["waits for a lock"]);
 
     let map = || {
         let file = File::create("a")?;

@@ -3,10 +3,12 @@
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 
 use libc::{EBADF, EINVAL, O_ACCMODE, O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_TRUNC, O_WRONLY};
 use rumormill_node::fs::{File, Metadata};
 
+use super::range_locks::RangeLocks;
 use super::{FileResult, OwnPath};
 use crate::simulation::refusal::Refusal;
 
@@ -15,6 +17,8 @@ pub(in crate::simulation) struct OpenFile {
     /// Its absolute path, which follows renamings.
     pub(in crate::simulation) path: PathBuf,
     pub(in crate::simulation) flags: i32,
+    /// Its duplicates share these.
+    pub(super) range_locks: Arc<Mutex<RangeLocks>>,
 }
 
 impl OpenFile {
@@ -40,11 +44,16 @@ impl OpenFile {
         if has(O_TRUNC) && appends && file.metadata()?.len() > 0 {
             file.set_len(0)?;
         }
-        Ok(OpenFile { file, path: own.absolute.clone(), flags })
+        Ok(OpenFile { file, path: own.absolute.clone(), flags, range_locks: Arc::default() })
     }
 
     pub(super) fn try_clone(&self) -> FileResult<OpenFile> {
-        Ok(OpenFile { file: self.file.try_clone()?, path: self.path.clone(), flags: self.flags })
+        Ok(OpenFile {
+            file: self.file.try_clone()?,
+            path: self.path.clone(),
+            flags: self.flags,
+            range_locks: Arc::clone(&self.range_locks),
+        })
     }
 
     pub(in crate::simulation) fn metadata(&self) -> FileResult<Metadata> {
@@ -133,7 +142,7 @@ impl OpenFile {
             _ => return Err(EINVAL.into()),
         };
         result.map_err(|_| match operation & libc::LOCK_NB {
-            0 => Refusal::RareFileCall("a lock on a file for which it would have to wait").into(),
+            0 => Refusal::WaitForLock.into(),
             _ => libc::EWOULDBLOCK.into(),
         })
     }

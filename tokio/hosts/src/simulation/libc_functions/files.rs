@@ -4,6 +4,7 @@
 //! Each `unsafe fn` here needs arguments that are valid for the function of the C library which calls it.
 
 use std::ffi::{c_int, c_long, c_uint, c_void};
+use std::ops::Range;
 use std::os::unix::ffi::OsStrExt as _;
 
 use libc::{EINVAL, iovec, off_t};
@@ -12,7 +13,7 @@ use super::memory::{as_parts, as_slice, scatter, to_parts};
 use super::refused::is_real_file;
 use super::{DONE, Opaque, on_files, refuse};
 use crate::simulation::current::is_in_host;
-use crate::simulation::file_system::{FileResult, OpenFile, is_file};
+use crate::simulation::file_system::{FileResult, OpenFile, RangeLock, is_file};
 use crate::simulation::kernel::Errno;
 use crate::simulation::refusal::Refusal;
 
@@ -97,23 +98,70 @@ fn sync(fd: c_int, call: fn(&OpenFile) -> FileResult<()>) -> Errno<c_int> {
     on_files(|files| if is_file(fd) { call(files.file(fd)?) } else { files.sync_real(fd) }).and(DONE)
 }
 
-/// Does what fcntl(2) does for the commands that only files have. Its locks never conflict. That is right
-/// for those of a process, but on Linux those of two open files would.
+/// Does what fcntl(2) does for the commands that only files have.
 pub(super) unsafe fn control_file(fd: c_int, command: c_int, argument: c_long) -> Errno<c_int> {
     let flags = on_files(|files| Ok(files.file(fd)?.flags))?;
     match command {
         libc::F_GETFL => Ok(flags & !(libc::O_CREAT | libc::O_EXCL | libc::O_TRUNC | libc::O_CLOEXEC)),
         libc::F_SETFL if (argument as c_int ^ flags) & libc::O_APPEND == 0 => DONE,
-        libc::F_SETLK | libc::F_SETLKW | libc::F_OFD_SETLK | libc::F_OFD_SETLKW => DONE,
-        libc::F_GETLK | libc::F_OFD_GETLK => {
-            // The type is the first field of a lock.
-            let lock = std::ptr::with_exposed_provenance::<c_void>(argument as usize);
-            let unlocked = (libc::F_UNLCK as libc::c_short).to_ne_bytes();
+        // A host is one process, so the locks of a process never conflict.
+        libc::F_SETLK | libc::F_SETLKW => DONE,
+        libc::F_GETLK | libc::F_OFD_GETLK | libc::F_OFD_SETLK | libc::F_OFD_SETLKW => {
             // SAFETY: the argument of these commands leads to a lock.
-            unsafe { scatter(&unlocked, &to_parts(lock, unlocked.len())) }.and(DONE)
+            unsafe { control_lock(fd, command, std::ptr::with_exposed_provenance_mut(argument as usize)) }
         }
         _ => refuse(Refusal::RareFileCall("a rare command of `fcntl` on a file")),
     }
+}
+
+unsafe fn control_lock(fd: c_int, command: c_int, place: *mut libc::flock) -> Errno<c_int> {
+    if place.is_null() {
+        return Err(libc::EFAULT);
+    }
+    // SAFETY: the place has a lock, of which the caller has set all but the process.
+    let (kind, origin, start, length) =
+        unsafe { ((*place).l_type.into(), (*place).l_whence.into(), (*place).l_start, (*place).l_len) };
+
+    let conflict = on_files(|files| {
+        let bytes = to_range(files.file(fd)?, origin, start, length)?;
+        let wanted = RangeLock { bytes, is_exclusive: kind == libc::F_WRLCK };
+        match (command, kind) {
+            (libc::F_GETLK | libc::F_OFD_GETLK, _) => files.find_conflict(fd, &wanted).map(Some),
+            (_, libc::F_UNLCK) => files.unlock_range(fd, &wanted.bytes).and(Ok(None)),
+            _ if files.try_lock_range(fd, wanted)? => Ok(None),
+            (libc::F_OFD_SETLKW, _) => Err(Refusal::WaitForLock.into()),
+            _ => Err(libc::EAGAIN.into()),
+        }
+    })?;
+
+    // SAFETY: a command that asks about a lock gets its answer there.
+    unsafe {
+        match conflict {
+            None => {}
+            Some(None) => (*place).l_type = libc::F_UNLCK as _,
+            Some(Some(RangeLock { bytes, is_exclusive })) => place.write(libc::flock {
+                l_type: if is_exclusive { libc::F_WRLCK } else { libc::F_RDLCK } as _,
+                l_whence: libc::SEEK_SET as _,
+                l_start: bytes.start as off_t,
+                l_len: if bytes.end == u64::MAX { 0 } else { (bytes.end - bytes.start) as off_t },
+                l_pid: -1,
+            }),
+        }
+    }
+    DONE
+}
+
+/// Returns the bytes of a lock. The length 0 stands for the rest of the file, and a negative one counts back.
+fn to_range(file: &OpenFile, origin: c_int, start: off_t, length: off_t) -> FileResult<Range<u64>> {
+    let base = match origin {
+        libc::SEEK_SET => 0,
+        libc::SEEK_CUR => file.seek(0, origin)?,
+        libc::SEEK_END => file.metadata()?.len(),
+        _ => return Err(EINVAL.into()),
+    };
+    let start = base.checked_add_signed(start).ok_or(EINVAL)?;
+    let end = if length == 0 { u64::MAX } else { start.checked_add_signed(length).ok_or(EINVAL)? };
+    Ok(start.min(end)..start.max(end))
 }
 
 /// Returns whether a host maps a real file in a way that could change it.

@@ -13,7 +13,7 @@ use super::files::is_for_host;
 use super::memory::{read_value, write_value};
 use super::paths::{locate, locate_own, to_c_path};
 use super::{DONE, Path, on_files, to_errno};
-use crate::simulation::current::is_in_host;
+use crate::simulation::current::{is_in_host, with_kernel};
 use crate::simulation::file_system::{Place, Status, is_file};
 use crate::simulation::kernel::Errno;
 
@@ -159,7 +159,9 @@ unsafe fn stat_at(folder: c_int, path: Path, result: Stat, flags: c_int) -> Errn
     // SAFETY: the paths are null or strings of C, and the result is a place for a status.
     unsafe {
         let stat_real = |folder: c_int, path: Path| {
-            to_errno(libc::syscall(libc::SYS_newfstatat, folder, path, result, flags) as c_int)
+            // On a host, `syscall` would lead back to this function.
+            let call = || to_errno(libc::syscall(libc::SYS_newfstatat, folder, path, result, flags) as c_int);
+            with_kernel(|_| call()).unwrap_or_else(call)
         };
         if !is_for_host(folder) || (!is_file(folder) && is_itself(path, flags)) {
             return stat_real(folder, path);
