@@ -13,6 +13,10 @@ const MAX_CALLERS: usize = 10;
 /// The same for each crate, so that the innermost libraries leave room for the one that the user has chosen.
 const MAX_CALLERS_PER_CRATE: usize = 2;
 
+/// The crates with threads of their own for timers or sockets, to which libraries usually offer tokio as an
+/// alternative.
+const OTHER_RUNTIMES: [&str; 3] = ["async_io", "async_std", "futures_timer"];
+
 const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
 const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` \
     to the rustflags";
@@ -105,10 +109,17 @@ impl Refusal {
     /// Returns the message of the test, with the functions that have led to the present call.
     pub(super) fn to_message(&self, host: &str) -> String {
         let mut text = format!("REFUSED  {host} {}, which cannot be simulated.\n\n", self.describe_deed());
-        for caller in list_callers() {
+        let callers = list_callers();
+        for caller in &callers {
             text += &format!("  in      {caller}\n");
         }
-        text + &format!("  cure    {}\n  or      {TRACER}\n", self.describe_remedy())
+
+        let is_in = |name: &&str| callers.iter().any(|caller| caller.contains(&format!("{name}::")));
+        let remedy = match OTHER_RUNTIMES.into_iter().find(is_in) {
+            Some(name) => format!("a library uses {name} in place of tokio. Turn on its feature for tokio"),
+            None => self.describe_remedy(),
+        };
+        text + &format!("  cure    {remedy}\n  or      {TRACER}\n")
     }
 }
 

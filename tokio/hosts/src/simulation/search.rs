@@ -235,7 +235,7 @@ fn check_repetition(session: &Session, scenario: &Scenario) -> Result<Option<Str
     Err(format!(
         "REFUSED  No run has failed, but two runs with one seed differ. {}\n\n{UNREPEATABLE_CAUSES}  \
          or      accept that with `Test::allow_unrepeatable_runs`\n",
-        difference.unwrap_or_default()
+        difference.unwrap_or_else(|| "Further repetitions have shown no row that differs.".to_owned())
     ))
 }
 

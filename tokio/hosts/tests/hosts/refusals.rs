@@ -40,6 +40,16 @@ fn threads_runtimes_and_processes_are_refused() {
     assert_says(message.as_deref(), &["REFUSED  app calls `block_in_place`"]);
 }
 
+#[test]
+fn the_thread_of_another_runtime_has_a_remedy_of_its_own() {
+    mod async_io {
+        pub(super) fn start_driver() {
+            _ = std::thread::Builder::new().spawn(|| {});
+        }
+    }
+    assert_refuses("its feature for tokio", async_io::start_driver);
+}
+
 #[expect(unsafe_code, reason = "std calls none of these")]
 // SAFETY: the signatures are those of the C library.
 unsafe extern "C" {
