@@ -57,7 +57,7 @@ fn count_values(load_ranges: &Json) -> [usize; 5] {
     let plan = Plan::new(of::<Counter>(), &given, find_open_settings(&text, &given));
 
     let mut updates = Vec::new();
-    for seed in 0..20 {
+    for seed in 0..40 {
         let scenario = explicit(of::<Counter>(), &plan.draw(seed).scenario);
         for operation in scenario.operations.unwrap() {
             let request: Json = serde_json::from_str(&operation.request.0).unwrap();

@@ -135,7 +135,7 @@ fn a_pass_names_first_what_it_left_out_and_hides_no_warning() {
           warning   faults[0] (partition) had no effect: the nodes send each other no messages
           warning   faults[2] (cut) had no effect: the nodes send each other no messages
           warning   the nemesis injected no faults: its interval is 1000s on average, but the load lasts
-                    only 4s. Shorten the interval (--nemesis-interval), or run longer
+                    only 4s. Shorten `nemesis.interval` (--nemesis-interval), or run longer
           warning   n1 is in no region, so its messages take no time, and values can take a short cut over
                     it: name it in a region, or set network.latency
           requests  3 ok · 16 with an unknown outcome

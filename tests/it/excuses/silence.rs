@@ -84,16 +84,16 @@ impl Node for Server {
     }
 }
 
-/// Sends the values from 0 to 39 to each of three nodes.
+/// Sends the values from 0 to 599 to each of three nodes.
 fn run(config: &Json) -> Summary {
     let to_operation = |index: u32| {
         let request = json!({ "type": "echo", "echo": index / 3 });
-        json!({ "at": format!("{}ms", 10 * index + 1), "node": format!("n{}", index % 3), "request": request })
+        json!({ "at": format!("{}ms", index + 1), "node": format!("n{}", index % 3), "request": request })
     };
     let scenario = json!({
         "name": "silence", "nodes": 3, "protocol": { "server": config },
         "workload": { "echo": { "time_limit": "2s" } },
-        "operations": (0..120).map(to_operation).collect::<Vec<_>>(),
+        "operations": (0..1_800).map(to_operation).collect::<Vec<_>>(),
     });
     run_text::<Server>(&scenario.to_string())
 }
@@ -110,7 +110,8 @@ fn a_control_that_does_not_serve_excuses_silent_followers_but_no_dead_node() {
 
 #[test]
 fn a_backlog_excuses_only_its_own_node() {
-    assert_warns(&run(&json!({ "time_of_first": "2s" })), "long after the load, n0 still answers");
+    assert_warns(&run(&json!({ "time_of_first": "300ms" })), "n0 still answers");
+    assert_fails(&run(&json!({ "time_of_first": "300ms", "dead": [1, 2] })), "n2 did not answer");
     assert_warns(&run(&json!({ "time_of_first": "30s" })), "n0 did not answer");
     assert_fails(&run(&json!({ "time_of_first": "30s", "dead": [1, 2] })), "n2 did not answer");
 }

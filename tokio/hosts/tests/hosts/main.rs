@@ -11,6 +11,7 @@ mod disk_errors;
 mod excuses;
 mod file_calls;
 mod files;
+mod guide;
 mod limits;
 mod linux;
 mod one_machine;
