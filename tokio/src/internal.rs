@@ -67,8 +67,8 @@ impl HostRuntime {
         self.0.describe_tasks()
     }
 
-    /// Runs the closures of `spawn_blocking` that wait. Call it before [`crash`](HostRuntime::crash), in which
-    /// tokio would run them alongside the destructors.
+    /// Runs the closures of `spawn_blocking` that wait. Call it before [`crash`](HostRuntime::crash), in
+    /// which tokio would run them alongside the destructors.
     pub fn finish_closures(&self) {
         self.0.finish_closures();
     }

@@ -217,8 +217,8 @@ unsafe extern "C" fn syscall(
 }
 
 /// Converts the deadline of a handler's wait on a futex from the virtual clock to that of the kernel, so that
-/// the wait takes as long as intended, and returns it with that length. Returns `None` outside of a scope, and
-/// for a call without a deadline.
+/// the wait takes as long as intended, and returns it with that length. Returns `None` outside of a scope,
+/// and for a call without a deadline.
 ///
 /// # Safety
 /// The arguments must be those of a call of `futex`.

@@ -170,8 +170,8 @@ impl<S: 'static> Role<'_, S> {
 
     /// Gives each of these hosts a port of `localhost`, which follows from the number of the host.
     ///
-    /// All hosts then reach it there, over the network and with its faults. So a cluster that is configured for
-    /// one machine runs as it is. The test panics if two hosts have the same port.
+    /// All hosts then reach it there, over the network and with its faults. So a cluster that is configured
+    /// for one machine runs as it is. The test panics if two hosts have the same port.
     pub fn local_port(self, port: impl Fn(u16) -> u16) -> Self {
         self.plan.local_ports.push((0..).take(self.plan.host_count).map(port).collect());
         self

@@ -141,7 +141,11 @@ impl Test {
 
         #[cfg(can_simulate)]
         match crate::simulation::script_driver::check_script(self, script) {
-            Ok(notes) => notes.iter().for_each(|note| rumormill_core::internal::hosts::print_note(note)),
+            Ok(notes) => {
+                for note in notes {
+                    rumormill_core::internal::hosts::print_note(&note);
+                }
+            }
             Err(message) => panic!("{message}"),
         }
     }

@@ -36,7 +36,8 @@ fn test_redb(name: &str, durability: Durability) {
         sim.host("db", async || open_redb())
             .with_faults([Fault::Kill, Fault::Crash])
             .step("set", async move |database, step| {
-                let (database, key) = (Arc::clone(database), draw_key(step));
+                let database = Arc::clone(database);
+                let key = draw_key(step);
                 let value = step.register(&key).begin_write();
                 let commit = move || -> Result {
                     let mut transaction = database.begin_write()?;

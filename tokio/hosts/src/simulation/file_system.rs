@@ -236,7 +236,8 @@ impl FileSystem {
         Ok(())
     }
 
-    /// Returns whether a real file lies in a folder in which the host keeps files, other than that of the test.
+    /// Returns whether a real file lies in a folder in which the host keeps files, other than that of the
+    /// test.
     pub(super) fn is_among_own_files(&self, real: &Path) -> bool {
         let folders = &lock(&self.attributes).changed_real_folders;
         real.parent().is_some_and(|folder| folders.contains(folder) && !self.resolver.is_top(folder))

@@ -149,7 +149,8 @@ fn compare(name: &str, code: impl Fn(&Path) -> Vec<String> + Copy + Send + Sync 
     assert_eq!(run_calmly(test), None);
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 0, "the host has left real files");
 
-    let (simulated, real) = (log.lock().unwrap(), code(&folder));
+    let simulated = log.lock().unwrap();
+    let real = code(&folder);
     if let Some(index) = (0..real.len()).find(|index| simulated.get(*index) != Some(&real[*index])) {
         panic!(
             "after {:#?}\nLinux has {:?}\na host has {:?}",

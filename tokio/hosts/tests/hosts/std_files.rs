@@ -100,7 +100,8 @@ fn add_log_store(sim: &mut Sim, moment: Moment) {
         log.sync_all().await?;
         let last = fs::read("log")?.as_chunks().0.last().map_or(0, |bytes| u64::from_be_bytes(*bytes));
 
-        let (shown, log) = (Rc::new(Cell::new(last)), Rc::new(Mutex::new(log)));
+        let shown = Rc::new(Cell::new(last));
+        let log = Rc::new(Mutex::new(log));
         let listener = TcpListener::bind("0.0.0.0:80").await?;
         loop {
             spawn_local(answer(listener.accept().await?.0, Rc::clone(&shown), Rc::clone(&log), moment));

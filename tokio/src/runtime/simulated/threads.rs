@@ -155,7 +155,8 @@ pub(super) fn find_owner() -> Option<Arc<Shared>> {
 }
 
 /// Fails the run if tokio itself has spawned a blocking task, for a file or a name.
-/// With simulated sockets, the functions of the C library deal with those, and the host hears of each closure.
+/// With simulated sockets, the functions of the C library deal with those, and the host hears of each
+/// closure.
 pub(super) fn check_blocking_task(spawned_at: &Location<'_>) {
     let Some(runtime) = find_owner() else { return };
     match (&runtime.sockets, to_closure_owner(spawned_at)) {

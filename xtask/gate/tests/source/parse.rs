@@ -258,6 +258,8 @@ impl Parser<'_> {
             }
             syn::Item::Impl(it) => self.add_impl(place, it),
             syn::Item::Macro(it) => self.add_macro(place, it),
+            // Functions of the C library that a module declares for its own use.
+            syn::Item::ForeignMod(block) if !block.to_token_stream().to_string().contains("pub ") => {}
             _ => panic!("{}: this test does not know the item {}", place.file, item.to_token_stream()),
         }
     }
@@ -293,9 +295,10 @@ impl Parser<'_> {
 
     fn add_macro(&mut self, place: &Place, item: &syn::ItemMacro) {
         if let Some(name) = &item.ident {
-            // The items of `functions!` are visible only within their own module.
-            let is_known =
-                ["former_name", "config_with_load", "identifiers", "functions"].iter().any(|it| name == it);
+            // The items of `real_function!` are visible only within their own module.
+            let is_known = ["former_name", "config_with_load", "identifiers", "real_function"]
+                .iter()
+                .any(|it| name == it);
             let words = place.mentions(&item.mac.tokens);
             assert!(
                 is_known || words.iter().all(|word| word.path != ["pub"]),

@@ -1,8 +1,8 @@
 //! Names, routes and ports, after ip(7) and ipv6(7).
 //!
-//! A host has one address of IPv4, and the loopback addresses of both versions. A port of loopback that a host
-//! owns stands for that port at the owner's address. Packets and sockets have the latter, and only programs
-//! see the former.
+//! A host has one address of IPv4, and the loopback addresses of both versions. A port of loopback that a
+//! host owns stands for that port at the owner's address. Packets and sockets have the latter, and only
+//! programs see the former.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::Range;
@@ -137,8 +137,8 @@ impl Kernel {
         socket.family.show(address)
     }
 
-    /// Returns the address at which a packet of another host arrives. If either port is owned, that may be one
-    /// of loopback.
+    /// Returns the address at which a packet of another host arrives. If either port is owned, that may be
+    /// one of loopback.
     pub(super) fn find_arrival(
         &self,
         from: SocketAddr,

@@ -217,7 +217,8 @@ unsafe fn set_times(folder: c_int, path: Path, times: *const [timespec; 2], flag
 
 fn to_stat(status: &Status) -> libc::stat {
     let time = status.attributes.modified_at;
-    let (seconds, nanos) = (time.as_secs() as i64, i64::from(time.subsec_nanos()));
+    let seconds = time.as_secs() as i64;
+    let nanos = i64::from(time.subsec_nanos());
 
     // SAFETY: the type has only integers, and these functions have no requirements.
     let (mut stat, user, group): (libc::stat, _, _) =
@@ -227,7 +228,8 @@ fn to_stat(status: &Status) -> libc::stat {
     stat.st_nlink = 1;
     stat.st_mode =
         status.attributes.permissions | if status.is_folder { libc::S_IFDIR } else { libc::S_IFREG };
-    (stat.st_uid, stat.st_gid) = (user, group);
+    stat.st_uid = user;
+    stat.st_gid = group;
     stat.st_size = status.length as i64;
     stat.st_blksize = BLOCK_BYTES.into();
     stat.st_blocks = status.length.next_multiple_of(BLOCK_BYTES.into()) as i64 / 512;
@@ -241,18 +243,21 @@ fn to_statx(status: &Status) -> libc::statx {
     // SAFETY: the type has only integers.
     let mut statx: libc::statx = unsafe { std::mem::zeroed() };
     statx.stx_mask = libc::STATX_BASIC_STATS | libc::STATX_BTIME;
-    (statx.stx_dev_major, statx.stx_dev_minor) = (libc::major(stat.st_dev), libc::minor(stat.st_dev));
+    statx.stx_dev_major = libc::major(stat.st_dev);
+    statx.stx_dev_minor = libc::minor(stat.st_dev);
     statx.stx_ino = stat.st_ino;
     statx.stx_nlink = 1;
     statx.stx_mode = stat.st_mode as u16;
-    (statx.stx_uid, statx.stx_gid) = (stat.st_uid, stat.st_gid);
+    statx.stx_uid = stat.st_uid;
+    statx.stx_gid = stat.st_gid;
     statx.stx_size = status.length;
     statx.stx_blksize = BLOCK_BYTES;
     statx.stx_blocks = stat.st_blocks as u64;
 
     let to_timestamp = |time: Duration| {
         let mut timestamp = statx.stx_btime;
-        (timestamp.tv_sec, timestamp.tv_nsec) = (time.as_secs() as i64, time.subsec_nanos());
+        timestamp.tv_sec = time.as_secs() as i64;
+        timestamp.tv_nsec = time.subsec_nanos();
         timestamp
     };
     let [created_at, modified_at] =
