@@ -307,7 +307,7 @@ impl FileSystem {
     }
 
     pub(super) fn to_status(&self, metadata: &Metadata) -> Status {
-        lock(&self.attributes).to_status(metadata, self.device, self.now)
+        lock(&self.attributes).find_status(metadata, self.device, self.now)
     }
 
     pub(super) fn set_time(&self, metadata: &Metadata, time: Duration) {

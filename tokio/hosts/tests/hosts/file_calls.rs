@@ -141,15 +141,15 @@ fn compare(name: &str, code: impl Fn(&Path) -> Vec<String> + Copy + Send + Sync 
     let test = Test::new(name, move |sim| {
         let (folder, log) = shared.clone();
         let main = async move || {
-            *log.lock().unwrap() = code(&folder);
+            *log.lock().expect("no run has panicked") = code(&folder);
             Ok(())
         };
         sim.host("db", main).eventually(async |()| Ok(()));
     });
     assert_eq!(run_calmly(test), None);
-    assert_eq!(fs::read_dir(&folder).unwrap().count(), 0, "the host has left real files");
+    assert_eq!(fs::read_dir(&folder).expect("it exists").count(), 0, "the host has left real files");
 
-    let simulated = log.lock().unwrap();
+    let simulated = log.lock().expect("no run has panicked");
     let real = code(&folder);
     if let Some(index) = (0..real.len()).find(|index| simulated.get(*index) != Some(&real[*index])) {
         panic!(

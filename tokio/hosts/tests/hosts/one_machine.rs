@@ -43,7 +43,7 @@ fn add_cluster(
 }
 
 fn to_unknown(error: std::io::Error) -> Error {
-    Err::<(), _>(error).or_unknown().unwrap_err()
+    Err::<(), _>(error).or_unknown().expect_err("it is an error")
 }
 
 #[test]

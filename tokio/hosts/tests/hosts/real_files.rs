@@ -24,18 +24,19 @@ fn run(code: impl Fn() -> io::Result<()> + Clone + Send + Sync + 'static) -> Opt
 
 /// Returns all that a change below a folder would alter.
 fn describe_tree(path: &Path) -> Vec<String> {
-    let it = fs::symlink_metadata(path).unwrap();
+    let it = fs::symlink_metadata(path).expect("it was listed");
     let times = [it.mtime(), it.mtime_nsec(), it.ctime(), it.ctime_nsec()];
     let mut lines = vec![format!("{path:?} {:o} {times:?} {:?}", it.mode(), fs::read(path).ok())];
     if it.is_dir() {
-        lines.extend(fs::read_dir(path).unwrap().flat_map(|entry| describe_tree(&entry.unwrap().path())));
+        let entries = fs::read_dir(path).expect("it is a folder").flatten();
+        lines.extend(entries.flat_map(|entry| describe_tree(&entry.path())));
     }
     lines.sort();
     lines
 }
 
 fn to_c(path: &Path) -> CString {
-    CString::new(path.to_str().unwrap()).unwrap()
+    CString::new(path.as_os_str().as_encoded_bytes()).expect("a path has no zero")
 }
 
 type Change = fn(&Path) -> io::Result<()>;
@@ -51,15 +52,22 @@ const CHANGES: [Change; 12] = [
     |path| File::open(path)?.set_permissions(Permissions::from_mode(0o600)),
     |path| File::open(path)?.set_modified(UNIX_EPOCH),
     |path| std::os::unix::fs::chown(path, None, None),
-    // SAFETY: the arguments are strings of C.
-    |path| Ok(_ = unsafe { libc::fopen(to_c(path).as_ptr(), c"w".as_ptr()) }),
-    // SAFETY: the path is a string of C.
-    |path| Ok(_ = unsafe { libc::truncate(to_c(path).as_ptr(), 0) }),
+    |path| {
+        // SAFETY: the arguments are strings of C.
+        unsafe { libc::fopen(to_c(path).as_ptr(), c"w".as_ptr()) };
+        Ok(())
+    },
+    |path| {
+        // SAFETY: the path is a string of C.
+        unsafe { libc::truncate(to_c(path).as_ptr(), 0) };
+        Ok(())
+    },
     |path| {
         let folder = File::open(path.parent().expect("it has a name"))?;
         let name = to_c(path.file_name().expect("it has a name").as_ref());
         // SAFETY: the name is a string of C.
-        Ok(_ = unsafe { libc::openat(folder.as_raw_fd(), name.as_ptr(), libc::O_RDONLY | libc::O_TRUNC) })
+        unsafe { libc::openat(folder.as_raw_fd(), name.as_ptr(), libc::O_RDONLY | libc::O_TRUNC) };
+        Ok(())
     },
 ];
 

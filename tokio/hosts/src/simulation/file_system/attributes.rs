@@ -55,7 +55,7 @@ impl Attributes {
         self.by_inode.entry(find_inode(metadata)).or_insert(new)
     }
 
-    pub(super) fn to_status(&mut self, metadata: &Metadata, device: u64, now: Duration) -> Status {
+    pub(super) fn find_status(&mut self, metadata: &Metadata, device: u64, now: Duration) -> Status {
         Status {
             device,
             inode: find_inode(metadata),
