@@ -44,6 +44,7 @@ pub struct Plan {
     scenarios: Scenarios,
     mix: Mix,
     /// The runs that have measured the nodes, if the search must count them.
+    #[cfg_attr(not(feature = "proptest"), expect(dead_code, reason = "only property tests need it"))]
     pub(crate) counted_trials: Vec<(Scenario, Summary)>,
 }
 
@@ -98,6 +99,7 @@ impl Case {
 
 impl Strategy {
     /// Returns what a case of this strategy has added to its scenario, if it has drawn so many listed faults.
+    #[cfg_attr(not(feature = "proptest"), expect(dead_code, reason = "only property tests need it"))]
     pub(crate) fn to_addition(self, drawn_count: usize) -> Addition {
         if self == Strategy::Walks { Addition::Walk } else { Addition::Faults(drawn_count) }
     }

@@ -206,7 +206,9 @@ impl<'a> Merger<'a> {
             }
         }
 
-        actions.values_mut().for_each(|serials| serials.sort_unstable());
+        for serials in actions.values_mut() {
+            serials.sort_unstable();
+        }
         Merger { entries, until, acks, actions }
     }
 
