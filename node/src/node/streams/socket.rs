@@ -224,7 +224,10 @@ impl SocketCall<'_> {
 
         let mut length = bytes.len().min(flow_of(connection).room_bytes()).min(MAX_SEGMENT_BYTES);
         if length == 0 || socket.full_since.is_some() {
-            if let Some(disturbance) = disturbance.filter(|_| length > 0 && socket.writer.is_none()) {
+            if length > 0
+                && socket.writer.is_none()
+                && let Some(disturbance) = disturbance
+            {
                 disturbance.context.note(&TakenPath(SMALL_BUFFERS));
             }
             return wait(&mut socket.writer, waker);

@@ -35,7 +35,7 @@ pub(super) fn to_handler(
 ) -> impl FnOnce(Rc<Process>) {
     // A diagram also makes runs without the faults, in which the script may make fewer calls.
     let call = request.id.checked_sub(1).and_then(|index| state.calls.borrow().get(index as usize).cloned());
-    let guard = call.clone().filter(|_| request.step == CALL).map(|call| AbandonOnDrop(Some(call)));
+    let guard = (request.step == CALL && call.is_some()).then(|| AbandonOnDrop(call.clone()));
 
     move |process| {
         if let Some(guard) = guard {

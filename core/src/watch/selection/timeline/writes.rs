@@ -198,10 +198,12 @@ impl<'a> Merger<'a> {
 
             let is_of_kernel =
                 matches!(kind, Some(PacketType::Ack | PacketType::Keepalive | PacketType::Accept));
-            if let Some((node, serial)) = find_action(entries, entry).filter(|_| !is_of_kernel) {
+            if !is_of_kernel && let Some((node, serial)) = find_action(entries, entry) {
                 actions.entry(node).or_default().push(serial);
             }
-            if let Some(node) = entry.event.receiver().filter(|_| !entry.changes.is_empty()) {
+            if !entry.changes.is_empty()
+                && let Some(node) = entry.event.receiver()
+            {
                 actions.entry(node).or_default().push(entry.serial);
             }
         }
