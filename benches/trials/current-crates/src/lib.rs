@@ -1,0 +1,1 @@
+//! Small servers and brokers, for the clients that this package tests.
