@@ -7,7 +7,7 @@ use rumormill_node::time::Span;
 pub use crate::runtime::MAX_LAG;
 use crate::runtime::Turn;
 use crate::runtime::simulated::{self, Simulated};
-pub use crate::runtime::simulated::{ClosureOwner, SocketHooks};
+pub use crate::runtime::simulated::{ClosureOwner, SocketHooks, is_aborting};
 
 /// A simulated runtime whose tasks may use `tokio::net`.
 pub struct HostRuntime(Simulated);

@@ -29,6 +29,7 @@ mod threads;
 use budget::{MAX_LEFT, lower_budget, spend_budget};
 use closure_lag::ClosureLag;
 use order::Order;
+pub use panics::is_aborting;
 use panics::{AllowedPanics, PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
 use tasks::{Origin, Tasks};
 pub use threads::ClosureOwner;

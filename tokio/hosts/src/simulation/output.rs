@@ -6,6 +6,7 @@ use std::os::fd::RawFd;
 use rumormill_core::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
 use rumormill_node::NodeId;
 use rumormill_node::time::Time;
+use rumormill_tokio::internal::is_aborting;
 
 use super::current::is_in_host;
 
@@ -15,7 +16,9 @@ thread_local! {
 
 /// Returns whether a write to this descriptor must not reach the real one.
 pub(super) fn is_output(fd: RawFd) -> bool {
-    matches!(fd, libc::STDOUT_FILENO | libc::STDERR_FILENO) && (is_in_host() || IS_MUTED.get())
+    matches!(fd, libc::STDOUT_FILENO | libc::STDERR_FILENO)
+        && (is_in_host() || IS_MUTED.get())
+        && !is_aborting()
 }
 
 /// A guard during which the output of the thread is dropped, although it works for no host.

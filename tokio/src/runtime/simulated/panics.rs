@@ -3,6 +3,7 @@
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
+use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::pin::pin;
 use std::task::Poll;
@@ -15,6 +16,12 @@ use super::threads::{Failure, find_owner};
 const NO_MESSAGE: &str = "without a message";
 const SOCKETS: &str = "`tokio::net`, `tokio::process` and `tokio::signal` cannot be simulated. Use \
     `Host::listen` and `Host::connect` for TCP, and `Host::send` for UDP";
+
+/// The message of the panic after which Rust aborts, because a destructor has panicked twice.
+const LAST_PANIC: &str = "panic in a destructor during cleanup";
+const ABORT_REMEDY: &str = "note: a spawned task has panicked, so tokio drops the other tasks, and that aborts the \
+    program if they wake each other. To get a diagram, allow any other panic: `.allow_panics(&[\"none\"])` on \
+    hosts, or `ALLOWED_PANICS` in an async node";
 
 /// The beginnings of the messages of panics that a node handles.
 #[derive(Clone, Copy)]
@@ -66,6 +73,7 @@ pub(super) enum Phase {
     /// [`catch_panic`] has caught the panic of the task that is being polled.
     Panicked,
     Crashing,
+    Aborting,
 }
 
 thread_local! {
@@ -118,6 +126,11 @@ pub(super) async fn catch_panic(task: impl Future<Output = ()>) {
     .await;
 }
 
+/// Returns whether this thread is about to abort the process. What it prints then is meant for the user.
+pub fn is_aborting() -> bool {
+    PHASE.get() == Phase::Aborting
+}
+
 /// Replaces tokio's advice to enable I/O, which a user cannot follow. That panic has only its text.
 fn explain_panic(text: String) -> String {
     let needs_io = text.contains("IO is disabled") || text.contains("no signal driver");
@@ -152,8 +165,16 @@ fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
             note_task_panic(text);
             false
         }
-        Phase::InTask(_) | Phase::InScheduler => PANIC_TEXT.with_borrow(Option::is_some),
-        Phase::Panicked | Phase::Crashing => true,
+        Phase::InTask(_) | Phase::InScheduler => {
+            let is_shutting_down = PANIC_TEXT.with_borrow(Option::is_some);
+            if is_shutting_down && text == LAST_PANIC {
+                PHASE.set(Phase::Aborting);
+                // A test would lose what `eprintln!` has written.
+                _ = writeln!(std::io::stderr(), "{ABORT_REMEDY}");
+            }
+            is_shutting_down
+        }
+        Phase::Panicked | Phase::Crashing | Phase::Aborting => true,
     }
 }
 
