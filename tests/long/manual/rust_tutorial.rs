@@ -49,6 +49,7 @@ fn the_rust_tutorial_works() {
     for page in ["README.md", "docs/guides/your-own-node.md", "docs/guides/libraries.md"] {
         let dependencies = find_listing(page, "toml");
         session.write("Cargo.toml", &format!("[package]\nname = 'old'\nedition = '2024'\n{dependencies}"));
-        session.run_script("touch src/lib.rs; cargo tree | grep rumormill-core");
+        // A test gets property tests, but not the parser of the commands.
+        session.run_script("touch src/lib.rs; cargo tree > tree; grep proptest tree; ! grep clap tree");
     }
 }
