@@ -59,6 +59,10 @@ page NAME:
 packages:
     CARGO_INCREMENTAL=0 xtask/packages/build.py && xtask/packages/check.py
 
+# pack the crates for crates.io, and test each template with them; publishes nothing
+crates *OPTIONS:
+    xtask/packages/crates.py {{OPTIONS}}
+
 # the drawings and screenshots of README and docs (needs chromium)
 pictures:
     cargo test --profile long --test browser -- pictures

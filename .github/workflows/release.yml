@@ -1,4 +1,5 @@
 # A tag such as v1.2.3 makes a draft release with wheels and archives. A run started by hand only keeps them as artifacts.
+# The crates are packed and tested, but not published.
 name: Release
 
 on:
@@ -53,9 +54,19 @@ jobs:
           path: dist/
           if-no-files-found: error
 
+  crates:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      RUSTUP_TOOLCHAIN: stable
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install stable --profile minimal --no-self-update
+      - run: xtask/packages/crates.py
+
   release:
     if: github.event_name == 'push'
-    needs: [thorough, build]
+    needs: [thorough, build, crates]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
