@@ -1,1 +1,4 @@
 //! Small servers and brokers, for the clients that this package tests.
+
+pub mod mqtt;
+pub mod resp;
