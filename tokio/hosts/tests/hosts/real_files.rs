@@ -42,7 +42,7 @@ fn to_c(path: &Path) -> CString {
 type Change = fn(&Path) -> io::Result<()>;
 
 #[expect(unsafe_code, reason = "it calls the C library")]
-const CHANGES: [Change; 12] = [
+const CHANGES: [Change; 14] = [
     |path| fs::write(path, "new"),
     |path| File::options().append(true).open(path).map(drop),
     |path| fs::remove_file(path),
@@ -60,6 +60,16 @@ const CHANGES: [Change; 12] = [
     |path| {
         // SAFETY: the path is a string of C.
         unsafe { libc::truncate(to_c(path).as_ptr(), 0) };
+        Ok(())
+    },
+    |path| {
+        // SAFETY: the path is a string of C.
+        unsafe { libc::syscall(libc::SYS_unlink, to_c(path).as_ptr()) };
+        Ok(())
+    },
+    |path| {
+        // SAFETY: the path is a string of C.
+        unsafe { libc::syscall(libc::SYS_fchmodat, libc::AT_FDCWD, to_c(path).as_ptr(), 0o600) };
         Ok(())
     },
     |path| {

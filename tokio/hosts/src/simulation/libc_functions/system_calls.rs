@@ -8,6 +8,9 @@ use crate::simulation::current::is_in_host;
 use crate::simulation::file_system::is_file;
 use crate::simulation::refusal::Refusal;
 
+/// The system call `fchmodat` has one argument less than its function.
+const NO_FLAGS: c_long = 0;
+
 /// Makes a call with the result and the `errno` of syscall(2). Returns `None` if Linux must make it.
 ///
 /// # Safety
@@ -38,8 +41,9 @@ pub(in crate::simulation) unsafe fn route_system_call(
         libc::SYS_open => unsafe { libc::open(a as _, b as _, c) }.into(),
         // SAFETY: the caller promises that.
         libc::SYS_openat => unsafe { libc::openat(a as _, b as _, c as _, d) }.into(),
-        // Callers then use `openat`, as on an old kernel.
-        libc::SYS_openat2 => fail(libc::ENOSYS),
+        // Callers then use the older call, as on an old kernel.
+        libc::SYS_openat2 | libc::SYS_fchmodat2 => fail(libc::ENOSYS),
+        libc::SYS_creat => call!(creat(a, b)),
         libc::SYS_close => call!(close(a)),
         // SAFETY: the caller promises that.
         libc::SYS_fcntl => unsafe { libc::fcntl(a as _, b as _, c) }.into(),
@@ -57,6 +61,7 @@ pub(in crate::simulation) unsafe fn route_system_call(
         libc::SYS_pwritev2 => call!(pwritev2(a, b, c, d, f)),
         libc::SYS_lseek => call!(lseek(a, b, c)),
         libc::SYS_copy_file_range => call!(copy_file_range(a, b, c, d, e, f)),
+        libc::SYS_truncate => call!(truncate(a, b)),
         libc::SYS_ftruncate => call!(ftruncate(a, b)),
         libc::SYS_fallocate => call!(fallocate(a, b, c, d)),
         libc::SYS_fsync => call!(fsync(a)),
@@ -64,15 +69,29 @@ pub(in crate::simulation) unsafe fn route_system_call(
         libc::SYS_sync_file_range => call!(sync_file_range(a, b, c, d)),
         libc::SYS_syncfs => call!(syncfs(a)),
 
+        libc::SYS_mkdir => call!(mkdir(a, b)),
         libc::SYS_mkdirat => call!(mkdirat(a, b, c)),
+        libc::SYS_rmdir => call!(rmdir(a)),
+        libc::SYS_unlink => call!(unlink(a)),
         libc::SYS_unlinkat => call!(unlinkat(a, b, c)),
+        libc::SYS_rename => call!(rename(a, b)),
         libc::SYS_renameat => call!(renameat(a, b, c, d)),
         libc::SYS_renameat2 => call!(renameat2(a, b, c, d, e)),
+        libc::SYS_link => call!(link(a, b)),
         libc::SYS_linkat => call!(linkat(a, b, c, d, e)),
+        libc::SYS_symlink => call!(symlink(a, b)),
         libc::SYS_symlinkat => call!(symlinkat(a, b, c)),
         libc::SYS_getdents64 if is_file(a as _) => {
             refuse(Refusal::RareFileCall("`getdents64`")).map_or_else(fail, c_long::from)
         }
+
+        libc::SYS_chmod => call!(chmod(a, b)),
+        libc::SYS_fchmod => call!(fchmod(a, b)),
+        libc::SYS_fchmodat => call!(fchmodat(a, b, c, NO_FLAGS)),
+        libc::SYS_chown => call!(chown(a, b, c)),
+        libc::SYS_lchown => call!(lchown(a, b, c)),
+        libc::SYS_fchown => call!(fchown(a, b, c)),
+        libc::SYS_fchownat => call!(fchownat(a, b, c, d, e)),
 
         libc::SYS_fstat => call!(fstat(a, b)),
         libc::SYS_newfstatat => call!(fstatat(a, b, c, d)),
