@@ -199,6 +199,12 @@ pub(super) fn without_short_reads(scenario: &Scenario) -> Scenario {
     to_scenario(&json)
 }
 
+/// Returns whether a run comes from [`without_short_reads`].
+pub(super) fn has_whole_reads(scenario: &Scenario) -> bool {
+    let json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    json["protocol"][PROTOCOL]["has_whole_reads"] == true
+}
+
 /// Returns a run with random faults. That of costly hosts is short.
 pub(super) fn to_stormy(session: &Session, seed: u64) -> Scenario {
     let pace = match session.idle_cost() {

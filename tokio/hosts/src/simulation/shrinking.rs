@@ -4,11 +4,13 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{FailingRun, ShrunkRun};
 use rumormill_core::run::of;
 
 use super::machine::Machine;
-use super::scenarios::without_short_reads;
+use super::refusal::Hint;
+use super::scenarios::{has_whole_reads, without_short_reads};
 use super::session::Session;
 
 /// Maximum real time for which a failure is shrunk in one start of its test.
@@ -19,13 +21,22 @@ const WARNING_SHRINK_TIME: Duration = Duration::from_secs(3);
 /// Shrinks and saves a run, and returns its report. Returns `None` if it does not fail again.
 pub(super) fn report_failure(session: &Session, run: &FailingRun) -> Option<String> {
     let keep_going = limit_shrinking(session, SHRINK_TIME);
-    Some(simplify_reads(ShrunkRun::new(of::<Machine>(), run, &keep_going)?).report())
+    Some(report(session, ShrunkRun::new(of::<Machine>(), run, &keep_going)?))
 }
 
 /// Does the same for a saved failure whose shrinking was cut short. Returns `None` for any other.
 pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> Option<String> {
     let keep_going = limit_shrinking(session, SHRINK_TIME);
-    Some(simplify_reads(ShrunkRun::resume(of::<Machine>(), path, text, &keep_going)?).report())
+    Some(report(session, ShrunkRun::resume(of::<Machine>(), path, text, &keep_going)?))
+}
+
+fn report(session: &Session, run: ShrunkRun<'_>) -> String {
+    let run = simplify_reads(run);
+    // Shared state cannot explain a failure that needs a short read.
+    if !has_whole_reads(run.scenario()) {
+        lock(&session.hints).remove(&Hint::SharedState);
+    }
+    run.report()
 }
 
 /// Shrinks the run of a warning, and returns its problem and its diagram.

@@ -206,6 +206,7 @@ fn a_diagram_shows_the_short_read_that_is_the_cause() {
     let message =
         check(new_test("short-read", |sim| _ = add_store(sim, Bug::TakesOneReadForAReply)), 1).unwrap();
     assert_says(Some(find_row(&message, "reads only")), &["of 8 bytes from"]);
+    assert!(!message.contains("look for a static"), "{message}");
 }
 
 #[test]
