@@ -1,5 +1,5 @@
-//! cacache promises never to return corrupted data, and to be "immune to corruption, partial writes, process
-//! races". It does not promise that an entry survives a power loss. So a read may fail after a fault, but
+//! cacache promises never to return corrupted data, and to tolerate damaged files and writes that were cut
+//! short. It does not promise that an entry survives a power loss. So a read may fail after a fault, but
 //! what it returns was written under its key, and a write that has succeeded can be read back.
 
 use rumormill_hosts::{Budget, Fault, OrUnknown, Result, Step, Test};

@@ -1,6 +1,6 @@
 //! The managed pool of deadpool never has more objects than its `max_size`, and loses no capacity when
 //! creating or recycling fails, times out or is cancelled. `resize` changes that size while the pool is in
-//! use: it drops excess objects, or makes space for new ones.
+//! use, in either direction.
 
 use std::io;
 use std::sync::Arc;

@@ -1,5 +1,6 @@
 //! Cancels a call of amqprs' `open_channel`, and then opens another channel on the same connection.
-//! Exits with 1 if that fails, although the broker is healthy.
+//! Exits with 1 if that fails, although the broker is healthy. The crate's documentation says nothing about
+//! cancellation.
 
 use std::error::Error;
 use std::io;

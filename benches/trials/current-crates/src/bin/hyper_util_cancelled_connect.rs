@@ -1,5 +1,6 @@
 //! Begins two requests with hyper-util's client for HTTP/2, and cancels the first while it connects.
-//! Exits with 1 if the second fails, although the server is healthy.
+//! Exits with 1 if the second fails, although the server is healthy. The documentation of
+//! `retry_canceled_requests` describes only idle connections, so it does not clearly cover this case.
 
 use std::convert::Infallible;
 use std::error::Error;

@@ -3,6 +3,9 @@
 //! After a reconnection, `eventloop.rs:243` takes the queued messages although the window is full. Their
 //! packet ids collide with those in flight, and each overwrites the one before it at `state.rs:325`. The
 //! program exits with 1 if a message is lost.
+//!
+//! The documentation of `EventLoop::clean` recommends a queue of capacity 0. This program uses the capacity
+//! of the crate's examples.
 
 use std::error::Error;
 use std::process::ExitCode;
