@@ -2,6 +2,7 @@
 # Runs the tests that find the defects of docs/measurements/crates.md, and the programs that repeat them
 # without rumormill. Usage: repeat.sh [CRATE]
 set -euo pipefail
+shopt -s nullglob
 cd "$(dirname "$0")"
 prefix=${1:-}
 prefix=${prefix//-/_}
@@ -19,12 +20,6 @@ report() {
   printf '%-14s %s\n' "$outcome" "$1"
 }
 
-for path in src/bin/"$prefix"*.rs; do
-  program=$(basename "$path" .rs)
-  cargo build --quiet --profile crates --bin "$program"
-  report "$program" 1 cargo run --quiet --profile crates --bin "$program"
-done
-
 # Each test gets a process of its own, because an endless loop ends all tests of a process.
 for path in tests/"$prefix"*; do
   target=$(basename "$path" .rs)
@@ -32,5 +27,11 @@ for path in tests/"$prefix"*; do
   for name in $names; do
     report "$target.$name" 101 cargo test --quiet --profile crates --test "$target" -- --exact "$name"
   done
+done
+
+# Cargo has built the programs with the tests. `cargo run` would build their libraries again, with fewer features.
+for path in src/bin/"$prefix"*.rs; do
+  program=$(basename "$path" .rs)
+  report "$program" 1 "${CARGO_TARGET_DIR:-../target}/crates/$program"
 done
 echo "Their output is in $logs."

@@ -43,7 +43,11 @@ fn encode_frame(channel: u16, method: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let arguments = OpenConnectionArguments::new("127.0.0.1", listener.local_addr()?.port(), "app", "app");
     tokio::spawn(serve(listener));

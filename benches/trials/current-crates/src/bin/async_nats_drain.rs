@@ -34,7 +34,11 @@ async fn serve(listener: TcpListener) -> io::Result<()> {
 }
 
 #[tokio::main]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?.to_string();
     tokio::spawn(serve(listener));

@@ -14,7 +14,11 @@ fn find_only_file(folder: &Path) -> io::Result<PathBuf> {
     if path.is_dir() { find_only_file(&path) } else { Ok(path) }
 }
 
-fn main() -> Result<ExitCode, Box<dyn Error>> {
+fn main() -> ExitCode {
+    reproduce_defect().expect("the setup works")
+}
+
+fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let cache = env::temp_dir().join(format!("cacache-torn-index-{}", process::id()));
     cacache::write_sync(&cache, KEY, "old")?;
     cacache::write_sync(&cache, KEY, "interrupted")?;

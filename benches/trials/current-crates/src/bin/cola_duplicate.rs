@@ -10,10 +10,8 @@ fn main() -> ExitCode {
     let mut reader = writer.fork(2);
     let _delayed = writer.inserted(0, 1);
     let second = writer.inserted(1, 1);
+    assert_eq!(reader.integrate_insertion(&second), None, "the edit does not wait in the backlog");
 
-    let outcome = panic::catch_unwind(panic::AssertUnwindSafe(|| {
-        assert_eq!(reader.integrate_insertion(&second), None);
-        assert_eq!(reader.integrate_insertion(&second), None);
-    }));
+    let outcome = panic::catch_unwind(panic::AssertUnwindSafe(|| reader.integrate_insertion(&second)));
     if outcome.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -29,7 +29,8 @@ fn main() -> ExitCode {
     a.apply(remove_member);
     a.apply(remove_key);
 
-    let [at_a, at_c] = [a, c].map(|carts| carts.get(&KEY).val.map(|set| set.read().val));
+    let at_a = a.get(&KEY).val.map(|set| set.read().val);
+    let at_c = c.get(&KEY).val.map(|set| set.read().val);
     println!("a has {at_a:?}, and c has {at_c:?}");
     if at_a == at_c { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -25,7 +25,11 @@ impl managed::Manager for Manager {
 }
 
 #[tokio::main]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let pool: Pool<Manager> = Pool::builder(Manager).max_size(4).build()?;
     pool.resize(1);
 

@@ -47,7 +47,11 @@ async fn serve_until(stream: TcpStream, last: &str) -> io::Result<()> {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let config = Config::from_url(&format!("redis://{}", listener.local_addr()?))?;
     tokio::spawn(async move {

@@ -68,7 +68,11 @@ async fn recovers_after(gets: usize) -> Result<bool, Box<dyn Error>> {
 }
 
 #[tokio::main]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     assert!(recovers_after(0).await?, "the client does not detect any silent connection");
     Ok(if recovers_after(1).await? { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

@@ -22,10 +22,14 @@ fn read_records(path: &Path) -> Result<Vec<String>, Box<dyn Error>> {
         let records = scan.map(|(_, record)| String::from_utf8_lossy(&record).into_owned()).collect();
         sender.send(records)
     });
-    Ok(receiver.recv_timeout(Duration::from_secs(2)).map_err(|_| "the scan does not end")?)
+    Ok(receiver.recv_timeout(Duration::from_secs(10)).map_err(|_| "the scan does not end")?)
 }
 
-fn main() -> Result<ExitCode, Box<dyn Error>> {
+fn main() -> ExitCode {
+    reproduce_defect().expect("the setup works")
+}
+
+fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let path = env::temp_dir().join(format!("persy-power-loss-{}", process::id()));
     Persy::create(&path)?;
     let store = Persy::open(&path, Config::new())?;

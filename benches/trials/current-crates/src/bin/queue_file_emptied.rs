@@ -6,7 +6,11 @@ use std::{env, fs};
 
 use queue_file::QueueFile;
 
-fn main() -> Result<ExitCode, Box<dyn Error>> {
+fn main() -> ExitCode {
+    reproduce_defect().expect("the setup works")
+}
+
+fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let path = env::temp_dir().join(format!("queue-file-emptied-{}", process::id()));
     let mut queue = QueueFile::open(&path)?;
     queue.add(b"job")?;

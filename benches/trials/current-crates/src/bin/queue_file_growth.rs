@@ -10,10 +10,15 @@ use queue_file::QueueFile;
 
 const FAILPOINT: &str = "v2_after_relocation_cleanup_before_add";
 
-fn main() -> Result<ExitCode, Box<dyn Error>> {
+fn main() -> ExitCode {
+    reproduce_defect().expect("the setup works")
+}
+
+fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     if let Some(path) = env::args_os().nth(1) {
         let mut queue = QueueFile::open(Path::new(&path))?;
-        println!("the interrupted addition: {:?}", queue.add(&[4; 4000]));
+        let error = queue.add(&[4; 4000]).expect_err("the failpoint stops the addition");
+        assert!(error.to_string().contains(FAILPOINT), "the addition has failed elsewhere: {error}");
         process::exit(0);
     }
 
@@ -26,7 +31,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     queue.add(&[3; 3000])?;
     drop(queue);
 
-    Command::new(env::current_exe()?).arg(&path).env("QUEUE_FILE_FAILPOINT", FAILPOINT).status()?;
+    let status =
+        Command::new(env::current_exe()?).arg(&path).env("QUEUE_FILE_FAILPOINT", FAILPOINT).status()?;
+    assert!(status.success(), "the failpoint has not fired");
 
     let queue = QueueFile::open(&path)?;
     let elements: Vec<_> = queue.iter().collect();

@@ -17,7 +17,11 @@ fn limit_file_size(bytes: &str) -> Result<(), Box<dyn Error>> {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     // Without a handler, a write beyond the limit ends the process.
     let _handler = signal(SignalKind::from_raw(SIGXFSZ))?;
 
@@ -30,6 +34,7 @@ async fn main() -> Result<ExitCode, Box<dyn Error>> {
     let refused = queue.add(&[0; 1000]);
     limit_file_size("unlimited")?;
     println!("the addition to the full disk: {refused:?}");
+    assert!(refused.is_err(), "the limit has not stopped the addition");
 
     queue.add(b"second")?;
     drop(queue);

@@ -17,6 +17,7 @@ const MESSAGE_COUNT: u64 = 40;
 async fn main() -> ExitCode {
     let received = disconnect_twice().await.expect("the client and the broker can talk on loopback");
     println!("order on the third connection: {received:?}");
+    assert!(!received.is_empty(), "the client has retransmitted nothing");
     if received.is_sorted() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 

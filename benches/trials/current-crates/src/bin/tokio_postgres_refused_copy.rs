@@ -9,6 +9,7 @@ use bytes::Bytes;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_postgres::NoTls;
+use tokio_postgres::error::SqlState;
 
 /// Serves a connection on which each statement can be prepared, and none can be executed.
 async fn serve(listener: TcpListener) -> io::Result<()> {
@@ -44,7 +45,11 @@ fn encode(kind: u8, body: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::main]
-async fn main() -> Result<ExitCode, Box<dyn Error>> {
+async fn main() -> ExitCode {
+    reproduce_defect().await.expect("the setup works")
+}
+
+async fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let mock = format!("host=127.0.0.1 port={} user=app", listener.local_addr()?.port());
     tokio::spawn(serve(listener));
@@ -53,8 +58,9 @@ async fn main() -> Result<ExitCode, Box<dyn Error>> {
     let (client, connection) = tokio_postgres::connect(&config, NoTls).await?;
     tokio::spawn(connection);
 
-    let refusal = client.copy_in::<_, Bytes>("COPY missing FROM STDIN").await.err();
-    println!("the copy has failed with {:?}", refusal.as_ref().and_then(|error| error.code()));
+    let refusal =
+        client.copy_in::<_, Bytes>("COPY missing FROM STDIN").await.err().ok_or("the copy has begun")?;
+    assert_eq!(refusal.code(), Some(&SqlState::UNDEFINED_TABLE), "the copy has failed with {refusal:?}");
 
     let outcome = client.prepare("SELECT").await.map(drop);
     println!("the next request has returned {outcome:?}");
