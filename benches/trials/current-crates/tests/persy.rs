@@ -58,7 +58,7 @@ fn set(store: &Persy, key: u64, value: u64) -> Result {
 
 fn get(store: &Persy, key: u64) -> Result<Option<u64>> {
     let value = store.one::<u64, u64>("values", &key)?;
-    let records: Vec<_> = store.scan(&format!("k{key}"))?.map(|(_, record)| record).collect();
+    let records: Vec<_> = store.scan(format!("k{key}"))?.map(|(_, record)| record).collect();
     if records != Vec::from_iter(value.map(make_record)) {
         let beginnings: Vec<_> =
             records.iter().map(|r| r.first_chunk().copied().map(u64::from_be_bytes)).collect();
