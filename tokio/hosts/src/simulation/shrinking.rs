@@ -32,11 +32,14 @@ pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> O
 
 fn report(session: &Session, run: ShrunkRun<'_>) -> String {
     let run = simplify_reads(run);
-    // Shared state cannot explain a failure that needs a short read.
-    if !has_whole_reads(run.scenario()) {
+    let needs_short_read = !has_whole_reads(run.scenario());
+    let text = run.report();
+
+    // Shared state cannot explain such a failure. The runs for the report have added the hint again.
+    if needs_short_read {
         lock(&session.hints).remove(&Hint::SharedState);
     }
-    run.report()
+    text
 }
 
 /// Shrinks the run of a warning, and returns its problem and its diagram.
