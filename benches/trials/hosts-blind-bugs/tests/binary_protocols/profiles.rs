@@ -34,8 +34,9 @@ where
 
 async fn answer_at_store(mut stream: TcpStream, records: Table<Record>) -> io::Result<()> {
     loop {
-        let (operation, key, value) =
-            (stream.read_u8().await?, stream.read_u8().await?, stream.read_u64().await?);
+        let operation = stream.read_u8().await?;
+        let key = stream.read_u8().await?;
+        let value = stream.read_u64().await?;
         let mut record = records.lock().unwrap().get(&key).copied().unwrap_or_default();
         if operation == PUT {
             record = (record.0 + 1, value);
@@ -52,8 +53,9 @@ async fn answer_at_cache(
 ) -> io::Result<()> {
     let mut store = TcpStream::connect("store:7500").await?;
     loop {
-        let (operation, key, value) =
-            (stream.read_u8().await?, stream.read_u8().await?, stream.read_u64().await?);
+        let operation = stream.read_u8().await?;
+        let key = stream.read_u8().await?;
+        let value = stream.read_u64().await?;
         let cached = cache.lock().unwrap().get(&key).copied();
         let record = match cached {
             Some((record, time)) if operation == GET && time.elapsed() < TIME_TO_LIVE => record,
