@@ -179,6 +179,14 @@ fn what_the_disk_lacks_is_refused_by_name() {
     let lock_twice = || [File::create("a")?, File::create("a")?].iter().try_for_each(File::lock);
     assert_says(run(lock_twice).as_deref(), &["waits for a lock"]);
 
+    let path = to_c(&create_real_folder("special").join("pipe"));
+    let create_pipe = move || {
+        // SAFETY: the path is a string of C.
+        unsafe { libc::mknod(path.as_ptr(), libc::S_IFIFO | 0o600, 0) };
+        Ok(())
+    };
+    assert_says(run(create_pipe).as_deref(), &["`mknod`"]);
+
     let map = || {
         let file = File::create("a")?;
         // SAFETY: the kernel chooses the address, and nothing uses the map.

@@ -60,6 +60,10 @@ functions! {
         if is_in_host() => refuse(RareFileCall("a named pipe (`mkfifo`)"));
     fn mkfifoat(folder: c_int, path: Path, mode: mode_t) -> c_int,
         if is_in_host() => refuse(RareFileCall("a named pipe (`mkfifoat`)"));
+    fn mknod(path: Path, mode: mode_t, device: libc::dev_t) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a special file (`mknod`)"));
+    fn mknodat(folder: c_int, path: Path, mode: mode_t, device: libc::dev_t) -> c_int,
+        if is_in_host() => refuse(RareFileCall("a special file (`mknodat`)"));
     fn [setxattr, lsetxattr](path: Path, name: Path, value: Opaque, length: usize, flags: c_int) -> c_int,
         if is_in_host() => refuse(RareFileCall("extended attributes (`setxattr`)"));
     fn fsetxattr(fd: c_int, name: Path, value: Opaque, length: usize, flags: c_int) -> c_int,
