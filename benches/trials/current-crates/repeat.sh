@@ -6,6 +6,11 @@ shopt -s nullglob
 cd "$(dirname "$0")"
 prefix=${1:-}
 prefix=${prefix//-/_}
+tests=(tests/"$prefix"*)
+if [ ${#tests[@]} = 0 ]; then
+  echo "No crate begins with $1. $PWD/tests has a file for each." >&2
+  exit 64
+fi
 logs=$(mktemp -d)
 
 # report NAME FAILURE_CODE COMMAND...: says whether the command has ended with the code of a defect.
@@ -21,7 +26,7 @@ report() {
 }
 
 # Each test gets a process of its own, because an endless loop ends all tests of a process.
-for path in tests/"$prefix"*; do
+for path in "${tests[@]}"; do
   target=$(basename "$path" .rs)
   names=$(cargo test --quiet --profile crates --test "$target" -- --list defect_ | sed -n 's/: test$//p')
   for name in $names; do
