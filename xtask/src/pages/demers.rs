@@ -160,9 +160,10 @@ maintenance\", 1987. As in the paper, there are {SITES} sites, and each has one 
          rounding. The unit is the standard error of a mean of 100 trials, as the
   paper does not say how many trials it made. Up to 3 counts as agreement.
 
-In the tables with a counter, a site stops spreading the rumour after k unnecessary pushes. We match the \
-paper only if these pushes must come in a row, and if a push is unnecessary when its recipient knew the \
-rumour at the start of the cycle. For pull, all requests of one cycle count together.
+In the tables with a counter, a site stops spreading the rumour after k unnecessary pushes. Our figures \
+match the paper only with two assumptions: the k pushes must be consecutive, and a push is unnecessary if \
+its recipient knew the rumour at the start of the cycle. For pull, all requests of one cycle count \
+together.
 
 The paper also gives the mean cycle in which a site hears the rumour. For push, we could not reproduce \
 that column from the paper's text, so it is **not met**, and is left out below. We have not simulated \

@@ -341,13 +341,15 @@ fn format_latencies(millis: &[f64]) -> String {
 pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = format!(
         "## Compared with Maelstrom\n\n\
-         25 nodes, 100 requests a second for 20 s. Each of our figures is the mean of {SEEDS} seeds. Nothing was fitted.\n\
+         Clients send 100 requests a second to 25 nodes for 20 s. Each of our figures is the mean of \
+         {SEEDS} seeds. Nothing was fitted.\n\
          A latency is the time until every read shows a value. The tables give its median (0.5), two \
          high quantiles, and its maximum (1). The column \"goals\" says how far our messages, quantiles \
          and maximum may be from Maelstrom's. A row such as \"line, 10\" names the topology and the \
          latency of a message in milliseconds.\n\n\
          ### A blind flood: Maelstrom's tutorial (2021)\n\n\
-         A node sends each new value to all its neighbours except the one that it came from. Clients are chosen at random, as\n\
+         A node sends each new value to all its neighbours except the one that it came from. The client for \
+         each request is chosen at random, as\n\
          Maelstrom did then.\n\n"
     );
 

@@ -170,7 +170,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
     _ = writeln!(
         page,
         "## Compared with real processes\n\n\
-         25 nodes, 100 requests a second for 20 s, a constant latency of 100 ms, and 5 s to settle. \"Cut in two\": from 3 s to 7 s n0 to\n\
+         Clients send 100 requests a second to 25 nodes for 20 s, and wait 5 s before the final reads. Each \
+         message takes 100 ms. \"Cut in two\" means that from 3 s to 7 s, the nodes n0 to\n\
          n11 cannot reach the other nodes. Latencies are in milliseconds.\n\n\
          | column | |\n|---|---|\n\
          | simulated | the mean of {SEEDS} seeds, with the minimum and the maximum in brackets |\n\
@@ -228,7 +229,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
 
     _ = writeln!(
         page,
-        "\nReal messages take a few tenths of a millisecond more, for two pipes, two threads and JSON. So a value that passes seven or eight\n\
+        "\nReal messages take a few tenths of a millisecond longer, because they pass through two pipes and \
+         two threads as JSON. So a value that passes seven or eight\n\
          nodes arrives 2 to 4 ms later, and later still on a busy machine."
     );
 

@@ -13,8 +13,6 @@ const INTRODUCTION: &str = "\
 The figures under \"here\" are simulated with [`gossipsub`](../guides/gossipsub.md): the mean over the seeds, with the standard
 deviation between them. Each seed has its own graph. The tolerances were set before the measurement. A *copy* is a message
 that carries a value. `xtask/src/pages/gossipsub/experiments.rs` has the scenarios.
-
-Each comparison shows the points that are not met, too, and names the points of its source that it does not compare.
 ";
 
 pub(super) fn generate(scale: Scale) -> Generated {
@@ -23,11 +21,11 @@ pub(super) fn generate(scale: Scale) -> Generated {
         &mut page,
         "The simulator of its author",
         "The source is the README and the code of github.com/vyzo/gerbil-simsub. It has 100 nodes that \
-         each dial 20 others, with `d_low` 4, and sends ten values, one each second. It prints one run \
-         for version 1.0 of the protocol, which has `gossip_factor` 0, and one for version 1.1, which \
-         has 0.25 and `flood_publish`.\n\n\
-         Each pair of nodes has its own latency, from 10 to 150 ms. The source adds up to 10 % to each \
-         message, and we add up to 8 ms. In both simulators, every node gets every value. We do not \
+         each dial 20 others, with `d_low` 4, and sends ten values, one each second. It reports one run of \
+         protocol version 1.0, with `gossip_factor` 0, and one of version 1.1, with `gossip_factor` 0.25 \
+         and `flood_publish`.\n\n\
+         Each pair of nodes has its own latency, from 10 to 150 ms. The source adds a jitter of up to 10 %, \
+         and we add up to 8 ms. In both simulators, every node gets every value. We do not \
          compare the 72 connections that version 1.1 opens during its run, because our nodes open none.",
         &simsub(scale.seeds(20)),
     );
@@ -41,8 +39,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
          The nodes have `d_low` 4, `flood_publish`, `gossip_factor` 0.05 and 12 ms of `validation`, and \
          send no IDONTWANT. Waku's publishers need 150 ms before they send, so we add that to our times.\n\n\
          For 100 kB and 500 kB, we leave out the source's first value, which TCP's slow start has \
-         delayed. Without its second value, too, its last deliveries would be 1,095 and 2,726 ms. We do \
-         not compare the quartiles, which the source only draws.",
+         delayed. If we left out the second value, too, the published last deliveries would be 1,095 and \
+         2,726 ms. We do not compare the quartiles, which the source only plots.",
         &WAKU_SIZES.into_iter().flat_map(|size| waku(size, scale.seeds(5), scale)).collect::<Vec<_>>(),
     );
 
@@ -72,12 +70,12 @@ pub(super) fn generate(scale: Scale) -> Generated {
         "The source is phase 2 of github.com/whiteblock/gossipsub-testing, series 2b to 2d and 5a to 5c. \
          It has 95 nodes in a Barabási-Albert graph, and 200 values a second. We use a random graph in \
          which each node dials as many others, and send 95 values, one each second.\n\n\
-         Our delays do not match the published ones. But the published mean of 620 ms is less than two \
-         hops at the source's latency of 400 ms, which thus cannot have applied in full. The slowest \
+         Our delays do not match the published ones. But the source's stated latency of 400 ms cannot have \
+         applied in full, because its mean delay of 620 ms is less than two such hops. The slowest \
          delivery is published only for the whole study, so it may be from another series.\n\n\
-         We do not compare what the source's computing time and overflowing queues have caused. We also \
-         leave out its series with lost packets or limited bandwidth, which it only draws, and phase 1, \
-         whose test program lost values.",
+         We leave out the results that the source's computing time and overflowing queues have caused. We \
+         also leave out its series with lost packets or limited bandwidth, which it only plots, and its \
+         phase 1, whose test program lost values.",
         &whiteblock(scale.seeds(10)),
     );
 

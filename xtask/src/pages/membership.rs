@@ -83,9 +83,10 @@ fn wrong_probes(scale: Scale, page: &mut String) {
 fn joins_under_loss(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### SWIM: what suspicion and gossip are for\n\n\
-         17 nodes join one after another in 175 s, while 10 % of the messages are lost. In the paper, a \
-         member that is removed by mistake stays out, so it counts the members that are left after one \
-         run. Our members join again, so we count the mistaken removals instead, over 50 seeds.\n\n\
+         17 nodes join one after another in 175 s, while 10 % of the messages are lost. Lost messages make \
+         nodes remove live members by mistake. In the paper such members stay out, so its authors count how \
+         many members are left at the end. Our members rejoin, so we count the mistaken removals instead, \
+         as a mean over 50 seeds. So compare only the trends of the two columns.\n\n\
          | | members in the end: paper | removals of live members per run: here |\n|---|---|---|\n",
     );
 
@@ -117,8 +118,8 @@ fn lifeguard(scale: Scale, page: &mut String) {
         "\n### Lifeguard: slow members\n\n\
          Of 100 nodes, some are so slow that they handle only two inputs a second, for two minutes. A \
          period lasts 1 s, and the timeout is 500 ms. The table says how often one healthy node has \
-         removed another, as a mean over 10 seeds. The paper reports that Lifeguard makes this 50 to 100 \
-         times rarer.\n\n\
+         removed another, as a mean over 10 seeds. The paper reports that Lifeguard, an extension of SWIM, \
+         makes such mistakes 50 to 100 times rarer.\n\n\
          | slow nodes | SWIM | with Lifeguard | |\n|---|---|---|---|\n",
     );
 
@@ -178,7 +179,7 @@ fn phi(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nOur nodes make fewer mistakes than the paper predicts, so its shares are **not met**. The \
+        "\nOur nodes make fewer mistakes than the paper predicts, so its error rates are **not met**. The \
          paper assumes that a node computes φ all the time. Ours computes it once a second, and by then \
          most late heartbeats have arrived.\n\n\
          With φ = 1, a failure is noticed later than with φ = 2. That is because mistaken removals are \
@@ -194,8 +195,9 @@ fn spread(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### How long a join takes to reach all nodes\n\n\
          Each node sends heartbeats to 3 random peers every 300 ms, with 1 % loss and a mean latency of \
-         2 ms. We measure, over 100 seeds, when the last node learns of the join. ScaleCube measures \
-         when the gossip about it has ended, which is later, so its figures are **not met**.\n\n\
+         2 ms. We measure, over 100 seeds, how long it takes until all nodes know of a new member. \
+         ScaleCube measures until the gossip about that member has ended, which is later, so its figures \
+         are **not met**.\n\n\
          | nodes | ScaleCube | mean | slowest |\n|---|---|---|---|\n",
     );
     for (nodes, published) in [(5, "2.2 s"), (50, "-"), (200, "3.7 s")] {

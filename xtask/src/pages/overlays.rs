@@ -91,9 +91,11 @@ fn mass_failures(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nThe paper sends values at once, and its nodes notice each failure at once, by a broken TCP connection. Here a neighbour counts as failed after three \
-         silent seconds, and a replacement if it has not answered within a second. Until the overlay is repaired, fewer nodes are reached than in the paper. A node \
-         whose neighbours and replacements have all failed joins again through random nodes, which the paper leaves open.\n",
+        "\nThe paper sends values at once, and its nodes notice each failure at once, by a broken TCP \
+         connection. Our nodes wait three seconds for a silent neighbour, and one second for each \
+         replacement that they try. So values reach fewer nodes than in the paper until the overlay is \
+         repaired. A node whose neighbours and replacements have all failed joins again through random \
+         nodes; the paper does not cover that case.\n",
     );
 }
 
