@@ -15,8 +15,8 @@
 //!
 //! # A property test
 //!
-//! This node replicates a set, but sends each element only once. The test, which needs the feature
-//! `proptest`, runs five such nodes with random requests and partitions:
+//! This node replicates a set, but sends each element only once. The test runs five such nodes with random
+//! requests and partitions:
 //!
 //! ```no_run
 //! use rumormill::prelude::*;
@@ -121,7 +121,7 @@
 //! | write a workload and its judge | [`Workload`](workload::Workload) |
 //! | watch every event of a run | [`Observer`](sim::Observer) |
 //! | reduce a failing scenario | [`shrink`] |
-//! | test random storms, and shrink one that fails | `strategy` (feature `proptest`) |
+//! | test random storms, and shrink one that fails | `strategy` (feature `proptest`, on by default) |
 //! | check that a node tolerates every combination of two faults | [`explore`]; `docs/guides/explore.md` |
 //! | use your node with every command of the program | `cli::main` (feature `cli`, on by default) |
 //! | build only the commands for nodes in Rust | the feature `commands` in place of `cli` |

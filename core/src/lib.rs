@@ -6,7 +6,7 @@
 //!
 //! ```toml
 //! [dev-dependencies]
-//! rumormill = { package = "rumormill-core", path = "../rumormill/core", features = ["proptest"] }
+//! rumormill = { package = "rumormill-core", path = "../rumormill/core" }
 //! ```
 //!
 //! The promise of `rumormill` for later versions covers only the paths that it also has. Other items are
@@ -14,8 +14,8 @@
 //!
 //! # A property test
 //!
-//! This node replicates a set, but sends each element only once. The test, which needs the feature
-//! `proptest`, runs five such nodes with random requests and partitions:
+//! This node replicates a set, but sends each element only once. The test runs five such nodes with random
+//! requests and partitions:
 //!
 //! ```no_run
 //! # use rumormill_core as rumormill;
@@ -89,7 +89,7 @@
 //! | test a single node | [`solo`] |
 //! | control a cluster in a test, step by step | [`cluster`] |
 //! | run scenarios in your tests | [`run::assert_seeds_pass`], [`scenario`] |
-//! | test random storms, and shrink one that fails | `strategy` (feature `proptest`) |
+//! | test random storms, and shrink one that fails | `strategy` |
 //! | check that a node tolerates every combination of two faults | [`explore`] |
 //! | test a library that you use | [`library`] |
 
