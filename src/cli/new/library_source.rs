@@ -20,7 +20,7 @@ pub(super) enum LibrarySource {
     },
     Checkout(PathBuf),
     Registry,
-    /// The program was built on another machine, or its checkout is gone.
+    /// The program was built on another machine or from vendored packages, or its checkout is gone.
     Unknown,
 }
 
@@ -43,7 +43,7 @@ impl LibrarySource {
             git_source(folder).unwrap_or(LibrarySource::Unknown)
         } else if cache.ends_with("registry/src") {
             LibrarySource::Registry
-        } else if folder.join("Cargo.toml").exists() {
+        } else if folder.join("node/Cargo.toml").exists() {
             LibrarySource::Checkout(folder.to_owned())
         } else {
             LibrarySource::Unknown
@@ -129,6 +129,13 @@ mod tests {
             assert_eq!(source.to_dependency_keys("/node"), r#"git = "https://host/mill", rev = "4f5e""#);
             assert_eq!(source.advice(Path::new("my-node")), None);
         }
+    }
+
+    #[test]
+    fn a_vendored_package_is_no_checkout() {
+        let package = tempfile::tempdir().unwrap();
+        std::fs::write(package.path().join("Cargo.toml"), "").unwrap();
+        assert_eq!(LibrarySource::of_folder(package.path()), LibrarySource::Unknown);
     }
 
     #[test]
