@@ -9,7 +9,7 @@ use rumormill::prelude::*;
 use rumormill::strategy::{Budget, storms};
 use rumormill::workload::echo::{Echo, Request, Response};
 use serde_json::json;
-use support::run_text;
+use support::{CommandOutput, assert_says, fixed_command, run_text};
 
 const TICK_INTERVAL: Span = Span::from_millis(10);
 
@@ -77,6 +77,14 @@ fn a_run_is_abandoned_between_two_events() {
 /// The first run that measures this node has over a thousand slow ticks. A busy machine makes fewer.
 #[test]
 fn a_budget_of_seconds_ends_a_run_that_takes_longer() {
+    // With some seeds the first case has no verdict, so a large run replaces it, and that one must end.
+    if std::env::var_os("IS_CHILD_TEST").is_none() {
+        let mut command = fixed_command(std::env::current_exe().unwrap());
+        command.envs([("IS_CHILD_TEST", "1"), ("PROPTEST_RNG_SEED", "1")]);
+        command.args(["--exact", "budgets::a_budget_of_seconds_ends_a_run_that_takes_longer"]);
+        return assert_says(&CommandOutput::new(command.output().unwrap()), 0, &["1 passed"]);
+    }
+
     let scenario = r#"{ "name": "slow", "nodes": 1, "protocol": { "ticker": {} }, "workload": { "echo": {} },
         "nemesis": { "kinds": ["pause"] } }"#;
     storms::<Ticker<false>>(scenario).assert_pass_within(Budget::Seconds(1));

@@ -8,6 +8,7 @@ use rumormill::run::{explicit, of, read};
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
+use support::choose_size;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Edit {
@@ -57,7 +58,7 @@ fn count_values(load_ranges: &Json) -> [usize; 5] {
     let plan = Plan::new(of::<Counter>(), &given, find_open_settings(&text, &given));
 
     let mut updates = Vec::new();
-    for seed in 0..40 {
+    for seed in 0..choose_size(8, 40, 400) {
         let scenario = explicit(of::<Counter>(), &plan.draw(seed).scenario);
         for operation in scenario.operations.unwrap() {
             let request: Json = serde_json::from_str(&operation.request.0).unwrap();
