@@ -22,7 +22,7 @@ jobs:
           - thorough -- --partition count:4/6
           - thorough -- --partition count:5/6
           - thorough -- --partition count:6/6
-          - browser bare confined
+          - browser bare confined tokio
     runs-on: ubuntu-latest
     timeout-minutes: 240
     container:
