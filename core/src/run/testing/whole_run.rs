@@ -51,16 +51,16 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     let mut observers = MultiObserver(vec![&mut text_observer, &mut trace_observer, &mut capture]);
     let summary = protocol.run(scenario, None, Some(&mut observers));
 
-    // The last line of a trace has the verdict, even if events before it are missing.
+    // The last line of each file has the verdict, even if events before it are missing.
+    let mut text = text.take();
+    text.end_with(format!("\n{}\n", describe_verdict(scenario, &summary)).as_bytes());
     let mut trace = trace.take();
     tracer.result(summary.ended, &to_result(scenario, &summary));
-    let result = tracer.finish().map(|lines| lines.0.take()).unwrap_or_default();
-    trace.cut_to(MAX_FILE_BYTES.saturating_sub(result.len()));
-    trace.bytes.extend(result);
+    trace.end_with(&tracer.finish().map(|lines| lines.0.take()).unwrap_or_default());
 
     let hash = hash_of(&(scenario.to_concise_json(), summary.fingerprint(scenario))) as u32;
     let path = to_run_path(&scenario.name, &format!("{hash:08x}"));
-    let mut rows = text.take().write("events", "", &path.with_extension("txt"));
+    let mut rows = text.write("events", "", &path.with_extension("txt"));
     rows += &trace.write("trace", "rumormill view ", &path.with_extension("jsonl"));
     if let Some(CaptureFile { bytes, is_cut }) = capture.finish() {
         rows += &RunFile { bytes, is_cut }.write("pcap", "wireshark ", &path.with_extension("pcapng"));
@@ -127,6 +127,12 @@ impl RunFile {
             self.bytes.truncate(last_break.map_or(0, |position| position + 1));
             self.is_cut = true;
         }
+    }
+
+    /// Appends these bytes, and makes room for them if the file is full.
+    fn end_with(&mut self, ending: &[u8]) {
+        self.cut_to(MAX_FILE_BYTES.saturating_sub(ending.len()));
+        self.bytes.extend(ending);
     }
 
     /// Writes the file, and returns its row. `command` opens it.

@@ -329,6 +329,7 @@ impl<'a> Events<'a> {
     /// Returns whether a message was in flight when the run ended, and had no reason to have arrived by then.
     pub(super) fn is_not_yet_due(&self, position: Position) -> bool {
         self.entries[position].event.is_in_flight()
+            && !self.entries[position].is_last_write
             && !self.is_late(position)
             && !self.overtaken.contains(&position)
     }

@@ -140,6 +140,8 @@ pub struct Entry {
     pub(super) changes: Box<[Change]>,
     /// Whether it lists what files have lost, and not what a durable state has.
     pub(super) lists_lost_files: bool,
+    /// Whether it is a write at the instant of the failure, which is placed where it was sent.
+    pub(super) is_last_write: bool,
     is_pinned: bool,
 }
 
@@ -155,6 +157,7 @@ impl Entry {
             send_number: None,
             changes: Box::default(),
             lists_lost_files: false,
+            is_last_write: false,
             is_pinned: false,
         }
     }

@@ -93,6 +93,7 @@ pub(super) struct Socket {
     full_since: Option<u32>,
     read_bytes: u64,
     has_noted_end: bool,
+    has_noted_failed_write: bool,
     reader: Option<Waker>,
     writer: Option<Waker>,
 }
@@ -118,6 +119,7 @@ impl Socket {
             full_since: None,
             read_bytes: 0,
             has_noted_end: false,
+            has_noted_failed_write: false,
             reader: None,
             writer: None,
         }
@@ -212,8 +214,12 @@ impl SocketCall<'_> {
         Poll::Ready(Ok(length))
     }
 
-    pub fn poll_write(self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    pub fn poll_write(mut self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
         ready!(wait_for_calls(waker));
+        if self.connection.is_none() {
+            self.note_failed_write();
+        }
+
         let SocketCall { socket, mut connection, disturbance, .. } = self;
         let Some(connection) = connection.take_if(|connection| !pipe_of(connection).is_shut_down) else {
             return Poll::Ready(Err(socket.to_error(socket.error.unwrap_or(ErrorKind::BrokenPipe))));
@@ -289,6 +295,16 @@ impl SocketCall<'_> {
         match &mut self.connection {
             Some(connection) => pipe_of(connection),
             None => &mut self.socket.rest,
+        }
+    }
+
+    /// Tells reports of the first write that fails. It sends no segment, and programs often drop its error.
+    pub fn note_failed_write(&mut self) {
+        if let Some(Disturbance { context, .. }) = &self.disturbance
+            && context.has_notes()
+            && !std::mem::replace(&mut self.socket.has_noted_failed_write, true)
+        {
+            context.note(&format_args!("fails to write to {}: the connection has ended", self.socket.peer));
         }
     }
 

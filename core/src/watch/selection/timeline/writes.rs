@@ -13,7 +13,7 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::wire::JsonBody;
-use crate::sim::Envelope;
+use crate::sim::{Cause, Envelope};
 use crate::watch::capture::bodies::read_packet;
 
 /// Minimum length of a write that may have to wait for acknowledgements halfway, in bytes.
@@ -75,13 +75,21 @@ impl Timeline {
                 placed.push(Placed { index, entry: entry.clone(), progress: None });
             }
         }
+
+        // These share their places with their inputs, so they are added after those.
+        let mut last_writes = Vec::new();
         for stream in list_streams(&self.entries, &packets) {
             for write in merger.list_writes(&stream) {
+                if let Some(last) = merger.place_at_departure(&write) {
+                    last_writes.push(last);
+                    continue;
+                }
                 placed.extend(merger.place_drops(&write));
                 placed.extend(merger.place_arrivals(&write));
             }
         }
 
+        placed.extend(last_writes);
         placed.sort_by_key(|placed| placed.index);
         Some(self.with_entries(placed))
     }
@@ -289,6 +297,33 @@ impl<'a> Merger<'a> {
             }
         }
         placed
+    }
+
+    /// Returns the entry of a write that is made at the instant of the failure, and so arrives too late for a
+    /// diagram. It follows the input of its handler, because it says what the program was doing.
+    fn place_at_departure(&self, write: &[&Part]) -> Option<Placed> {
+        let first = &self.entries[write[0].original];
+        let Event::Message(envelope, _) = first.event else { return None };
+        if envelope.sent != self.until || write[0].packet.kind != PacketType::Data {
+            return None;
+        }
+        if write.iter().any(|part| self.entries[part.original].at <= self.until) {
+            return None;
+        }
+
+        let is_input = |entry: &Entry| Some(entry.serial) == first.cause && entry.at == self.until;
+        let index = self.entries.iter().rposition(is_input)?;
+        let event = Event::Message(envelope, Fate::Dropped(Cause::UnderWay));
+        let body = self.to_body(write);
+        let entry = Entry {
+            at: self.until,
+            event,
+            body,
+            changes: Box::default(),
+            is_last_write: true,
+            ..first.clone()
+        };
+        Some(Placed { index, entry, progress: None })
     }
 
     /// Returns whether the receiver acts between two arrivals, or the second one does not come in time.

@@ -40,6 +40,8 @@ const MAX_DEPTH: usize = 8;
 /// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes.
 /// Each word lowers the limit.
 const MAX_HEX_BYTES: usize = 24;
+/// Number of bytes that are shown of a longer write to a stream, if it has no word.
+const FIRST_HEX_BYTES: usize = 16;
 /// Random bytes rarely have this many letters of the same case in a row.
 const MIN_WORD_BYTES: usize = 5;
 
@@ -277,7 +279,11 @@ impl Labeller<'_> {
         match packet.get("content") {
             Some(content) => (self.label_decoded(name, &data, content.get()), Content::Readable),
             None => match label_binary(name, &data) {
-                (label, Content::Opaque) if StreamPorts::parse(packet).is_some() => {
+                (mut label, Content::Opaque) if StreamPorts::parse(packet).is_some() => {
+                    // Most binary protocols begin a message with its type and its length.
+                    if data.len() > MAX_HEX_BYTES {
+                        label.fields.push(to_hex(&data[..FIRST_HEX_BYTES]) + "..");
+                    }
                     (label, Content::StreamBytes)
                 }
                 labelled => labelled,
@@ -436,11 +442,15 @@ fn label_binary(name: String, data: &[u8]) -> (Label, Content) {
     // Each string lowers the number of bytes that count as few.
     let max_hex_bytes = MAX_HEX_BYTES / (1 + strings.len());
     if (1..=max_hex_bytes).contains(&tail.len()) {
-        fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
+        fields.push(to_hex(tail));
     }
 
     let content = if strings.is_empty() { Content::Opaque } else { Content::Words };
     (Label { head: name, fields }, content)
+}
+
+fn to_hex(bytes: &[u8]) -> String {
+    bytes.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}"))
 }
 
 /// Returns whether a field says more than the arrow of its message does.

@@ -259,7 +259,11 @@ impl Kernel {
     }
 
     pub(super) fn send_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
+        let id = self.connection_of(key).id;
         let readiness = self.watch_tcp(key);
+        if readiness.error.is_some() {
+            self.stack.lock().call(id).note_failed_write();
+        }
         if readiness.error.is_some() || readiness.is_shut_down {
             return Err(self.take_error(key).unwrap_or(EPIPE));
         }
@@ -267,7 +271,6 @@ impl Kernel {
             return Err(EAGAIN);
         }
 
-        let id = self.connection_of(key).id;
         let mut sent_bytes = 0;
         for chunk in data.chunks(MAX_SEGMENT_BYTES) {
             let result = self.stack.lock().call(id).poll_write(&self.sockets[&key].watch.waker, chunk);
