@@ -3,6 +3,10 @@
 use std::fmt::{self, Debug, Display};
 use std::panic::Location;
 
+mod details;
+
+pub(crate) use details::Details;
+
 /// The result of a `main`, a step or a check.
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 
@@ -13,14 +17,23 @@ pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 #[non_exhaustive]
 pub struct Error {
     pub(crate) text: String,
+    pub(crate) details: Details,
     pub(crate) place: &'static Location<'static>,
     pub(crate) is_unknown: bool,
+}
+
+impl Error {
+    /// Returns an error that has only a text, and fails the test.
+    pub(crate) fn from_text(text: String, place: &'static Location<'static>) -> Error {
+        Error { text, details: Details::None, place, is_unknown: false }
+    }
 }
 
 impl<E: Display + Debug> From<E> for Error {
     #[track_caller]
     fn from(error: E) -> Error {
-        Error { text: format!("{error:#}"), place: Location::caller(), is_unknown: false }
+        let text = format!("{error:#}");
+        Error { details: Details::find(&error, &text), text, place: Location::caller(), is_unknown: false }
     }
 }
 

@@ -288,7 +288,7 @@ impl Script {
                 (CallEnd::Returned, Some(error)) => Err(error),
                 (CallEnd::HostIsDown, _) => {
                     let text = format!("{name} was down before the call had returned");
-                    Err(Error { text, place, is_unknown: true })
+                    Err(Error { is_unknown: true, ..Error::from_text(text, place) })
                 }
             }
         }

@@ -46,3 +46,5 @@ mod unknowns;
 mod variables;
 mod variant;
 mod workload;
+
+pub(crate) use current::OutsideHost;

@@ -25,6 +25,7 @@ mod exits;
 mod input;
 pub(crate) mod report;
 mod thread_usage;
+pub(crate) mod unreported;
 mod wait_clock;
 mod watchdog;
 

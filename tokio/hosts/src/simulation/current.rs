@@ -36,6 +36,23 @@ impl Drop for HostScope {
     }
 }
 
+/// A guard during which the calls of the thread reach the real C library, so that they change no host.
+pub(crate) struct OutsideHost {
+    was_in_host: bool,
+}
+
+impl OutsideHost {
+    pub(crate) fn begin() -> OutsideHost {
+        OutsideHost { was_in_host: IS_IN_HOST.replace(false) }
+    }
+}
+
+impl Drop for OutsideHost {
+    fn drop(&mut self) {
+        IS_IN_HOST.set(self.was_in_host);
+    }
+}
+
 /// Lets the calling thread work for a host from now on.
 pub(super) fn adopt_thread(kernel: &SharedKernel) {
     KERNEL.set(Some(Arc::clone(kernel)));

@@ -13,6 +13,7 @@ use super::registers::judge_registers;
 use super::session::Session;
 use super::unknowns::Unknowns;
 use super::workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
+use crate::error::Details;
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
@@ -119,10 +120,16 @@ fn cite_step(history: &History, failure: &Failure) -> Option<Citation> {
 }
 
 pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
-    let Failure { action, kind, error, place, .. } = failure;
+    let Failure { action, kind, error, details, place, .. } = failure;
     let subject = format!("`{action}` on {node}");
-    let error = truncate_chars(error.trim_end_matches('.'), MAX_ERROR_CHARS);
+    let error = error.trim_end_matches('.');
+    let error = match details {
+        Details::Cause(cause) => format!("{}, in full `{cause}`", truncate_chars(error, MAX_ERROR_CHARS / 2)),
+        Details::None | Details::Message => truncate_chars(error, MAX_ERROR_CHARS).into_owned(),
+    };
+
     let text = match kind {
+        FailureKind::Error if *details == Details::Message => format!("{subject} failed at {place}: {error}"),
         FailureKind::Error => {
             format!(
                 "{subject} failed at {place}: {error}. If a fault may cause this error, add `.or_unknown()`"
@@ -139,7 +146,8 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
         }
         FailureKind::Exit => {
             format!(
-                "{subject} failed at {place}: {error}. If a supervisor would restart it, add `.restart()`"
+                "{subject} failed at {place}: {error}. If this error is temporary, and a supervisor would \
+                 restart the program, add `.restart()`"
             )
         }
         FailureKind::NoState => format!(

@@ -130,8 +130,7 @@ impl Program {
                 lock(&self.kernel).refuse(Refusal::BlockInPlace);
             }
             if may_stop() {
-                let error =
-                    Error { text: text.to_owned(), place: self.process.role().place, is_unknown: false };
+                let error = Error::from_text(text.to_owned(), self.process.role().place);
                 self.process.push(Effect::Exit(error));
                 return None;
             }

@@ -168,11 +168,8 @@ impl Process {
     ) -> Result<T> {
         let Some(time) = self.role().timeout else { return work.await };
         tokio::time::timeout(time, work).await.unwrap_or_else(|_| {
-            Err(Error {
-                text: format!("cancelled after {}", format_span(time.into())),
-                place,
-                is_unknown: true,
-            })
+            let text = format!("cancelled after {}", format_span(time.into()));
+            Err(Error { is_unknown: true, ..Error::from_text(text, place) })
         })
     }
 

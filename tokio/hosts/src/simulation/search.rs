@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{
-    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, print_note, repeat_run, run_quietly,
+    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, UnreportedFailure, print_note, repeat_run,
+    run_quietly,
 };
 use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::internal::{IS_OPTIMISED, find_differing_event, show_role_names};
@@ -171,7 +172,7 @@ pub(super) fn search_runs(session: &Session, search: &HostSearch, allowance: All
     };
     for number in 0..colliding_run_count {
         let scenario = scenarios::to_colliding(session, u64::from(cycle) * COLLIDING_RUN_COUNT + number);
-        if let Some(run) = allowance.spend(|| search.try_run(scenario)).flatten() {
+        if let Some(run) = search.try_run(scenario, allowance) {
             return SearchEnd::Fail(Box::new(run));
         }
     }
@@ -193,7 +194,7 @@ fn try_calm_runs(
     allowance: Allowance,
     seed: u64,
 ) -> Option<FailingRun> {
-    let try_run = |scenario| allowance.spend(|| search.try_run(scenario)).flatten();
+    let try_run = |scenario| search.try_run(scenario, allowance);
 
     // A saved failure may have measured it, too. A run that does not even reach its end is costly.
     lock(&session.measured_idle_cost).take();
@@ -254,11 +255,12 @@ fn describe_failure(session: &Session, run: &FailingRun) -> String {
     }
 
     // The test may be stopped before its report.
-    if let Some(problem) = problems.first() {
+    let _unreported = problems.first().map(|problem| {
         let opening =
             format!("`{}` with the seed {} is shrinking a failure", session.test.name, session.seed());
         print_note(&format!("{opening}: {}", printable(&problem.text)));
-    }
+        UnreportedFailure::keep(&run.scenario, &problem.text)
+    });
 
     shrinking::report_failure(session, run).unwrap_or_else(|| describe_lost_failure(session))
 }

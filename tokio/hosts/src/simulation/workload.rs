@@ -17,7 +17,7 @@ use super::delivery::Message;
 use super::judge;
 use super::session::Session;
 use super::variant::read_variant;
-use crate::Error;
+use crate::error::{Details, Error};
 use crate::names::intern;
 use crate::role::END_OF_RUN;
 
@@ -186,6 +186,8 @@ pub(super) struct Failure {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(super) error: String,
     #[serde(skip)]
+    pub(super) details: Details,
+    #[serde(skip)]
     pub(super) kind: FailureKind,
     #[serde(skip)]
     pub(super) place: String,
@@ -225,11 +227,22 @@ pub(super) enum FailureKind {
 
 impl Failure {
     pub(super) fn new(kind: FailureKind, action: &str, error: &Error) -> Failure {
-        Failure { error: error.text.clone(), ..Failure::without_error(kind, action, error.place) }
+        Failure {
+            error: error.text.clone(),
+            details: error.details.clone(),
+            ..Failure::without_error(kind, action, error.place)
+        }
     }
 
     pub(super) fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
-        Failure { action: action.to_owned(), kind, error: String::new(), place: place.to_string(), id: None }
+        Failure {
+            action: action.to_owned(),
+            kind,
+            error: String::new(),
+            details: Details::None,
+            place: place.to_string(),
+            id: None,
+        }
     }
 }
 

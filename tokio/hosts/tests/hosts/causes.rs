@@ -56,6 +56,7 @@ fn the_whole_run_has_each_packet_and_each_line_with_its_host() {
     let log = lines.collect::<Vec<_>>().join("\n");
     assert_says(Some(&log), &["printed \\u{7}1", "complained 2", "DEBUG still waiting index=99"]);
     assert!(events.contains("app0 -> db") && events.contains(r#"ing""#), "{events}");
+    assert_says(events.lines().last(), &["FAIL  `talk` on app0", "no luck"]);
 
     let trace = read_file(&message, "trace");
     assert_says(trace.lines().next(), &[r#""names":["db","app0"]"#]);
@@ -285,6 +286,76 @@ fn a_diagram_drops_the_data_for_a_connection_that_its_host_has_closed() {
     });
     let message = check(test, 1).unwrap();
     assert_says(Some(find_row(&message, "LOGIN")), &["╳", "the connection is dead at db"]);
+}
+
+#[test]
+fn a_diagram_has_the_write_that_is_in_flight_at_the_failure() {
+    let test = new_test("last-write", |sim| {
+        sim.host("db", echo);
+        sim.clients("app", 1, async |_| Ok(())).step("send", async |(), _| {
+            let mut stream = TcpStream::connect("db:7").await?;
+            for segment in ["UNSUB", "SCRIBE news"] {
+                stream.write_all(segment.as_bytes()).await?;
+            }
+            Err("no luck".into())
+        });
+    });
+    let message = check(test, 1).unwrap();
+    assert_says(Some(find_row(&message, "UNSUBSCRIBE")), &["in flight"]);
+    assert_eq!(message.matches("UNSUB").count(), 1, "{message}");
+}
+
+#[test]
+fn a_diagram_has_a_failed_write_and_the_first_bytes_of_binary_data() {
+    let test = new_test("failed-write", |sim| {
+        sim.host::<()>("db", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                _ = listener.accept().await?.0.read_u8().await;
+            }
+        });
+        sim.clients("app", 1, async |_| Ok(())).step("send", async |(), _| {
+            let mut stream = TcpStream::connect("db:7").await?;
+            for _ in 0..3 {
+                _ = stream.write_all(&Vec::from_iter(0..30)).await;
+                sleep(SECOND / 10).await;
+            }
+            Err("no luck".into())
+        });
+    });
+    let message = check(test, 1).unwrap();
+    find_row(&message, "30 bytes, 0x000102030405060708090a0b0c0d0e0f..");
+    find_row(&message, "fails to write to db");
+}
+
+#[test]
+fn a_hang_while_a_failure_is_shrunk_reports_and_saves_both() {
+    const NAME: &str = "causes::a_hang_while_a_failure_is_shrunk_reports_and_saves_both";
+    if std::env::var_os("OWN_PROCESS").is_some() {
+        // Only a smaller run has a single step.
+        let test = new_test("hang-in-shrinking", |sim| {
+            let clients = sim.clients("app", 1, async |_| Ok(0));
+            let clients = clients.step("count", async |count, _| {
+                *count += 1;
+                if *count < 3 { Ok(()) } else { Err("the third step".into()) }
+            });
+            clients.eventually(async |count| {
+                while std::hint::black_box(*count < 3) {}
+                Ok(())
+            });
+        });
+        check(limit_shrinking(test, 1_000), 1);
+        return;
+    }
+
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", NAME]).envs([("OWN_PROCESS", "1"), ("RUMORMILL_HANDLER_LIMIT", "1s")]);
+    let message = String::from_utf8(command.output().unwrap().stderr).unwrap();
+    assert_says(
+        Some(&message),
+        &["→ ok", "handler does not return  ✗", "the third step", "still being shrunk"],
+    );
+    assert_eq!(std::fs::read_dir("host-failures/hang-in-shrinking").unwrap().count(), 2, "{message}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ mod clocks;
 mod costs;
 mod delivery;
 mod disk_errors;
+mod errors;
 mod excuses;
 mod file_calls;
 mod files;
@@ -61,10 +62,14 @@ fn run_on_host(code: impl AsyncFn() -> Result + Copy + Send + Sync + 'static) ->
     }))
 }
 
+/// Returns a budget of so many cases, or of ten times as many for a thorough test.
+fn to_budget(case_count: u32) -> Budget {
+    Budget::Cases(if test_size::is_thorough() { 10 * case_count } else { case_count })
+}
+
 /// Runs a whole test, and returns its message if it fails.
 fn check(test: Test, case_count: u32) -> Option<String> {
-    let result =
-        catch_unwind(AssertUnwindSafe(|| test.seed(1).assert_pass_within(Budget::Cases(case_count))));
+    let result = catch_unwind(AssertUnwindSafe(|| test.seed(1).assert_pass_within(to_budget(case_count))));
     result.err()?.downcast().ok().map(|message| *message)
 }
 

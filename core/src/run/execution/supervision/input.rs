@@ -1,4 +1,5 @@
-//! Finds the input of a handler that does not return, by repeating its run up to the call.
+//! Finds the input of a handler that does not return, and the events before it, by repeating its run up to
+//! the call.
 
 use std::collections::BTreeMap;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
@@ -8,12 +9,16 @@ use rumormill_node::internal::with_shown_labels;
 
 use super::wait_clock::WaitClock;
 use super::{RUNS, Recipe, spawn_and_wait};
+use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::thread_pool::{STACK_BYTES, lock};
 use crate::base::time::Time;
+use crate::node::inspection::InspectedState;
 use crate::sim::handler_status::{HandlerCall, InputKind};
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::describe_payload;
+use crate::watch::selection::{Focus, Timeline};
+use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 
 /// Maximum length of the text of an input, in characters.
 const MAX_CHARS: usize = 200;
@@ -21,6 +26,20 @@ const MAX_CHARS: usize = 200;
 /// Real time between two checks whether the report can still wait for the input.
 /// It is no shorter than the unit of CPU times, in which the [`WaitClock`] advances.
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);
+
+/// What has led to a call of a handler, as far as it is known.
+#[derive(Default)]
+pub(super) struct Prelude {
+    /// Its input, such as "the timer `Repair`".
+    pub(super) input: Option<String>,
+    pub(super) diagram: Option<String>,
+}
+
+/// A part of a [`Prelude`]. The input is sent first, because drawing takes time.
+enum Finding {
+    Input(Option<String>),
+    Diagram(Option<String>),
+}
 
 /// A thread that waits for one run to repeat.
 pub(super) struct Repeater(Sender<Box<dyn FnOnce() + Send>>);
@@ -37,33 +56,40 @@ impl Repeater {
         Ok(Repeater(sender))
     }
 
-    /// Repeats a run up to a call of a handler, and describes the input of that call: "the timer `Repair`".
-    /// Returns `None` if the repetition diverges or does not reach the call within `timeout`, or if the stack
-    /// of another thread overflows meanwhile.
-    pub(super) fn describe_input(
+    /// Repeats a run up to a call of a handler. With a `focus`, it also draws the diagram.
+    ///
+    /// The result lacks what is not ready within `timeout`, or before the stack of another thread overflows.
+    /// It is empty if the repetition diverges.
+    pub(super) fn repeat_until(
         &self,
         recipe: Recipe,
         call: HandlerCall,
+        focus: Option<Focus>,
         timeout: Duration,
-    ) -> Option<String> {
-        let (sender, description) = channel();
+    ) -> Prelude {
+        let (sender, findings) = channel();
         let repeat = move || {
-            let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), sender };
+            let drawing = focus.map(|focus| Drawing::new(focus, call));
+            let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), drawing, sender };
             (recipe.repeat)(&recipe.scenario, recipe.reseed, &mut finder);
         };
-        self.0.send(Box::new(with_shown_labels(repeat))).ok()?;
+        let mut prelude = Prelude::default();
+        if self.0.send(Box::new(with_shown_labels(repeat))).is_err() {
+            return prelude;
+        }
 
         let mut clock = WaitClock::default();
         let mut waited = Duration::ZERO;
         while waited < timeout {
-            match description.recv_timeout(CHECK_INTERVAL) {
-                Ok(description) => return description,
+            match findings.recv_timeout(CHECK_INTERVAL) {
+                Ok(Finding::Input(input)) => prelude.input = input,
+                Ok(Finding::Diagram(diagram)) => return Prelude { diagram, ..prelude },
                 Err(RecvTimeoutError::Timeout) if !has_second_overflow() => {}
-                Err(_) => return None,
+                Err(_) => break,
             }
             waited += clock.advance(CHECK_INTERVAL);
         }
-        None
+        prelude
     }
 }
 
@@ -76,13 +102,33 @@ fn has_second_overflow() -> bool {
         .any(|usage| usage.has_faulted && !usage.is_aborting)
 }
 
-/// The observer that describes the input of a call, and then blocks its run forever.
+/// The events for the diagram of a call.
+struct Drawing {
+    focus: Focus,
+    timeline: Timeline,
+}
+
+impl Drawing {
+    fn new(focus: Focus, call: HandlerCall) -> Drawing {
+        let mut timeline = Timeline::focused(&focus);
+        timeline.expect_events(call.events);
+        Drawing { focus, timeline }
+    }
+
+    fn finish(&self) -> String {
+        draw_diagram(&self.timeline, &self.focus, DiagramStyle::default())
+    }
+}
+
+/// The observer that describes the input of a call and draws the events before it. It then blocks its run
+/// forever.
 struct InputFinder {
     call: HandlerCall,
     events: u64,
     /// The requests to the node, by the index of their operation.
     requests: BTreeMap<usize, String>,
-    sender: Sender<Option<String>>,
+    drawing: Option<Drawing>,
+    sender: Sender<Finding>,
 }
 
 impl InputFinder {
@@ -113,10 +159,24 @@ impl InputFinder {
 
 impl Observer for InputFinder {
     fn wants_logs(&self) -> bool {
-        false
+        self.drawing.is_some()
+    }
+
+    fn wants_states(&self) -> bool {
+        self.drawing.is_some()
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        if let Some(drawing) = &mut self.drawing {
+            drawing.timeline.see_state(now, node, state);
+        }
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if let Some(drawing) = &mut self.drawing {
+            drawing.timeline.see(now, event);
+        }
+
         // The event that delivers a request has only the index of its operation, so keep the text for it.
         if let TraceEvent::Invoke(operation, _, node, request, _) = *event
             && node == self.call.node
@@ -130,8 +190,10 @@ impl Observer for InputFinder {
         }
         if self.events == self.call.events {
             // At another time, the repetition has diverged from the run.
-            let description = if now == self.call.at { self.describe_event(event) } else { None };
-            _ = self.sender.send(description);
+            let is_same_run = now == self.call.at;
+            _ = self.sender.send(Finding::Input(self.describe_event(event).filter(|_| is_same_run)));
+            let diagram = self.drawing.as_ref().filter(|_| is_same_run).map(Drawing::finish);
+            _ = self.sender.send(Finding::Diagram(diagram));
 
             // Returning would call the stuck handler again, so this thread sleeps until the process ends.
             loop {

@@ -8,15 +8,18 @@ use rumormill_node::internal::NodeLabels;
 
 use super::Recipe;
 use super::SupervisedRun;
-use super::input::Repeater;
+use super::input::{Prelude, Repeater};
+use super::unreported::list_unreported;
 use super::watchdog::LIMIT_VARIABLE;
 use crate::base::rounded::format_time;
-use crate::base::text::shell_word;
+use crate::base::text::{printable, shell_word};
 use crate::base::thread_pool::lock;
 use crate::run::execution::panics::join_lines;
 use crate::scenario::Scenario;
 use crate::scenario::failure_text::{RUN, ScenarioText};
 use crate::sim::handler_status::{HandlerCall, SeenPanic};
+use crate::watch::selection::Focus;
+use crate::workload::Evidence;
 
 /// The exit code of a test program with a failed test.
 const TEST_FAILED: u8 = 101;
@@ -29,7 +32,11 @@ const BLOCKING_CLOSURE: &str = "a closure of `spawn_blocking`. A simulation runs
     until that one returns, so it must not wait for them, as `blocking_recv` does. Make a worker's loop a \
     task, and call `spawn_blocking` for each job";
 
-static REPORTER: Mutex<fn(&StuckHandler) -> u8> = Mutex::new(report_in_test);
+/// Returns the exit code of the process.
+type Reporter = fn(&StuckHandler) -> u8;
+
+/// `None` in a test.
+static REPORTER: Mutex<Option<Reporter>> = Mutex::new(None);
 
 /// What is wrong with a call of a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,16 +136,17 @@ pub struct StuckHandler {
     pub seed: u64,
     /// The scenario that repeats the run, if one does.
     pub scenario: Option<Scenario>,
+    diagram: Option<String>,
     thread_name: Option<String>,
 }
 
 /// Sets the function that reports a stuck handler. That function returns the exit code of the process.
-pub fn report_stuck_handlers_with(reporter: fn(&StuckHandler) -> u8) {
-    *lock(&REPORTER) = reporter;
+pub fn report_stuck_handlers_with(reporter: Reporter) {
+    *lock(&REPORTER) = Some(reporter);
 }
 
 /// Reports a stuck call of a handler, and ends the process with the reporter's exit code.
-/// If the run can be repeated, `repeater` first repeats it to find the input of that call.
+/// If the run can be repeated, `repeater` first repeats it to find what has led to that call.
 pub(super) fn end_process(
     run: &SupervisedRun,
     call: HandlerCall,
@@ -153,24 +161,31 @@ pub(super) fn end_process(
     let _labels = NodeLabels::show(run.labels.clone());
     let recipe = lock(&run.recipe).clone().map(Recipe::into_amended);
     let timeout = if symptom == Symptom::Memory { URGENT_INPUT_TIMEOUT } else { INPUT_TIMEOUT };
-    let input = recipe.clone().and_then(|recipe| repeater.describe_input(recipe, call, timeout));
+    let panics = run.status.list_panics();
+    let title = if panics.is_empty() { symptom.to_title() } else { "panic" };
+
+    // Only tests print a diagram. There is no time for it if the process may be killed at any moment.
+    let reporter = *lock(&REPORTER);
+    let needs_diagram = reporter.is_none() && !matches!(symptom, Symptom::Memory | Symptom::StackOverflow);
+    let focus = Focus::new(Some(&Evidence::at(call.at, vec![call.node])), &[]).with_kind(title);
+    let Prelude { input, diagram } = match recipe.clone() {
+        Some(recipe) => repeater.repeat_until(recipe, call, needs_diagram.then_some(focus), timeout),
+        None => Prelude::default(),
+    };
 
     let input = input.as_deref().unwrap_or(call.input.describe());
-    let (title, message) = match symptom.describe_after(&run.status.list_panics(), call, input) {
-        Some(message) => ("panic", message),
-        None => (symptom.to_title(), symptom.describe(run, call, input)),
-    };
+    let message = symptom.describe_after(&panics, call, input);
     let stuck = StuckHandler {
         title,
-        message,
+        message: message.unwrap_or_else(|| symptom.describe(run, call, input)),
+        diagram,
         seed: run.seed,
         // The scenario alone does not repeat a run that was reseeded.
         scenario: recipe.filter(|recipe| recipe.reseed.is_none()).map(|recipe| recipe.scenario),
         thread_name: run.thread.name.clone(),
     };
 
-    let reporter = *lock(&REPORTER);
-    let code = reporter(&stuck).into();
+    let code = reporter.unwrap_or(report_in_test)(&stuck).into();
 
     // The usual exit cleans up, for which it needs a lock that a stack overflow leaves taken.
     #[cfg(unix)]
@@ -193,16 +208,34 @@ pub(super) fn warn(run: &SupervisedRun, call: HandlerCall, symptom: Symptom) {
 fn report_in_test(stuck: &StuckHandler) -> u8 {
     let mut text = format!("\nFAIL  seed {}: {}\n", stuck.seed, stuck.message);
     text += "      A handler cannot be stopped, so this ends all tests of the process.\n\n";
+    if let Some(diagram) = &stuck.diagram {
+        text += &format!("{diagram}\n");
+    }
     if let Some(test) = stuck.thread_name.as_ref().filter(|name| *name != "main") {
         text += &format!("  test    cargo test -- --exact {}\n", shell_word(test));
     }
     if let Some(scenario) = &stuck.scenario {
-        let file = ScenarioText::new(scenario.to_concise_json());
-        text += &if scenario.is_of_hosts() { file.save_for_hosts(&scenario.name) } else { file.save(&[RUN]) };
+        text += &save(scenario);
+    }
+
+    for run in list_unreported() {
+        text += &format!(
+            "\nFAIL  `{}`: {}.\n",
+            printable(&run.scenario.name),
+            printable(run.problem.trim_end_matches('.'))
+        );
+        text += "      This other failure was still being shrunk, so it is saved as it was found.\n\n";
+        text += &save(&run.scenario);
     }
 
     write_to_stderr(&text);
     TEST_FAILED
+}
+
+/// Saves a scenario where its test keeps failures, and returns the rows that say so.
+fn save(scenario: &Scenario) -> String {
+    let file = ScenarioText::new(scenario.to_concise_json());
+    if scenario.is_of_hosts() { file.save_for_hosts(&scenario.name) } else { file.save(&[RUN]) }
 }
 
 pub(super) fn write_to_stderr(text: &str) {

@@ -52,10 +52,25 @@ impl Allowance {
     fn is_exceeded_by(self, margin: Duration) -> bool {
         match self.budget {
             Budget::Cases(_) => false,
-            Budget::Seconds(seconds) => {
-                self.started_at.elapsed() >= Duration::from_secs(seconds.into()) + margin
-            }
+            Budget::Seconds(seconds) => self.elapsed() >= Duration::from_secs(seconds.into()) + margin,
         }
+    }
+
+    /// Returns the real time since the test has begun.
+    pub(super) fn elapsed(self) -> Duration {
+        self.started_at.elapsed()
+    }
+
+    /// Returns a warning if a case that was abandoned after this time has taken most of the budget.
+    pub(super) fn warn_of_abandonment(self, duration: Duration) -> Option<String> {
+        let Budget::Seconds(seconds) = self.budget else { return None };
+        (duration >= Duration::from_secs(seconds.into()) / 2 + GRACE).then(|| {
+            format!(
+                "a case took most of the budget, and was abandoned without a verdict after {} s. It may \
+                 hang; `Budget::Cases` lets every case end",
+                duration.as_secs()
+            )
+        })
     }
 
     /// Calls `work`. Returns `None` if the time was over before its runs had ended.

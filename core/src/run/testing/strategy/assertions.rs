@@ -18,6 +18,7 @@ use super::{Storm, Storms};
 use crate::base::abandonment::with_abandonment;
 use crate::base::text::{format_count, printable};
 use crate::base::thread_pool::{core_count, lock, run_in_order, run_on_worker};
+use crate::run::execution::supervision::unreported::UnreportedFailure;
 use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::notes::print_note;
@@ -35,7 +36,8 @@ pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
     /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer. Runs that
-    /// are still under way a second later are abandoned, except those of the first, small case.
+    /// are still under way a second later are abandoned, except those of the first case. That one is small,
+    /// unless it needs a larger load for a verdict.
     Seconds(u32),
 }
 
@@ -71,9 +73,9 @@ impl Storms {
         let failure = run_on_worker(|| {
             // If the time ends during the trials, the plan has the default pace.
             let allowance = Allowance::start(budget);
-            allowance.spend(|| self.plan());
+            self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
             let case = self.count_trials().or_else(|| self.search_cycle(None, allowance))?;
-            self.announce(&case);
+            let _unreported = self.announce(&case);
 
             let mut tree = self.to_tree(case);
             tree.simplify();
@@ -125,16 +127,29 @@ impl Storms {
         ending
     }
 
-    /// Says at once that a case has failed, because the test may be stopped while it is shrunk.
-    fn announce(&self, case: &JudgedCase) {
-        if let (StormVerdict::Fails, Some(problem)) = (case.verdict, &case.problem) {
-            let name = printable(&self.template.scenario.name);
-            let seed = case.scenario.seed;
-            print_note(&format!(
-                "`{name}` is shrinking a failure of the seed {seed}: {}",
-                printable(problem)
-            ));
+    /// Calls `run`, which returns `None` if it is abandoned. If it has been long by then, a pass will say so.
+    pub(super) fn warn_if_abandoned<T>(
+        &self,
+        allowance: Allowance,
+        run: impl FnOnce() -> Option<T>,
+    ) -> Option<T> {
+        let began = allowance.elapsed();
+        let result = run();
+        if result.is_none()
+            && let Some(warning) = allowance.warn_of_abandonment(allowance.elapsed() - began)
+        {
+            lock(&self.cases).abandonment = Some(warning);
         }
+        result
+    }
+
+    /// Says at once that a case has failed, because the test may be stopped while it is shrunk.
+    fn announce(&self, case: &JudgedCase) -> Option<UnreportedFailure> {
+        let problem = case.problem.as_ref().filter(|_| case.verdict == StormVerdict::Fails)?;
+        let name = printable(&self.template.scenario.name);
+        let seed = case.scenario.seed;
+        print_note(&format!("`{name}` is shrinking a failure of the seed {seed}: {}", printable(problem)));
+        Some(UnreportedFailure::keep(&case.scenario, problem))
     }
 
     /// Says in one line what a test that has passed has tried and left out. Its warnings follow.
@@ -150,7 +165,7 @@ impl Storms {
         if let Some(omissions) = self.describe_omissions() {
             text += &format!("; it does not try {omissions}");
         }
-        text + &cases.describe_caveats()
+        text + &cases.describe_caveats(&[])
     }
 }
 
@@ -184,7 +199,8 @@ impl Batch<'_> {
                 failed => seed > failed || allowance.is_timed(),
             };
 
-            let case = with_abandonment(is_unwanted, || storms.run_seed(seed));
+            let case = storms
+                .warn_if_abandoned(allowance, || with_abandonment(is_unwanted, || storms.run_seed(seed)));
             if case.as_ref().is_some_and(JudgedCase::ends_test) {
                 failed_seed.fetch_min(seed, Ordering::Relaxed);
             }
@@ -224,6 +240,8 @@ fn check_storm(storm: &Storm) -> TestCaseResult {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::super::storms;
     use super::*;
     use crate::protocol::gossip::Gossip;
@@ -250,6 +268,22 @@ mod tests {
             assert_eq!(alone.0.is_some(), fails);
             assert_eq!(alone, together);
         }
+    }
+
+    #[test]
+    fn a_pass_warns_of_an_abandoned_case_only_if_it_was_long() {
+        let storms = to_storms("\"1s\"");
+        let abandon_after = |budget, duration| {
+            storms.warn_if_abandoned(Allowance::start_exactly(budget), || {
+                std::thread::sleep(duration);
+                None::<()>
+            });
+            storms.describe_pass()
+        };
+
+        assert!(!abandon_after(Budget::Seconds(100_000), Duration::ZERO).contains("warning"));
+        let line = abandon_after(Budget::Seconds(0), Duration::from_secs(1));
+        assert!(line.contains("warning: a case took most of the budget, and was abandoned"), "{line}");
     }
 
     #[test]

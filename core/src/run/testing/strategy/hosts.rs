@@ -9,7 +9,6 @@ use crate::run::execution::panics::QuietThread;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::walks::FailingWalk;
-use crate::run::testing::notes::describe_caveats;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
@@ -69,8 +68,8 @@ impl HostSearch {
     }
 
     /// Makes one run before the search, and returns it if it fails.
-    pub fn try_run(&self, scenario: Scenario) -> Option<FailingRun> {
-        let case = self.0.run_once(scenario);
+    pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
+        let case = self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_once(scenario)))?;
         case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
     }
 
@@ -92,7 +91,7 @@ impl HostSearch {
 
     /// Returns the lines with the warnings of the runs, the `others`, and what was forgiven.
     pub fn describe_caveats(&self, others: &[String]) -> String {
-        describe_caveats(&lock(&self.0.cases).tally, "case", others)
+        lock(&self.0.cases).describe_caveats(others)
     }
 
     /// Returns the first run that was forgiven a late error.

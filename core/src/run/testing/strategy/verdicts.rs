@@ -171,6 +171,8 @@ pub(super) struct Cases {
     pub(super) count: u64,
     /// The warning that two runs with one seed have sent other bytes.
     pub(super) other_bytes: Option<String>,
+    /// The warning that a long case was abandoned.
+    pub(super) abandonment: Option<String>,
     /// The first run that was forgiven a late error.
     pub(super) late_error: Option<Scenario>,
     /// The name of a test whose end only the end of its strategy shows. Its warnings are printed then.
@@ -211,15 +213,16 @@ impl Cases {
         self.tally.runs > 0 && self.tally.count_unknown().find_excess().is_none()
     }
 
-    /// Returns the lines with the warnings, and with what was forgiven.
-    pub(super) fn describe_caveats(&self) -> String {
-        describe_caveats(&self.tally, "case", self.other_bytes.as_slice())
+    /// Returns the lines with its warnings and the `others`, and with what was forgiven.
+    pub(super) fn describe_caveats(&self, others: &[String]) -> String {
+        let others = [self.other_bytes.as_slice(), self.abandonment.as_slice(), others].concat();
+        describe_caveats(&self.tally, "case", &others)
     }
 }
 
 impl Drop for Cases {
     fn drop(&mut self) {
-        let caveats = self.describe_caveats();
+        let caveats = self.describe_caveats(&[]);
         if let Some(name) = &self.unreported_name
             && !caveats.is_empty()
             && !std::thread::panicking()
