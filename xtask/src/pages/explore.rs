@@ -92,7 +92,7 @@ fn why_not(subject: &Subject, found: &ExploreResults) -> String {
     } else {
         let next = found.closed().map_or(0, |closed| closed + 1);
         format!(
-            "none of the first 10,000 runs shows it, and they cover only some of the combinations of {next} faults"
+            "`explore` was stopped after 10,000 runs, before it had tried all combinations of {next} faults"
         )
     }
 }

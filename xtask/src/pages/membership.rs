@@ -179,7 +179,7 @@ fn phi(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nOur nodes make fewer mistakes than the paper predicts, so its error rates are **not met**. The \
+        "\nWe **do not reproduce** the paper's error rates, because our nodes make fewer mistakes. The \
          paper assumes that a node computes φ all the time. Ours computes it once a second, and by then \
          most late heartbeats have arrived.\n\n\
          With φ = 1, a failure is noticed later than with φ = 2. That is because mistaken removals are \
