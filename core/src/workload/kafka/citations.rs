@@ -45,8 +45,9 @@ impl<'a> KeyOperations<'a> {
             }
             LogAnomaly::IntPollSkip | LogAnomaly::IntNonmonotonicPoll => self.cite_step(offending, indexes),
             LogAnomaly::SkippedStart => {
-                let sighting = self.first_sighting(index).map(|shown| shown.invoked);
-                offending.noting(self.note("skips", index)).with_all(sighting)
+                // The rule counts only a message that another poll has returned.
+                let sightings = self.first_sighting(index).into_iter().chain(message.poll);
+                offending.noting(self.note("skips", index)).with_all(sightings.map(|shown| shown.invoked))
             }
             LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll => {
                 let previous = operation.and_then(|poll| self.previous_poll(poll));
