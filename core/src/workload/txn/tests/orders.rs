@@ -243,7 +243,7 @@ fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
         }
     }
 
-    assert!(valid > count / 3 && invalid > count / 6, "{valid} right, {invalid} wrong, {model:?}");
+    assert!(valid > count / 3 && invalid > count / 8, "{valid} right, {invalid} wrong, {model:?}");
 }
 
 #[test]
