@@ -46,8 +46,8 @@ impl Node for Counter {
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
 }
 
-/// Returns the numbers of different values of each field in the updates of some cases.
-fn count_values(load_ranges: &Json) -> [usize; 5] {
+/// Returns the numbers of different values of each field in the updates of so many cases.
+fn count_values(load_ranges: &Json, case_count: u64) -> [usize; 5] {
     let text = json!({
         "name": "keys", "nodes": 1, "protocol": { "counter": {} }, "load_ranges": load_ranges,
         "workload": { "convergence": { "rate": 100, "time_limit": "2s" } },
@@ -58,7 +58,7 @@ fn count_values(load_ranges: &Json) -> [usize; 5] {
     let plan = Plan::new(of::<Counter>(), &given, find_open_settings(&text, &given));
 
     let mut updates = Vec::new();
-    for seed in 0..choose_size(8, 40, 400) {
+    for seed in 0..case_count {
         let scenario = explicit(of::<Counter>(), &plan.draw(seed).scenario);
         for operation in scenario.operations.unwrap() {
             let request: Json = serde_json::from_str(&operation.request.0).unwrap();
@@ -70,13 +70,14 @@ fn count_values(load_ranges: &Json) -> [usize; 5] {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn some_updates_have_hundreds_of_keys_as_far_as_their_types_allow() {
-    let [numbers, words, letters, bytes, offsets] = count_values(&Json::Null);
+    let [numbers, words, letters, bytes, offsets] = count_values(&Json::Null, 40);
     assert!(numbers > 256 && words > 256, "{numbers}, {words}");
     assert!(letters == 26 && bytes > 100 && offsets > 100, "{letters}, {bytes}, {offsets}");
 }
 
 #[test]
 fn a_scenario_can_set_the_number() {
-    assert_eq!(count_values(&json!({ "key_count": [8, 8] })), [8; 5]);
+    assert_eq!(count_values(&json!({ "key_count": [8, 8] }), choose_size(8, 40, 400)), [8; 5]);
 }

@@ -231,5 +231,5 @@ fn a_loop_ends_the_test_of_a_cluster() {
 fn a_loop_ends_a_test_of_seeds() {
     let output = run_in_own_process(|| assert_seeds_pass::<Unruly>(&scenario("loop", "timer"), 5..9));
     assert_says(&output, 101, &["seed 5: n1 was handling the timer `Wake`", "  saved   "]);
-    assert_says(&output, 101, &["ping 7", "handler does not return  ✗"]);
+    assert_says(&output, 101, &["ping round 7", "handler does not return  ✗"]);
 }
