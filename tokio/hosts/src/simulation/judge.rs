@@ -100,8 +100,10 @@ fn judge_unknowns(
 
 /// Returns the problem of a host that has not ended its run. More time may remove it.
 fn find_unfinished_host(history: &History, context: &RunContext<'_>) -> Option<Problem> {
+    // A late power loss makes the earlier final requests a part of the load, and later ones replace them.
     let unfinished = history
         .iter()
+        .filter(|entry| entry.phase == Phase::Final)
         .filter(|entry| matches!(entry.outcome, Outcome::Ok(Response::NotYet(_) | Response::Waiting)));
     let entry = unfinished
         .min_by_key(|entry| (matches!(entry.outcome, Outcome::Ok(Response::Waiting)), entry.node))?;

@@ -317,7 +317,7 @@ fn a_diagram_has_a_failed_write_and_the_first_bytes_of_binary_data() {
         sim.clients("app", 1, async |_| Ok(())).step("send", async |(), _| {
             let mut stream = TcpStream::connect("db:7").await?;
             for _ in 0..3 {
-                _ = stream.write_all(&Vec::from_iter(0..30)).await;
+                _ = stream.write_all(&(0..30).collect::<Vec<u8>>()).await;
                 sleep(SECOND / 10).await;
             }
             Err("no luck".into())

@@ -120,3 +120,19 @@ fn a_write_of_a_step_counts_although_the_step_panics_at_an_error() {
     });
     assert_eq!(check(test, 4), None);
 }
+
+#[test]
+fn a_host_may_be_slow_to_end_a_run_that_gets_a_late_power_loss() {
+    assert_passes("slow-end", |sim| {
+        sim.host("db", async || Ok(()))
+            .with_faults([Fault::FailingDisk])
+            .step("set", async |(), _| {
+                _ = store(1);
+                Ok(())
+            })
+            .eventually(async |()| {
+                sleep(5 * SECOND).await;
+                Ok(())
+            });
+    });
+}
