@@ -10,7 +10,7 @@ use rumormill_core::text::truncate_chars;
 /// Maximum length of the details, in characters.
 const MAX_CHARS: usize = 200;
 /// Number of bytes after which formatting stops. Most of them are indentation.
-const MAX_FORMATTED_BYTES: usize = 1_000;
+const MAX_FORMATTED_BYTES: usize = 2_000;
 
 /// The names of wrappers, which say nothing about a cause.
 const WRAPPER_WORDS: [&str; 9] = ["custom", "err", "error", "io", "kind", "none", "os", "other", "some"];
@@ -21,7 +21,7 @@ pub(crate) enum Details {
     None,
     /// The error is a string, so it is probably a check of the test, and not the error of a library.
     Message,
-    /// The beginning of a `Debug` text that has words which the `Display` text lacks.
+    /// A short form of a `Debug` text that has words which the `Display` text lacks.
     Cause(String),
 }
 
@@ -42,14 +42,32 @@ impl Details {
         } else if list_words(&line).iter().all(|word| text.contains(word)) {
             Details::None
         } else {
-            Details::Cause(truncate_chars(&line, MAX_CHARS).into_owned())
+            Details::Cause(cut_middle(&line))
         }
     }
+
+    pub(crate) fn without_cause(&self) -> Details {
+        match self {
+            Details::None | Details::Cause(_) => Details::None,
+            Details::Message => Details::Message,
+        }
+    }
+}
+
+/// Shortens a long text. It keeps more of the end, where the innermost cause is.
+fn cut_middle(line: &str) -> String {
+    let length = line.chars().count();
+    if length <= MAX_CHARS {
+        return line.to_owned();
+    }
+    let start = truncate_chars(line, MAX_CHARS / 4);
+    start.chars().chain(line.chars().skip(length - 3 * MAX_CHARS / 4)).collect()
 }
 
 /// Returns the words of a `Debug` text in lower case. It leaves out paths, wrappers, the names of fields, and
 /// the field `kind`, which a `Display` text says in its own words.
 fn list_words(line: &str) -> Vec<String> {
+    let line = line.replace("\\n", " ");
     let mut words = Vec::new();
     let mut previous = "";
     for token in line.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c)).filter(|it| !it.is_empty()) {

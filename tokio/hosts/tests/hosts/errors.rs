@@ -29,6 +29,9 @@ fn describe<E: Display + Debug + 'static>(create: fn() -> E) -> String {
 fn a_cause_that_an_error_does_not_display_is_added() {
     let message = describe(|| RequestError { source: io::Error::other("the pool is closed") });
     assert_says(Some(&message), &["the request has failed, in full `RequestError {", "the pool is closed"]);
+
+    let message = describe(|| RequestError { source: ("outer layer ".repeat(40), "the pool is closed") });
+    assert_says(Some(&message), &["in full `RequestError {", "the pool is closed"]);
 }
 
 #[test]
@@ -37,7 +40,8 @@ fn an_error_that_displays_all_is_quoted_once() {
         describe(|| io::Error::from_raw_os_error(libc::ENOSPC)),
         describe(|| io::Error::from(ErrorKind::TimedOut)),
         describe(|| io::Error::new(ErrorKind::InvalidData, "short reply")),
-        describe(|| "two\nlines"),
+        describe(|| io::Error::other("two\nlines")),
+        describe(|| "a message"),
     ];
     for message in messages {
         assert!(!message.contains("in full"), "{message}");
