@@ -51,6 +51,7 @@ pub(super) async fn end_run(process: Rc<Process>) {
         must_repeat = run.early_exit_count.get() > early_exit_count;
     }
     duty.set(Duty::Nothing);
+    process.is_ending.set(false);
 }
 
 async fn take_each_step(process: &Rc<Process>) {

@@ -14,6 +14,7 @@ use super::session::Session;
 use super::unknowns::Unknowns;
 use super::workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
 use crate::error::Details;
+use crate::role::END_OF_RUN;
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
@@ -52,7 +53,7 @@ pub(super) fn judge(
 
     // The problems that remain are keys on which the judge has given up.
     let has_success =
-        history.iter().any(|entry| entry.phase == Phase::Storm && find_success(entry).is_some());
+        history.iter().any(|entry| entry.request.step != END_OF_RUN && find_success(entry).is_some());
     let is_proven = registers.problems.is_empty() && (has_success || !session.outline.has_steps());
     Judged {
         strict: if is_proven { Verdict::Pass } else { Verdict::Unknown },

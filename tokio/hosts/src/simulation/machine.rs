@@ -74,7 +74,6 @@ struct Program {
     started_at: Time,
     /// When [`Timer::Wake`] fires, on the monotonic clock.
     deadline: Option<Time>,
-    is_ending: bool,
 }
 
 impl Program {
@@ -98,7 +97,7 @@ impl Program {
         drop(scope);
 
         lock(&kernel).finish_boot();
-        Program { kernel, runtime, process, started_at: ctx.host_time(), deadline: None, is_ending: false }
+        Program { kernel, runtime, process, started_at: ctx.host_time(), deadline: None }
     }
 
     /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
@@ -310,8 +309,8 @@ impl Machine {
     fn begin_ending(&mut self, ctx: &mut Context<'_, Self>) {
         if self.run.is_ending.get()
             && !self.has_ended(ctx.me())
-            && let Some(program) = &mut self.program
-            && !std::mem::replace(&mut program.is_ending, true)
+            && let Some(program) = &self.program
+            && !program.process.is_ending.replace(true)
         {
             self.run_tasks(ctx, |process| HostRuntime::spawn(END_OF_RUN, end_run(process)));
         }
@@ -391,6 +390,7 @@ impl Node for Machine {
         if !machine.run.sim.faults.contains(&NetworkFault::LostReset) {
             machine.stack.lock().repeat_resets();
         }
+        machine.run.has_late_power_loss.set(machine.run.is_ending.get());
         machine.run.awaited.borrow_mut().forget_host(ctx.me());
         machine.start_program(ctx);
         machine

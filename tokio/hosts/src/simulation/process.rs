@@ -60,6 +60,8 @@ pub(super) struct Process {
     request_times: Cell<(Time, Time)>,
     /// When its last step has ended, or else when it has started.
     idle_since: Cell<Time>,
+    /// Whether its task for the end of the run is under way.
+    pub(super) is_ending: Cell<bool>,
     /// What keeps this host from ending its run, apart from an open step.
     pub(super) obstacle: RefCell<Option<Failure>>,
 }
@@ -77,6 +79,7 @@ impl Process {
             open_steps: RefCell::default(),
             request_times: Cell::new((Time::ZERO, Time::ZERO)),
             idle_since: Cell::new(now),
+            is_ending: Cell::new(false),
             obstacle: RefCell::default(),
         }
     }
@@ -111,7 +114,9 @@ impl Process {
     }
 
     pub(super) fn fail(&self, failure: Failure) {
-        self.run.note_failure(to_problem(self.me, &failure).text);
+        // Repetitions compare this text, and a `Debug` text may have descriptors or addresses.
+        let repeatable = Failure { details: failure.details.without_cause(), ..failure.clone() };
+        self.run.note_failure(to_problem(self.me, &repeatable).text);
         self.push(Effect::Emit(Event::Fails(failure)));
     }
 

@@ -83,6 +83,17 @@ pub(super) enum Duty {
     Nothing,
 }
 
+impl Duty {
+    fn list_whole(sim: &Sim) -> impl Iterator<Item = Duty> {
+        let roles = sim.hosts.iter().map(|host| &sim.roles[host.role]);
+        roles.map(|role| match (&role.checks[..], &role.steps[..]) {
+            ([], []) => Duty::Nothing,
+            ([], _) => Duty::Steps,
+            (_, _) => Duty::Checks,
+        })
+    }
+}
+
 pub(super) struct Run {
     pub(super) session: Arc<Session>,
     pub(super) sim: Sim,
@@ -101,6 +112,8 @@ pub(super) struct Run {
     /// The failures of a `main` that may belong to a crash loop.
     pub(super) early_exit_count: Cell<u64>,
     pub(super) is_ending: Cell<bool>,
+    /// Whether a host has lost power since the last final request.
+    pub(super) has_late_power_loss: Cell<bool>,
     /// Whether a closure has certainly failed the run. No task runs after that.
     pub(super) has_failed: Cell<bool>,
     pub(super) duties: Vec<Cell<Duty>>,
@@ -119,15 +132,7 @@ impl Run {
             panic!("{}", session.refusal.get_or_init(|| format!("REFUSED  {CHANGING_TEST}\n")));
         }
 
-        let mut duties = Vec::new();
-        for role in sim.hosts.iter().map(|host| &sim.roles[host.role]) {
-            duties.push(Cell::new(match (&role.checks[..], &role.steps[..]) {
-                ([], []) => Duty::Nothing,
-                ([], _) => Duty::Steps,
-                (_, _) => Duty::Checks,
-            }));
-        }
-
+        let duties = Duty::list_whole(&sim).map(Cell::new).collect();
         Run {
             file_attributes: sim.hosts.iter().map(|_| Arc::default()).collect(),
             session,
@@ -143,6 +148,7 @@ impl Run {
             open_step_count: Cell::new(0),
             early_exit_count: Cell::new(0),
             is_ending: Cell::new(false),
+            has_late_power_loss: Cell::new(false),
             has_failed: Cell::new(false),
             duties,
             now: Cell::new(Time::ZERO),
@@ -156,9 +162,18 @@ impl Run {
     }
 
     /// Begins the [end](super::ending) of the run, unless it has begun.
+    /// After a late power loss, the hosts that had finished begin again, to show what it has destroyed.
     pub(super) fn begin_ending(&self, now: Time) {
         if !self.is_ending.replace(true) && self.is_calm {
             *lock(&self.session.measured_idle_cost) = Some(self.idle_meter.get().count(now).to_cost());
+        }
+
+        if self.has_late_power_loss.take() {
+            for (duty, whole) in self.duties.iter().zip(Duty::list_whole(&self.sim)) {
+                if duty.get() == Duty::Nothing {
+                    duty.set(whole);
+                }
+            }
         }
     }
 

@@ -1,6 +1,8 @@
 //! Failing and full disks. A host may stop at their errors, but must keep what it has acknowledged.
 
+use std::cell::Cell;
 use std::io::{self, Write as _};
+use std::rc::Rc;
 
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, address, internal};
 use rumormill_node::fs::{self, File};
@@ -133,6 +135,21 @@ fn a_host_may_be_slow_to_end_a_run_that_gets_a_late_power_loss() {
             .eventually(async |()| {
                 sleep(5 * SECOND).await;
                 Ok(())
+            });
+    });
+}
+
+#[test]
+fn the_checks_are_repeated_after_a_late_power_loss() {
+    assert_finds("checked-again", &["the process has started after the first check"], |sim| {
+        let has_checked = Rc::new(Cell::new(false));
+        let of_main = Rc::clone(&has_checked);
+        sim.host("db", async move || Ok(of_main.get()))
+            .with_faults([Fault::FailingDisk])
+            .step("set", async |_, _| store(1).or_unknown())
+            .eventually(async move |is_late| {
+                has_checked.set(true);
+                if *is_late { Err("the process has started after the first check".into()) } else { Ok(()) }
             });
     });
 }
