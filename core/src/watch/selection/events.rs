@@ -327,6 +327,7 @@ impl<'a> Events<'a> {
     }
 
     /// Returns whether a message was in flight when the run ended, and had no reason to have arrived by then.
+    /// A write at the instant of the failure gives false, so that it can have a row.
     pub(super) fn is_not_yet_due(&self, position: Position) -> bool {
         self.entries[position].event.is_in_flight()
             && !self.entries[position].is_last_write

@@ -190,9 +190,11 @@ impl Observer for InputFinder {
         }
         if self.events == self.call.events {
             // At another time, the repetition has diverged from the run.
-            let is_same_run = now == self.call.at;
-            _ = self.sender.send(Finding::Input(self.describe_event(event).filter(|_| is_same_run)));
-            let diagram = self.drawing.as_ref().filter(|_| is_same_run).map(Drawing::finish);
+            let mut diagram = None;
+            if now == self.call.at {
+                _ = self.sender.send(Finding::Input(self.describe_event(event)));
+                diagram = self.drawing.as_ref().map(Drawing::finish);
+            }
             _ = self.sender.send(Finding::Diagram(diagram));
 
             // Returning would call the stuck handler again, so this thread sleeps until the process ends.

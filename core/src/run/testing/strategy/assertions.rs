@@ -145,7 +145,11 @@ impl Storms {
 
     /// Says at once that a case has failed, because the test may be stopped while it is shrunk.
     fn announce(&self, case: &JudgedCase) -> Option<UnreportedFailure> {
-        let problem = case.problem.as_ref().filter(|_| case.verdict == StormVerdict::Fails)?;
+        if case.verdict != StormVerdict::Fails {
+            return None;
+        }
+
+        let problem = case.problem.as_ref()?;
         let name = printable(&self.template.scenario.name);
         let seed = case.scenario.seed;
         print_note(&format!("`{name}` is shrinking a failure of the seed {seed}: {}", printable(problem)));
