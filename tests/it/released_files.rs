@@ -12,7 +12,11 @@ use std::process::Output;
 use rumormill::sim::ENGINE;
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
+#[path = "../released/restore.rs"]
+mod restore;
 mod rust_nodes;
+
+use restore::restore_folder;
 
 /// A release with its files and results.
 struct Release {
@@ -58,18 +62,9 @@ fn release(folder: &Path) -> Release {
     };
 
     let files = tempfile::tempdir().unwrap();
-    copy(&folder.join("files"), files.path());
+    restore_folder(folder, "files", files.path());
     let name = folder.file_name().unwrap().to_string_lossy().into_owned();
     Release { name, engine: read_engine(folder), commands: lines.map(command).collect(), files }
-}
-
-fn copy(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).unwrap();
-    for entry in std::fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let to = to.join(path.file_name().unwrap());
-        if path.is_dir() { copy(&path, &to) } else { _ = std::fs::copy(&path, to).unwrap() }
-    }
 }
 
 impl Release {

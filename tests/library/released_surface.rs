@@ -21,6 +21,8 @@ use support::{TRACING, is_quick, root, skip_without};
 
 mod options;
 mod output;
+#[path = "../released/restore.rs"]
+mod restore;
 mod runs;
 mod scenarios;
 
@@ -71,7 +73,7 @@ fn scripts_written_for_a_release_keep_working() {
 }
 
 /// Files and folders of a release, without which some promise would be unchecked.
-const PARTS: [&str; 4] = ["files", "opened.tsv", "surface.txt", "api.rs"];
+const PARTS: [&str; 5] = ["files", "shared.tsv", "opened.tsv", "surface.txt", "api.rs"];
 /// The release that is older than the promise about commands and code.
 const FIRST: &str = "c4fe1c9";
 
@@ -88,7 +90,7 @@ fn every_release_is_registered_completely() {
     let mut count = 0;
     for release in releases() {
         let name = release.file_name().unwrap().to_str().unwrap();
-        let parts = if name == FIRST { &PARTS[..2] } else { &PARTS[..] };
+        let parts = if name == FIRST { &PARTS[..3] } else { &PARTS[..] };
         let absent = parts.iter().filter(|part| !release.join(part).exists());
         missing.extend(absent.map(|part| format!("tests/released/{name}/{part}")));
         if name != FIRST && !modules.contains(&format!("mod api_{name};")) {

@@ -5,7 +5,7 @@ trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $1 is not
 [[ $# = 1 && $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
 cd "$(dirname "$0")/../.."
 release=tests/released/$1
-for part in files opened.tsv surface.txt api.rs tokio_api.rs hosts_api.rs; do
+for part in files shared.tsv opened.tsv surface.txt api.rs tokio_api.rs hosts_api.rs; do
   [ ! -e "$release/$part" ] || { echo "$release/$part exists: a release is registered once" >&2; exit 1; }
 done
 staged=$(mktemp -d) scratch=$(mktemp -d)
@@ -24,6 +24,7 @@ python3 tests/released/api.py "$staged"
 mkdir -p "$release"
 cp -r "$staged/." "$release"
 chmod 755 "$release"
+python3 tests/released/deduplicate.py "$release"
 # The compiler checks api.rs as a module of this test.
 sed -i "0,/^mod node;/s||#[cfg(target_os = \"linux\")]\n#[path = \"../../../$1/api.rs\"]\nmod api_$1;\nmod node;|" \
   tests/released/4655519/crate/tests/released.rs

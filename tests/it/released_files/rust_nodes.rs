@@ -21,7 +21,7 @@ use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, Value};
 use serde_json::{Value as Json, json};
 
-use super::{copy, last_answer, list_releases, read_engine};
+use super::{last_answer, list_releases, read_engine, restore_folder};
 
 /// The data folder of the served node, within the folder of a release.
 const DATA: &str = "files/served-files";
@@ -98,7 +98,7 @@ fn a_served_node_starts_with_the_files_that_a_release_has_stored() {
 
     for release in list_releases_with_these_files() {
         let data = tempfile::tempdir().unwrap();
-        copy(&release.join(DATA), data.path());
+        restore_folder(&release, DATA, data.path());
         assert_eq!(add_and_read(data.path(), "new"), json!(["old", "new"]), "{release:?}");
     }
 }
@@ -112,8 +112,11 @@ fn a_saved_failure_of_files_fails_until_the_node_syncs() {
     }
 
     for release in list_releases_with_these_files() {
+        let directory = tempfile::tempdir().unwrap();
+        restore_folder(&release, TESTS, directory.path());
+        let folder = directory.path().join("failures");
+
         // A retest also tries other timing, so it finds the bug with another engine, too.
-        let folder = release.join(TESTS).join("failures");
         let panic = catch_unwind(|| assert_all_fixed::<BrokenStore>(&folder)).unwrap_err();
         let message = panic.downcast::<String>().unwrap();
         assert!(message.contains("FAIL") && message.contains("set/elements"), "{message}");
@@ -138,7 +141,10 @@ fn a_saved_failure_of_a_property_still_fails_only_that_property() {
     }
 
     for release in list_releases_with_these_files() {
-        let folder = release.join(TESTS).join("failures/.property");
+        let directory = tempfile::tempdir().unwrap();
+        restore_folder(&release, TESTS, directory.path());
+        let folder = directory.path().join("failures/.property");
+
         let summary = run_saved::<CorrectStore>(&folder);
         assert!(summary.counters.crashes > 0 && summary.counters.invocations > 1, "{release:?}");
         assert_ne!(summary.verdict, Verdict::Fail, "{release:?}");
@@ -217,7 +223,7 @@ fn assert_same_digest(release: &Path, folder: &Path, summary: &Summary) {
         assert_eq!(
             summary.digest.to_string(),
             recorded.trim(),
-            "{folder:?} has another run: raise `sim::ENGINE`"
+            "a saved failure of {release:?} has another run: raise `sim::ENGINE`"
         );
     }
 }

@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 use serde_json::{Deserializer, Map, Value};
 use support::Workspace;
 
+use super::restore::restore_folder;
+
 /// Keys whose values scripts compare with: words, and the numbers of formats.
 /// The value is listed in place of its type.
 const WORDS: [&str; 12] = [
@@ -52,16 +54,13 @@ const HUNTS_WITH_KINDS: &str = r#"
 /// Runs the scripts of these releases with today's program, and lists the exit codes and the output.
 pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    for folder in releases.iter().map(|release| release.join("surface")).filter(|folder| folder.is_dir()) {
+    for release in releases.iter().filter(|release| release.join("surface").is_dir()) {
         let workspace = Workspace::new();
-        let names: Vec<String> = std::fs::read_dir(&folder)
+        restore_folder(release, "surface", &workspace.path(""));
+        let names: Vec<String> = std::fs::read_dir(workspace.path(""))
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();
-
-        for name in &names {
-            workspace.write(name, std::fs::read(folder.join(name)).unwrap());
-        }
 
         workspace.shell("PATH=${RUMORMILL%/*}:$PATH sh script.sh");
         if workspace.path("merge-hunts.json").exists() {

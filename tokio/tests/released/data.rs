@@ -11,6 +11,11 @@ use rumormill_node::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::prelude::*;
 use serde_json::{Value as Json, json};
 
+#[path = "../../../tests/released/restore.rs"]
+mod restore;
+
+use restore::restore_folder;
+
 /// The data folder, within the folder of a release.
 const DATA: &str = "files/served-async";
 
@@ -73,11 +78,7 @@ fn a_served_node_starts_with_the_data_that_a_release_has_stored() {
 
         let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released-data");
         _ = std::fs::remove_dir_all(&copy);
-        std::fs::create_dir_all(&copy).unwrap();
-        for file in release.join(DATA).read_dir().unwrap() {
-            let file = file.unwrap();
-            std::fs::copy(file.path(), copy.join(file.file_name())).unwrap();
-        }
+        restore_folder(&release, DATA, &copy);
 
         assert_eq!(append(&copy, "new"), json!(["old", "new"]), "{release:?}");
         count += 1;

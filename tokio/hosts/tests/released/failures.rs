@@ -14,6 +14,11 @@ use rumormill_node::fs;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
+#[path = "../../../../tests/released/restore.rs"]
+mod restore;
+
+use restore::restore_folder;
+
 /// The working directory of the failing tests, within the folder of a release.
 const TESTS: &str = "files/hosts";
 
@@ -78,18 +83,6 @@ fn run_failing_test(test: Test, directory: &Path) -> String {
     *result.unwrap_err().downcast().unwrap()
 }
 
-fn copy_folder(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).unwrap();
-    for entry in from.read_dir().unwrap() {
-        let entry = entry.unwrap();
-        if entry.path().is_dir() {
-            copy_folder(&entry.path(), &to.join(entry.file_name()));
-        } else {
-            std::fs::copy(entry.path(), to.join(entry.file_name())).unwrap();
-        }
-    }
-}
-
 #[test]
 fn failures_that_a_release_has_saved_still_fail() {
     if let Some(release) = std::env::var_os("RELEASE") {
@@ -111,7 +104,7 @@ fn failures_that_a_release_has_saved_still_fail() {
 
         let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released-failures");
         _ = std::fs::remove_dir_all(&copy);
-        copy_folder(&release.join(TESTS), &copy);
+        restore_folder(&release, TESTS, &copy);
 
         // Only a retest has the row `file`: if the test ignored its file, the search would save another one.
         // A retest also tries other timing, so it finds the bug with another engine, too.
