@@ -304,6 +304,18 @@ fn merged_hunts_keep_what_they_have_forgiven() {
 }
 
 #[test]
+fn traces_of_hosts_keep_their_names_and_their_packets() {
+    let release = release_named("752e6404");
+    for entry in release.files.path().join("hosts/traces").read_dir().unwrap() {
+        let trace = format!("hosts/traces/{}", entry.unwrap().file_name().display());
+        let run = |command: &str| CommandOutput::new(release.run(&format!("{command} {trace}")));
+        assert_says(&run("replay"), 0, &["app0 -> db"]);
+        assert_says(&run("view --out run.html"), 0, &["run.html"]);
+        assert_says(&run("view --format pcapng --out run.pcapng"), 0, &[]);
+    }
+}
+
+#[test]
 #[ignore = "slow without the optimiser"]
 fn a_known_failure_is_still_limited_to_its_role_and_its_requests() {
     if skip_without(&[TRACING, "python3"]) {

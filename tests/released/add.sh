@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Registers the checked-out state as a release: add.sh NAME. Needs python3. README.md says what it writes. It writes all or nothing.
 set -eEuo pipefail
-trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $1 is not registered" >&2' ERR
+name=${1:-}
+trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $name is not registered" >&2' ERR
 [[ $# = 1 && $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
 cd "$(dirname "$0")/../.."
 release=tests/released/$1

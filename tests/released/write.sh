@@ -320,6 +320,7 @@ open shrink lossy.json --out smaller.json
 open check storm.json
 open replay packets.jsonl
 open view packets.jsonl --out packets.html
+open view packets.jsonl --format pcapng --out packets.pcapng
 open replay disks.jsonl
 open view disks.jsonl --out disks.html
 for name in lossy storm members mesh; do

@@ -13,3 +13,6 @@ mod inference_944dcee0;
 #[rustfmt::skip]
 #[path = "../../../tests/released/944dcee0/tokio_api.rs"]
 mod api_944dcee0;
+#[rustfmt::skip]
+#[path = "../../../tests/released/752e6404/tokio_api.rs"]
+mod api_752e6404;

@@ -9,11 +9,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::time::Duration;
 
+use rumormill_hosts::internal::limit_shrinking;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, Test};
 use rumormill_node::fs;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
+mod clocks_disks_channels;
 #[path = "../../../../tests/released/restore.rs"]
 mod restore;
 
@@ -24,6 +26,12 @@ const TESTS: &str = "files/hosts";
 
 /// The request that reads. Any other number is written.
 const READ: u64 = 0;
+
+/// A test that fails, with a part of its message.
+struct FailingTest {
+    test: Test,
+    symptom: &'static str,
+}
 
 /// Serves one number from a file, which it never syncs.
 async fn serve() -> Result {
@@ -61,9 +69,9 @@ fn add_client(sim: &mut Sim) -> Role<'_, TcpStream> {
         })
 }
 
-/// Returns a test that needs a fault of a host, and one that needs a fault of the network, with their
-/// symptoms.
-fn list_failing_tests() -> [(Test, &'static str); 2] {
+/// Returns the tests whose failures a release has saved. Of the first two, one needs a fault of a host, and
+/// one a fault of the network.
+fn list_failing_tests(release: &Path) -> Vec<FailingTest> {
     let unsynced_file = Test::new("unsynced-file", |sim| {
         sim.host("db", serve).with_faults([Fault::Crash]).without_faults([Fault::Pause]);
         add_client(sim).reconnect();
@@ -72,15 +80,30 @@ fn list_failing_tests() -> [(Test, &'static str); 2] {
         sim.host("db", serve).without_faults([Fault::Pause]);
         add_client(sim).without_faults([Fault::Pause]);
     });
-    [(unsynced_file, "found no key"), (kept_connection, "keeps failing")]
+
+    let mut tests = vec![
+        FailingTest { test: unsynced_file, symptom: "found no key" },
+        FailingTest { test: kept_connection, symptom: "keeps failing" },
+    ];
+    if !release.ends_with("944dcee0") {
+        tests.extend(clocks_disks_channels::list_failing_tests());
+    }
+    tests
 }
 
 /// Runs a test in a working directory, and returns the message with which it fails.
 fn run_failing_test(test: Test, directory: &Path) -> String {
-    // This changes the whole process, which has no other test.
+    // This changes the whole process, whose other tests use no real file.
     std::env::set_current_dir(directory).unwrap();
     let result = catch_unwind(AssertUnwindSafe(|| test.seed(1).assert_pass_within(Budget::Cases(100))));
     *result.unwrap_err().downcast().unwrap()
+}
+
+/// Copies the trace that the message of a failure names. `tests/it/released_files.rs` opens it.
+fn keep_trace(message: &str, directory: &Path) {
+    let trace = Path::new(message.split_whitespace().find(|word| word.ends_with(".jsonl")).unwrap());
+    std::fs::create_dir_all(directory.join("traces")).unwrap();
+    std::fs::copy(trace, directory.join("traces").join(trace.file_name().unwrap())).unwrap();
 }
 
 #[test]
@@ -88,9 +111,11 @@ fn failures_that_a_release_has_saved_still_fail() {
     if let Some(release) = std::env::var_os("RELEASE") {
         let directory = Path::new(&release).join(TESTS);
         std::fs::create_dir_all(&directory).unwrap();
-        for (test, symptom) in list_failing_tests() {
-            let message = run_failing_test(test, &directory);
+        for FailingTest { test, symptom } in list_failing_tests(Path::new(&release)) {
+            // If the clock cut shrinking short, the retest below would continue it.
+            let message = run_failing_test(limit_shrinking(test, u64::MAX), &directory);
             assert!(message.contains(symptom) && message.contains("\n  saved   "), "{message}");
+            keep_trace(&message, &directory);
         }
         return;
     }
@@ -108,7 +133,7 @@ fn failures_that_a_release_has_saved_still_fail() {
 
         // Only a retest has the row `file`: if the test ignored its file, the search would save another one.
         // A retest also tries other timing, so it finds the bug with another engine, too.
-        for (test, symptom) in list_failing_tests() {
+        for FailingTest { test, symptom } in list_failing_tests(&release) {
             let message = run_failing_test(test, &copy);
             assert!(message.contains(symptom) && message.contains("\n  file    "), "{release:?}: {message}");
         }

@@ -61,6 +61,9 @@ mod api_421ee4ee;
 mod api_944dcee0;
 #[path = "../../../944dcee0/without_path.rs"]
 mod without_path_944dcee0;
+#[cfg(target_os = "linux")]
+#[path = "../../../752e6404/api.rs"]
+mod api_752e6404;
 mod node;
 mod own_workload;
 
