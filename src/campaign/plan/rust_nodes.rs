@@ -97,7 +97,9 @@ pub(super) fn list_untried(planner: &Planner<'_>, plan: &Plan) -> Vec<NotTried> 
             // A hunt names all missing kinds, even before it has a plan.
             Omission::Kinds(_) => continue,
             Omission::Floods => planner.given.explain_fixed_length().unwrap_or(omission.explain()),
-            Omission::RandomFaults | Omission::Walks(_) | Omission::Late(_) => omission.explain(),
+            Omission::RandomFaults | Omission::Walks(_) | Omission::Late(_) | Omission::ManyKeys => {
+                omission.explain()
+            }
         };
         entries.push(NotTried::new(&omission.name(), why));
     }

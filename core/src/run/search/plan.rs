@@ -116,6 +116,7 @@ impl Plan {
     /// Returns the plan for a caller that has measured the pace itself.
     pub fn from_scenarios(protocol: &'static dyn Protocol, mut scenarios: Scenarios) -> Plan {
         loads::vary_sizes(&mut scenarios);
+        loads::favour_few_keys(&mut scenarios);
         Plan { protocol, mix: Mix::new(protocol, &scenarios), scenarios, counted_trials: Vec::new() }
     }
 

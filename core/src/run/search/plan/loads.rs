@@ -39,9 +39,6 @@ const LARGE_SIZES: [u32; 2] = [200_000, 20_000];
 /// The numbers of keys in use in those variants, for transactions and logs.
 const KEY_COUNTS: [u32; 2] = [2, 30];
 
-/// The bounds of the number of keys in half of the variants of `convergence`. Trees and tables then split.
-const MANY_KEYS: [u32; 2] = [64, 4_096];
-
 /// For how long clients send requests, and how many.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Load {
@@ -160,22 +157,33 @@ pub(super) fn vary_sizes(scenarios: &mut Scenarios) {
     let has_limits = usual.network.bandwidth.is_some() || usual.network.longest.is_some();
     let has_key_count = usual.load_ranges.is_some_and(|ranges| ranges.key_count.is_some());
     let setting = if open.size { find_size_setting(&usual.workload.name) } else { None };
-    let has_random_updates = usual.workload.name == convergence::NAME && usual.operations.is_none();
-    if has_limits || has_key_count || usual.nemesis.is_none() || (setting.is_none() && !has_random_updates) {
+    let Some((key, values)) = setting else { return };
+    if has_limits || has_key_count || usual.nemesis.is_none() {
         return;
     }
 
     if variants.is_empty() {
         *variants = vec![usual.clone(); FACTORS.len()];
     }
-    if let Some((key, values)) = setting {
-        for (variant, value) in variants.iter_mut().zip(values) {
-            set_key(variant, &format!("{key}={value}"));
-        }
-    } else {
-        for variant in variants.iter_mut().skip(1).step_by(2) {
-            variant.load_ranges.get_or_insert_default().key_count = Some(MANY_KEYS);
-        }
+    for (variant, value) in variants.iter_mut().zip(values) {
+        set_key(variant, &format!("{key}={value}"));
+    }
+}
+
+/// Gives half of the variants of `convergence` the least number of keys that the scenario allows.
+/// Updates conflict only among few keys, and only one seed in nine draws fewer than 16 from `[8, 4096]`.
+pub(super) fn favour_few_keys(scenarios: &mut Scenarios) {
+    let Scenarios { usual, variants, .. } = scenarios;
+    let Some([least, greatest]) = usual.load_ranges.and_then(|ranges| ranges.key_count) else { return };
+    if usual.workload.name != convergence::NAME || least == greatest {
+        return;
+    }
+
+    if variants.is_empty() {
+        *variants = vec![usual.clone(); FACTORS.len()];
+    }
+    for variant in variants.iter_mut().step_by(2) {
+        variant.load_ranges.get_or_insert_default().key_count = Some([least, least]);
     }
 }
 

@@ -2,10 +2,12 @@
 
 use super::Plan;
 use super::mix::Strategy;
+use crate::run::search::explicit::explicit_without_run;
 use crate::run::search::walks::LateOmission;
+use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
 use crate::sim::fault::table::KindRow;
-use crate::workload::FaultClass;
+use crate::workload::{FaultClass, convergence};
 
 /// The kinds of faults that often find bugs, each with those that can take its place.
 const USEFUL_KINDS: [&[NemesisKind]; 5] = [
@@ -29,6 +31,8 @@ pub enum Omission {
     Late(LateOmission),
     /// Its length is fixed, so its walks have no floods of requests.
     Floods,
+    /// Its updates of `convergence` have only small values, so no tree or table grows large.
+    ManyKeys,
 }
 
 impl Omission {
@@ -42,6 +46,7 @@ impl Omission {
             Omission::Walks(_) => Strategy::Walks.name().to_owned(),
             Omission::Late(late) => late.what.to_owned(),
             Omission::Floods => "floods of requests".to_owned(),
+            Omission::ManyKeys => "many keys".to_owned(),
         }
     }
 
@@ -53,6 +58,7 @@ impl Omission {
             Omission::Walks(reason) => reason,
             Omission::Late(late) => late.why,
             Omission::Floods => "leave out time_limit and any listed faults",
+            Omission::ManyKeys => r#"write "load_ranges": { "key_count": [8, 4096] }"#,
         }
     }
 }
@@ -60,6 +66,35 @@ impl Omission {
 impl Plan {
     /// Returns what it leaves out. `survives` has the faults that the workload demands of its protocols.
     pub fn list_omissions(&self, survives: &[FaultClass]) -> Vec<Omission> {
+        let mut omissions = self.list_omissions_of_faults(survives);
+        if self.omits_many_keys() {
+            omissions.push(Omission::ManyKeys);
+        }
+        omissions
+    }
+
+    /// Returns whether the scenario sets no number of keys, although its updates depend on that number.
+    /// They do not if they are listed, have no numbers or strings, or come from the user's own `draw`.
+    fn omits_many_keys(&self) -> bool {
+        let usual = &self.scenarios.usual;
+        let has_key_count = usual.load_ranges.is_some_and(|ranges| ranges.key_count.is_some());
+        if usual.workload.name != convergence::NAME || has_key_count {
+            return false;
+        }
+
+        // The comparison uses fewer keys, because the type may rely on small values.
+        let mut other = usual.clone();
+        other.load_ranges.get_or_insert_default().key_count = Some([2, 2]);
+        self.draw_requests(usual) != self.draw_requests(&other)
+    }
+
+    fn draw_requests(&self, scenario: &Scenario) -> Vec<String> {
+        let operations = explicit_without_run(self.protocol, scenario).operations.unwrap_or_default();
+        operations.into_iter().map(|operation| operation.request.0).collect()
+    }
+
+    /// Returns the faults and the kinds of walks that it leaves out.
+    fn list_omissions_of_faults(&self, survives: &[FaultClass]) -> Vec<Omission> {
         let usual = &self.scenarios.usual;
         let Some(nemesis) = &usual.nemesis else { return vec![Omission::RandomFaults] };
 
