@@ -114,7 +114,7 @@
 //! | find replies that leave before their `fsync` | [`Durability`](node::Durability) |
 //! | see the requests of clients and the judges of their results | [`workload`] |
 //! | run scenarios in your tests | [`run::assert_seeds_pass`], [`run`], [`scenario`] |
-//! | test that the replicas of a CRDT converge | [`workload::convergence`] |
+//! | test that the replicas of a CRDT converge | `replicas` (feature `proptest`); for whole nodes, [`workload::convergence`] |
 //! | test a consensus library, or a transport | [`workload::replicated_log`], [`workload::channel`] |
 //! | check a cluster against a model of your own | [`workload::model`] |
 //! | have several kinds of nodes in a cluster | [`Roles`](node::Roles) |
@@ -212,7 +212,7 @@ pub use rumormill_core::epidemic;
 pub use rumormill_core::rand;
 #[cfg(feature = "proptest")]
 #[doc(inline)]
-pub use rumormill_core::strategy;
+pub use rumormill_core::{replicas, strategy};
 #[doc(inline)]
 pub use rumormill_core::{
     ByteSize, Members, NodeId, Value, ValueSet, cluster, data_folder, driver, fs, library, solo, time,

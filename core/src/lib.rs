@@ -90,6 +90,7 @@
 //! | control a cluster in a test, step by step | [`cluster`] |
 //! | run scenarios in your tests | [`run::assert_seeds_pass`], [`scenario`] |
 //! | test random storms, and shrink one that fails | `strategy` |
+//! | test a CRDT, without a node | `replicas` |
 //! | check that a node tolerates every combination of two faults | [`explore`] |
 //! | test a library that you use | [`library`] |
 
@@ -130,6 +131,9 @@ pub use rumormill_node::{data_folder, driver, fs};
 pub use rumormill_node::{former_name, identifiers};
 #[cfg(any(test, feature = "proptest"))]
 pub use run::strategy;
+#[cfg(any(test, feature = "proptest"))]
+#[doc(inline)]
+pub use run::testing::replicas;
 pub use run::{cluster, explore};
 #[doc(hidden)]
 pub use run::{shrink, why};

@@ -6,6 +6,8 @@ pub mod cluster;
 pub(crate) mod determinism;
 mod durable;
 pub(crate) mod notes;
+#[cfg(any(test, feature = "proptest"))]
+pub mod replicas;
 pub(crate) mod saved_failures;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;

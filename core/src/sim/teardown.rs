@@ -27,7 +27,7 @@ pub(crate) fn is_discarding_nodes() -> bool {
 }
 
 /// Drops a value, and ignores a panic of its destructor.
-pub(super) fn discard(value: impl Sized) {
+pub(crate) fn discard(value: impl Sized) {
     let was_discarding = IS_DISCARDING.replace(true);
     _ = catch_unwind(AssertUnwindSafe(|| drop(value)));
     IS_DISCARDING.set(was_discarding);

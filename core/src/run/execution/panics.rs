@@ -104,7 +104,14 @@ pub(super) fn describe_panic(
     Problem::new(kind, format!("{event}: {}", join_lines(message)))
 }
 
-pub(super) fn join_lines(message: &str) -> String {
+/// Returns the panic that this thread has caught last. Its location is empty if another hook has got it.
+#[cfg(any(test, feature = "proptest"))]
+pub(crate) fn locate_caught_panic(panic: &(dyn Any + Send)) -> SeenPanic {
+    let message = panic_message(panic);
+    SeenPanic { location: take_location(message).unwrap_or_default(), message: message.to_owned() }
+}
+
+pub(crate) fn join_lines(message: &str) -> String {
     let lines: Vec<&str> = message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     lines.join(", ")
 }

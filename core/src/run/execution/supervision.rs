@@ -42,9 +42,19 @@ struct SupervisedRun {
     seed: u64,
     /// `None` if a test controls the cluster.
     recipe: Mutex<Option<Recipe>>,
+    /// Only a run of replicas has this, which has steps in place of handlers.
+    steps: Option<StepReporter>,
     delay: Mutex<watchdog::Delay>,
     /// Whether its thread has called `process::exit`.
     has_exited: AtomicBool,
+}
+
+/// Describes a run without nodes whose last step does not return.
+pub(crate) struct StepReporter {
+    /// Returns the subject of a sentence about that step.
+    pub(crate) name_call: Box<dyn Fn() -> String + Send + Sync>,
+    /// Saves the run, and returns its diagram and the row with its file.
+    pub(crate) draw_and_save: Box<dyn Fn() -> String + Send + Sync>,
 }
 
 /// Runs a scenario again, with an observer.
@@ -79,16 +89,21 @@ pub(crate) struct Supervision(Arc<SupervisedRun>);
 impl Supervision {
     pub(crate) fn of_scenario(scenario: &Scenario, repeat: Repeat) -> Supervision {
         let recipe = Recipe { repeat, scenario: scenario.clone(), reseed: None, amend: None };
-        Supervision::begin(scenario.seed, Some(recipe))
+        Supervision::begin(scenario.seed, Some(recipe), None)
     }
 
     pub(crate) fn of_cluster(seed: u64) -> Supervision {
-        Supervision::begin(seed, None)
+        Supervision::begin(seed, None, None)
+    }
+
+    #[cfg(any(test, feature = "proptest"))]
+    pub(crate) fn of_steps(seed: u64, reporter: StepReporter) -> Supervision {
+        Supervision::begin(seed, None, Some(reporter))
     }
 
     /// Registers a run on the current thread, and starts the watchdog if it is not running yet.
     /// `recipe` is `None` if the run cannot be repeated.
-    fn begin(seed: u64, recipe: Option<Recipe>) -> Supervision {
+    fn begin(seed: u64, recipe: Option<Recipe>, steps: Option<StepReporter>) -> Supervision {
         watchdog::start();
         let run = Arc::new(SupervisedRun {
             status: Arc::default(),
@@ -96,6 +111,7 @@ impl Supervision {
             labels: (0..).map(NodeId).map_while(label_of).collect(),
             seed,
             recipe: Mutex::new(recipe),
+            steps,
             delay: Mutex::default(),
             has_exited: AtomicBool::new(false),
         });

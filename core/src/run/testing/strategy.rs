@@ -73,8 +73,9 @@ use crate::scenario::failure_text::{ScenarioText, VIEW};
 use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::{FaultClass, Verdict, Workload};
 
-mod allowance;
+pub(crate) mod allowance;
 mod assertions;
+pub(crate) mod batch;
 mod cores;
 pub(crate) mod host_failures;
 pub(crate) mod hosts;

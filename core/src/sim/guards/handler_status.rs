@@ -135,6 +135,19 @@ impl HandlerStatus {
         RunningHandler(self)
     }
 
+    /// Records that a run without nodes begins a step. That lasts until the next one, or until `end_steps`.
+    #[cfg(any(test, feature = "proptest"))]
+    pub(crate) fn begin_step(&self, index: usize) {
+        self.events.store(index as u64, Relaxed);
+        self.state.store(RUNNING, Relaxed);
+    }
+
+    #[cfg(any(test, feature = "proptest"))]
+    pub(crate) fn end_steps(&self) {
+        self.state.store(RETURNED, Relaxed);
+        lock(&self.panics).clear();
+    }
+
     /// If the latest handler has panicked, counts it as running again until the result is dropped.
     pub(in crate::sim) fn resume_panicked(&self) -> Option<RunningHandler<'_>> {
         self.state.compare_exchange(PANICKED, RUNNING, Relaxed, Relaxed).ok()?;

@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use rumormill_node::internal::NodeLabels;
 
-use super::Recipe;
-use super::SupervisedRun;
 use super::input::{Prelude, Repeater};
 use super::unreported::list_unreported;
 use super::watchdog::LIMIT_VARIABLE;
+use super::{Recipe, StepReporter, SupervisedRun};
 use crate::base::rounded::format_time;
 use crate::base::text::{printable, shell_word};
 use crate::base::thread_pool::lock;
@@ -66,9 +65,19 @@ impl Symptom {
     }
 
     fn describe(self, run: &SupervisedRun, call: HandlerCall, input: &str) -> String {
-        let advice = format!("If the handler is only slow, raise the limit, as with {LIMIT_VARIABLE}=10m");
+        let outcome = self.describe_outcome(run);
+        match &run.steps {
+            Some(steps) => format!("{} {outcome}.", (steps.name_call)()),
+            None => format!("{} was handling {input} at {}, and {outcome}.", call.node, format_time(call.at)),
+        }
+    }
+
+    /// Returns what the call did and what to do, in words that follow its subject.
+    fn describe_outcome(self, run: &SupervisedRun) -> String {
+        let noun = if run.steps.is_some() { "call" } else { "handler" };
+        let advice = format!("If the {noun} is only slow, raise the limit, as with {LIMIT_VARIABLE}=10m");
         let awaits_closure = run.thread.blocking_wait.get().is_some();
-        let outcome = match self {
+        match self {
             Symptom::RealTime(limit) if awaits_closure => {
                 format!("waited {limit:?} for {BLOCKING_CLOSURE}. {advice}")
             }
@@ -96,9 +105,7 @@ impl Symptom {
             Symptom::Waits => {
                 "is still waiting. Look for a lock, a sleep, or output that nothing reads".to_owned()
             }
-        };
-
-        format!("{} was handling {input} at {}, and {outcome}.", call.node, format_time(call.at))
+        }
     }
 
     /// Describes a call that has panicked before it showed this symptom. Returns `None` without a panic.
@@ -158,6 +165,35 @@ pub(super) fn end_process(
         write_to_stderr(&format!("note: the stack has overflowed in the run of seed {}\n", run.seed));
     }
 
+    let code = match &run.steps {
+        Some(steps) => report_step(run, steps, symptom.describe(run, call, "")),
+        None => report_handler(run, call, symptom, repeater),
+    };
+
+    // The usual exit cleans up, for which it needs a lock that a stack overflow leaves taken.
+    #[cfg(unix)]
+    signal_hook::low_level::exit(code.into());
+    #[cfg(not(unix))]
+    std::process::exit(code.into());
+}
+
+/// Prints the stuck step of a test of replicas, and returns the exit code.
+fn report_step(run: &SupervisedRun, steps: &StepReporter, message: String) -> u8 {
+    let mut text = format!("\nFAIL  {message}\n");
+    for panic in run.status.list_panics() {
+        text += &format!("      It had panicked at {}: {}.\n", panic.location, join_lines(&panic.message));
+    }
+    text +=
+        "      A call cannot be stopped, so this run is not shrunk, and all tests of the process end.\n\n";
+    text += &(steps.draw_and_save)();
+    text += "  rerun   run this test again: it begins with its saved failures\n";
+
+    write_to_stderr(&(text + &save_unreported()));
+    TEST_FAILED
+}
+
+/// Reports a stuck handler of a node, and returns the exit code.
+fn report_handler(run: &SupervisedRun, call: HandlerCall, symptom: Symptom, repeater: &Repeater) -> u8 {
     let _labels = NodeLabels::show(run.labels.clone());
     let recipe = lock(&run.recipe).clone().map(Recipe::into_amended);
     let timeout = if symptom == Symptom::Memory { URGENT_INPUT_TIMEOUT } else { INPUT_TIMEOUT };
@@ -185,13 +221,7 @@ pub(super) fn end_process(
         thread_name: run.thread.name.clone(),
     };
 
-    let code = reporter.unwrap_or(report_in_test)(&stuck).into();
-
-    // The usual exit cleans up, for which it needs a lock that a stack overflow leaves taken.
-    #[cfg(unix)]
-    signal_hook::low_level::exit(code);
-    #[cfg(not(unix))]
-    std::process::exit(code);
+    reporter.unwrap_or(report_in_test)(&stuck)
 }
 
 pub(super) fn warn(run: &SupervisedRun, call: HandlerCall, symptom: Symptom) {
@@ -218,6 +248,13 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
         text += &save(scenario);
     }
 
+    write_to_stderr(&(text + &save_unreported()));
+    TEST_FAILED
+}
+
+/// Saves the failures that other tests are still shrinking, and returns their reports.
+fn save_unreported() -> String {
+    let mut text = String::new();
     for run in list_unreported() {
         text += &format!(
             "\nFAIL  `{}`: {}.\n",
@@ -227,9 +264,7 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
         text += "      This other failure was still being shrunk, so it is saved as it was found.\n\n";
         text += &save(&run.scenario);
     }
-
-    write_to_stderr(&text);
-    TEST_FAILED
+    text
 }
 
 /// Saves a scenario where its test keeps failures, and returns the rows that say so.

@@ -17,6 +17,8 @@ const GRACE: Duration = Duration::from_secs(1);
 pub struct Allowance {
     budget: Budget,
     started_at: Instant,
+    /// The number by which all its times are divided.
+    divisor: u32,
 }
 
 #[expect(clippy::disallowed_methods, reason = "no run can see this clock")]
@@ -27,8 +29,28 @@ impl Allowance {
         Allowance::start_exactly(if cases > 0 { Budget::Cases(cases) } else { budget })
     }
 
-    pub(super) fn start_exactly(budget: Budget) -> Allowance {
-        Allowance { budget, started_at: Instant::now() }
+    pub(crate) fn start_exactly(budget: Budget) -> Allowance {
+        Allowance { budget, started_at: Instant::now(), divisor: 1 }
+    }
+
+    /// Begins to spend a further budget, which is this one divided by `divisor`.
+    pub(crate) fn start_part(self, divisor: u32) -> Allowance {
+        match self.budget {
+            Budget::Cases(count) => Allowance::start_exactly(Budget::Cases(count / divisor)),
+            Budget::Seconds(_) => Allowance { divisor, ..Allowance::start_exactly(self.budget) },
+        }
+    }
+
+    /// Returns what is left after so many cases.
+    pub(crate) fn without_cases(self, case_count: u64) -> Allowance {
+        let Budget::Cases(count) = self.budget else { return self };
+        Allowance { budget: Budget::Cases(u64::from(count).saturating_sub(case_count) as u32), ..self }
+    }
+
+    /// Returns a function that says whether a failure may be shrunk further.
+    pub(crate) fn limit_shrinking(self) -> impl Fn() -> bool {
+        let started_at = Instant::now();
+        move || !self.is_timed() || started_at.elapsed() < Duration::from_secs(15)
     }
 
     /// Returns whether the result of the test may depend on the speed of the machine.
@@ -52,7 +74,9 @@ impl Allowance {
     fn is_exceeded_by(self, margin: Duration) -> bool {
         match self.budget {
             Budget::Cases(_) => false,
-            Budget::Seconds(seconds) => self.elapsed() >= Duration::from_secs(seconds.into()) + margin,
+            Budget::Seconds(seconds) => {
+                self.elapsed() >= (Duration::from_secs(seconds.into()) + margin) / self.divisor
+            }
         }
     }
 

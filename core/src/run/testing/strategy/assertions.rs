@@ -2,24 +2,19 @@
 
 use std::ops::ControlFlow;
 use std::panic::Location;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
-use proptest::prelude::RngExt as _;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
 
 use super::allowance::Allowance;
-use super::cores::CORES;
+use super::batch::{Batch, draw_first_seed};
 use super::verdicts::{JudgedCase, StormVerdict};
 use super::{Storm, Storms};
-use crate::base::abandonment::with_abandonment;
 use crate::base::text::{format_count, printable};
-use crate::base::thread_pool::{core_count, lock, run_in_order, run_on_worker};
+use crate::base::thread_pool::{core_count, lock, run_on_worker};
 use crate::run::execution::supervision::unreported::UnreportedFailure;
-use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::notes::print_note;
 use crate::run::testing::test_failure::FailureMessage;
@@ -39,6 +34,14 @@ pub enum Budget {
     /// are still under way a second later are abandoned, except those of the first case. That one is small,
     /// unless it needs a larger load for a verdict.
     Seconds(u32),
+}
+
+impl Budget {
+    #[track_caller]
+    pub(crate) fn assert_positive(self) {
+        let (Budget::Cases(size) | Budget::Seconds(size)) = self;
+        assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
+    }
 }
 
 impl Storms {
@@ -67,8 +70,7 @@ impl Storms {
     /// - If the nodes are not deterministic, or the budget is 0.
     #[track_caller]
     pub fn assert_pass_within(self, budget: Budget) {
-        let (Budget::Cases(size) | Budget::Seconds(size)) = budget;
-        assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
+        budget.assert_positive();
 
         let failure = run_on_worker(|| {
             // If the time ends during the trials, the plan has the default pace.
@@ -112,19 +114,42 @@ impl Storms {
 
     /// Searches on all cores, from the first seed of a cycle on. By default proptest draws that cycle.
     pub(super) fn search_cycle(&self, cycle: Option<u32>, allowance: Allowance) -> Option<JudgedCase> {
-        let draw_cycle = || TestRunner::new(contextualize_config(Config::default())).rng().random();
-        self.search(u64::from(cycle.unwrap_or_else(draw_cycle)) * SEEDS_PER_CYCLE, allowance, core_count())
+        self.search(draw_first_seed(cycle), allowance, core_count())
     }
 
     /// Runs consecutive seeds on `jobs` threads, and returns the first case that ends the test, if any.
     /// The first seed is small, and runs to its end however long that takes.
     fn search(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
-        let mut batch = Batch { storms: self, first_seed, next_seed: first_seed, jobs };
-        let mut ending = batch.run(allowance);
+        let mut batch = Batch::new(first_seed, jobs);
+        let mut ending = self.run_batch(&mut batch, allowance);
         while ending.is_none() && !lock(&self.cases).may_pass() {
-            ending = batch.run(Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
+            ending = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
+        }
+
+        if batch.abandonment.is_some() {
+            lock(&self.cases).abandonment = batch.abandonment;
         }
         ending
+    }
+
+    /// Runs and counts the next seeds, and returns the first case that ends the test, if any.
+    fn run_batch(&self, batch: &mut Batch, allowance: Allowance) -> Option<JudgedCase> {
+        let first_seed = batch.first_seed();
+        let count = |seed, mut case: JudgedCase| {
+            lock(&self.cases).add(&mut case);
+            if case.ends_test() {
+                return ControlFlow::Break(case);
+            }
+
+            // These are a small walk, and the first whole run.
+            match seed - first_seed {
+                0 => self.assert_deterministic(&case.scenario),
+                SMALL_BATCH_COUNT => _ = allowance.spend(|| self.assert_deterministic(&case.scenario)),
+                _ => {}
+            }
+            ControlFlow::Continue(())
+        };
+        batch.run(allowance, |seed| self.run_seed(seed), JudgedCase::ends_test, count)
     }
 
     /// Calls `run`, which returns `None` if it is abandoned. If it has been long by then, a pass will say so.
@@ -170,65 +195,6 @@ impl Storms {
             text += &format!("; it does not try {omissions}");
         }
         text + &cases.describe_caveats(&[])
-    }
-}
-
-/// The seeds of one search.
-struct Batch<'a> {
-    storms: &'a Storms,
-    first_seed: u64,
-    next_seed: u64,
-    jobs: usize,
-}
-
-impl Batch<'_> {
-    /// Runs the next seeds, and returns the first case that ends the test, if any.
-    ///
-    /// A failure makes later seeds needless. With a budget of seconds, it does not wait for earlier ones
-    /// either.
-    fn run(&mut self, allowance: Allowance) -> Option<JudgedCase> {
-        let Batch { storms, first_seed, next_seed: start, jobs } = *self;
-        let failed_seed = Arc::new(AtomicU64::new(u64::MAX));
-        let may_begin = |seed: &u64| {
-            *seed < failed_seed.load(Ordering::Relaxed)
-                && (*seed == start || allowance.allows_case(seed - start))
-        };
-
-        let share = CORES.share();
-        let run = |(): &mut (), seed: u64| {
-            let _turn = share.await_turn(seed);
-            let shared = Arc::clone(&failed_seed);
-            let is_unwanted = move || match shared.load(Ordering::Relaxed) {
-                u64::MAX => seed != first_seed && allowance.is_over(),
-                failed => seed > failed || allowance.is_timed(),
-            };
-
-            let case = storms
-                .warn_if_abandoned(allowance, || with_abandonment(is_unwanted, || storms.run_seed(seed)));
-            if case.as_ref().is_some_and(JudgedCase::ends_test) {
-                failed_seed.fetch_min(seed, Ordering::Relaxed);
-            }
-            Some((seed, case))
-        };
-
-        let count = |(seed, case): (u64, Option<JudgedCase>)| {
-            self.next_seed = seed + 1;
-            let Some(mut case) = case else { return ControlFlow::Continue(()) };
-            lock(&storms.cases).add(&mut case);
-            if case.ends_test() {
-                failed_seed.fetch_min(seed, Ordering::Relaxed);
-                return ControlFlow::Break(case);
-            }
-
-            // These are a small walk, and the first whole run.
-            match seed - first_seed {
-                0 => storms.assert_deterministic(&case.scenario),
-                SMALL_BATCH_COUNT => _ = allowance.spend(|| storms.assert_deterministic(&case.scenario)),
-                _ => {}
-            }
-            ControlFlow::Continue(())
-        };
-        run_in_order((start..).take_while(may_begin), &mut vec![(); jobs], run, count)
     }
 }
 

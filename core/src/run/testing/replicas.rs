@@ -1,0 +1,267 @@
+//! Property tests of CRDTs that need no node, scenario or timer.
+//!
+//! The test decides which replica edits, what it receives, and when. So it knows the edits that each replica
+//! has seen, and checks one rule throughout a run: **the same edits give the same view.** That merges are
+//! commutative, associative and idempotent follows from it, and so does that a load equals its save.
+//!
+//! ```
+//! # use rumormill_core as rumormill;
+//! use std::collections::BTreeSet;
+//!
+//! use rumormill::replicas::{Budget, Replicas, Update};
+//!
+//! #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
+//! struct Add(u8);
+//! impl Update for Add {}
+//!
+//! Replicas::new("set", |_| BTreeSet::new(), |set, add: &Add| set.insert(add.0), |set| set.clone())
+//!     .pull(|to, from| to.extend(from.iter()))
+//!     .intention(|_, add, after| after.contains(&add.0))
+//!     .assert_pass_within(Budget::Cases(10));
+//! ```
+//!
+//! `docs/guides/crdts.md` explains the test and its reports.
+
+use std::any::Any;
+use std::fmt;
+use std::marker::PhantomData;
+
+use crate::base::id::NodeId;
+use crate::base::rng::Stream;
+
+mod diagram;
+mod edits;
+mod failure;
+mod knowledge;
+mod random_run;
+mod report;
+mod runner;
+mod saved;
+mod search;
+mod shrink;
+mod step;
+mod subject;
+mod world;
+
+#[doc(no_inline)]
+pub use super::strategy::Budget;
+#[doc(no_inline)]
+pub use crate::workload::convergence::Update;
+use edits::EditType;
+use subject::{Direction, Session, Subject, SyncMethod, Updates, cast, cast_mut};
+
+/// The order in which a library demands the updates of other replicas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Order {
+    /// Any order will do.
+    Any,
+    /// The updates of each replica must arrive in the order in which it has made them.
+    PerSender,
+    /// An update must arrive after all that its author had seen.
+    Causal,
+}
+
+/// A test of replicas of type `R`, with edits `E` that return updates `U`, and with views `V`.
+///
+/// It needs at least one way to spread edits: [`updates`](Replicas::updates), or a sync such as
+/// [`pull`](Replicas::pull). It may have several syncs and several reloads, and then mixes them.
+#[must_use = "the test runs only when you call `assert_pass_within`"]
+pub struct Replicas<R, E, U, V> {
+    subject: Subject,
+    types: PhantomData<fn(R, E, U, V)>,
+}
+
+impl<R, E, U, V> fmt::Debug for Replicas<R, E, U, V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "replicas of {}", self.subject.name)
+    }
+}
+
+impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Replicas<R, E, U, V> {
+    /// Begins a test. Its failures are saved under its `name`, so no other test may have that.
+    ///
+    /// - `create` returns an empty replica with an id from 1 to 5.
+    /// - `edit` applies an edit at a replica, and returns its update for the others, or `()`. Edits are
+    ///   [drawn from their type](Update::draw), so it must accept any, such as a position beyond the end.
+    /// - `view` returns what a user of the replica sees, without anything in which correct replicas differ.
+    ///
+    /// # Panics
+    /// If the name cannot be that of a folder, or if no edit can be drawn.
+    #[track_caller]
+    pub fn new(
+        name: &str,
+        create: impl Fn(NodeId) -> R + Send + Sync + 'static,
+        edit: impl Fn(&mut R, &E) -> U + Send + Sync + 'static,
+        view: impl Fn(&mut R) -> V + Send + Sync + 'static,
+    ) -> Self {
+        saved::assert_folder_name(name);
+        let subject = Subject {
+            name: name.to_owned(),
+            edits: EditType::of::<E>(),
+            create: Box::new(move |id| Box::new(create(id))),
+            apply: Box::new(move |replica, value| Box::new(edit(cast_mut(replica), cast(value)))),
+            view: Box::new(move |replica| Box::new(view(cast_mut(replica)))),
+            are_equal: |first, second| cast::<V>(first) == cast::<V>(second),
+            format_view: |view| format!("{:?}", cast::<V>(view)),
+            updates: None,
+            allows_duplicates: false,
+            syncs: Vec::new(),
+            has_rounds: false,
+            reloads: Vec::new(),
+            adjustments: Vec::new(),
+            intentions: Vec::new(),
+            max_key_count: u32::MAX,
+            keeps_going: false,
+        };
+        Replicas { subject, types: PhantomData }
+    }
+
+    /// Delivers the update of each edit to the other replicas, in any order that `order` allows.
+    ///
+    /// # Panics
+    /// If it was called before.
+    #[track_caller]
+    pub fn updates(mut self, order: Order, receive: impl Fn(&mut R, &U) + Send + Sync + 'static) -> Self {
+        assert!(
+            self.subject.updates.is_none(),
+            "a test has one kind of updates; write another for the second"
+        );
+        let receive = Box::new(move |replica: &mut dyn Any, update: &dyn Any| {
+            receive(cast_mut(replica), cast(update));
+        });
+        self.subject.updates = Some(Updates { order, receive });
+        self
+    }
+
+    /// Also delivers [updates](Replicas::updates) that a replica already has.
+    ///
+    /// Without this, a test with updates must know exactly what each replica has. So a replica then syncs and
+    /// reloads only while it has the past of all its updates, and no step comes between the rounds of a sync.
+    pub fn duplicates(mut self) -> Self {
+        self.subject.allows_duplicates = true;
+        self
+    }
+
+    /// Adds a sync in which the first replica learns all that the second has, such as a merge or a delta.
+    /// The second must learn nothing.
+    pub fn pull(self, pull: impl Fn(&mut R, &mut R) + Send + Sync + 'static) -> Self {
+        self.add_sync(Direction::OneWay, move |(): (), to, from| {
+            pull(to, from);
+            None
+        })
+    }
+
+    /// Adds a sync in which each of two replicas learns all that the other has.
+    pub fn exchange(self, exchange: impl Fn(&mut R, &mut R) + Send + Sync + 'static) -> Self {
+        self.add_sync(Direction::BothWays, move |(): (), first, second| {
+            exchange(first, second);
+            None
+        })
+    }
+
+    /// Adds a [`pull`](Replicas::pull) that takes several rounds, with edits and other syncs between them.
+    ///
+    /// `round` gets the state of the sync, such as the message in flight, which begins as `S::default()`. It
+    /// returns the state for the next round, or `None` at the end. By then, the first replica must have all
+    /// that the second had in the first round. A reload of either replica drops the state.
+    ///
+    /// A sync fails if it has not ended after 1,000 undisturbed rounds, and 10 more for each edit of the run.
+    pub fn pull_in_rounds<S: Default + 'static>(
+        mut self,
+        round: impl Fn(S, &mut R, &mut R) -> Option<S> + Send + Sync + 'static,
+    ) -> Self {
+        self.subject.has_rounds = true;
+        self.add_sync(Direction::OneWay, round)
+    }
+
+    /// Adds an [`exchange`](Replicas::exchange) in rounds like those of
+    /// [`pull_in_rounds`](Replicas::pull_in_rounds).
+    pub fn exchange_in_rounds<S: Default + 'static>(
+        mut self,
+        round: impl Fn(S, &mut R, &mut R) -> Option<S> + Send + Sync + 'static,
+    ) -> Self {
+        self.subject.has_rounds = true;
+        self.add_sync(Direction::BothWays, round)
+    }
+
+    fn add_sync<S: Default + 'static>(
+        mut self,
+        direction: Direction,
+        round: impl Fn(S, &mut R, &mut R) -> Option<S> + Send + Sync + 'static,
+    ) -> Self {
+        let round = Box::new(move |session: Option<Session>, first: &mut dyn Any, second: &mut dyn Any| {
+            let state = session.map(|state| *state.downcast().expect("a sync gets its own state"));
+            let next = round(state.unwrap_or_default(), cast_mut(first), cast_mut(second))?;
+            Some(Box::new(next) as Session)
+        });
+        self.subject.syncs.push(SyncMethod { direction, round });
+        self
+    }
+
+    /// Adds a step that must keep the view and all that the replica knows, such as saving and loading it, or
+    /// compacting it.
+    ///
+    /// `reload` also gets an id from 6 to 255 that no replica of the run has had. Use it if your replicas get
+    /// a new id at each start, and otherwise ignore it.
+    pub fn reload(mut self, reload: impl Fn(&mut R, NodeId) + Send + Sync + 'static) -> Self {
+        self.subject.reloads.push(Box::new(move |replica, id| reload(cast_mut(replica), id)));
+        self
+    }
+
+    /// Fits each edit to the view of its replica before it is applied, for example to make it remove a key
+    /// that exists. Reports show the edits as they were applied.
+    ///
+    /// The view is then read before every edit, which hides a bug that any read repairs.
+    pub fn adjust(mut self, adjust: impl Fn(&mut E, &V, &mut Stream) + Send + Sync + 'static) -> Self {
+        self.subject
+            .adjustments
+            .push(Box::new(move |edit, view, rng| adjust(cast_mut(edit), cast(view), rng)));
+        self
+    }
+
+    /// Checks the effect of edits at their own replica. `holds` gets the view before an edit, the edit, and
+    /// the view after it. Without this, replicas that all lose the same edit pass.
+    pub fn intention(mut self, holds: impl Fn(&V, &E, &V) -> bool + Send + Sync + 'static) -> Self {
+        let holds = move |before: &dyn Any, edit: &dyn Any, after: &dyn Any| {
+            holds(cast(before), cast(edit), cast(after))
+        };
+        self.subject.intentions.push(Box::new(holds));
+        self
+    }
+
+    /// Limits the different numbers and strings in the edits of a run. By default, some runs have 4,096.
+    /// With 8, they are the numbers from 0 to 7 or from -4 to 3, and the letters from `a` to `h`.
+    ///
+    /// # Panics
+    /// If the count is 0.
+    #[track_caller]
+    pub fn max_key_count(mut self, count: u32) -> Self {
+        assert!(count > 0, "edits need at least one key; write a number such as 8");
+        self.subject.max_key_count = count;
+        self
+    }
+
+    /// Uses the whole budget to look for different failures after the first, even if that is a saved one.
+    /// By default, the search ends when a tenth of the budget has brought no new failure.
+    pub fn keep_going(mut self) -> Self {
+        self.subject.keeps_going = true;
+        self
+    }
+
+    /// Retests the saved failures, searches for new ones on all cores, and asserts that there are none.
+    ///
+    /// A case has about ten runs. Each test tries new seeds, unless the variable `PROPTEST_RNG_SEED` fixes
+    /// them. The variable `PROPTEST_CASES` replaces the budget. A pass prints what was tried and left out.
+    ///
+    /// A call that never returns cannot be stopped. After 5 s of CPU time, its run is printed and saved
+    /// without being shrunk, and the process ends.
+    ///
+    /// # Panics
+    /// - If a run fails. It is shrunk, and saved in `replica-failures/NAME/`. The message has its steps.
+    /// - If the test proves nothing, because it spreads no edit, no edit changes a view, or the budget is 0.
+    #[track_caller]
+    pub fn assert_pass_within(self, budget: Budget) {
+        search::assert_pass(self.subject, budget);
+    }
+}

@@ -1,0 +1,197 @@
+//! Draws the rows of a run, with a column for each replica, and the views at the right.
+
+use std::collections::BTreeSet;
+
+use super::step::{Action, Detail, Label, Peer, ReplicaNumber, StepRow};
+use super::subject::{Direction, Subject};
+use crate::base::hash::IndexSet;
+use crate::base::text::{format_count, printable, truncate_chars};
+
+/// Maximum number of lines. A longer run loses lines in its middle.
+const MAX_LINES: usize = 100;
+
+/// Maximum length of an edit and of a view, in characters.
+pub(super) const MAX_CHARS: usize = 120;
+
+/// Maximum width to which the texts of steps are padded, in characters.
+const MAX_PADDED_CHARS: usize = 64;
+
+/// How a diagram shows the reads of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reads {
+    /// A read that follows a step of its replica only adds the view to the line of that step.
+    Merged,
+    /// Each has a line, because reads matter to the failure.
+    Listed,
+}
+
+/// Puts the rows of one run into words.
+pub(super) struct StepDiagram<'a> {
+    subject: &'a Subject,
+    rows: &'a [StepRow],
+    /// The edits in their order, by which they are numbered.
+    labels: IndexSet<Label>,
+}
+
+struct Line {
+    at: ReplicaNumber,
+    peer: Option<Peer>,
+    text: String,
+    view: Option<String>,
+    is_marked: bool,
+}
+
+impl<'a> StepDiagram<'a> {
+    pub(super) fn new(subject: &'a Subject, rows: &'a [StepRow]) -> StepDiagram<'a> {
+        let mut labels = IndexSet::default();
+        for row in rows {
+            if let Action::Edit { label, .. } = row.step.does {
+                labels.insert(label);
+            }
+        }
+        StepDiagram { subject, rows, labels }
+    }
+
+    /// Returns a name such as "e1".
+    pub(super) fn name_edit(&self, label: Label) -> String {
+        format!("e{}", self.labels.get_index_of(&label).unwrap_or_default() + 1)
+    }
+
+    /// Returns the diagram, with a mark at the rows that have these indices.
+    pub(super) fn draw(&self, reads: Reads, marked: &[usize]) -> String {
+        let replicas: BTreeSet<ReplicaNumber> =
+            self.rows.iter().flat_map(|row| row.step.list_replicas()).collect();
+        let mut lines = self.list_lines(reads, marked);
+        let omitted_count = lines.len().saturating_sub(MAX_LINES);
+        if omitted_count > 0 {
+            lines.drain(MAX_LINES / 2..MAX_LINES / 2 + omitted_count);
+        }
+
+        let widths = lines.iter().map(|line| line.text.chars().count());
+        let width =
+            widths.filter(|width| *width <= MAX_PADDED_CHARS).max().unwrap_or_default().max("step".len());
+        let names: String = replicas.iter().map(|replica| format!("{replica}  ")).collect();
+        let has_views = lines.iter().any(|line| line.view.is_some());
+        let mut text =
+            format!("  {names}{:width$}  {}", "step", if has_views { "view after it" } else { "" });
+        text = text.trim_end().to_owned() + "\n";
+
+        for (index, line) in lines.iter().enumerate() {
+            if omitted_count > 0 && index == MAX_LINES / 2 {
+                let count = format_count(omitted_count as u64, "more step");
+                text += &format!("  {}{count}, which the saved file has\n", "┆   ".repeat(replicas.len()));
+            }
+            let view = line.view.as_deref().unwrap_or_default();
+            let mark = if line.is_marked { "  ✗" } else { "" };
+            let words = format!("{:width$}  {view}", line.text);
+            text += &format!("  {}{}{mark}\n", draw_columns(line, &replicas), words.trim_end());
+        }
+        text
+    }
+
+    fn list_lines(&self, reads: Reads, marked: &[usize]) -> Vec<Line> {
+        let mut lines: Vec<Line> = Vec::new();
+        for (index, row) in self.rows.iter().enumerate() {
+            let view = match &row.detail {
+                Detail::View(view) => Some(printable(&truncate_chars(view, MAX_CHARS))),
+                _ => None,
+            };
+            let is_marked = marked.contains(&index);
+            let line =
+                Line { at: row.step.at, peer: row.step.peer(), text: self.describe(row), view, is_marked };
+            if reads == Reads::Merged && line.view.is_some() {
+                merge_read(&mut lines, line);
+            } else {
+                lines.push(line);
+            }
+        }
+        lines
+    }
+
+    /// Returns words that follow the name of the replica, such as "pulls from r2".
+    pub(super) fn describe(&self, row: &StepRow) -> String {
+        match (&row.step.does, &row.detail) {
+            (Action::Edit { label, .. }, Detail::Edit { value, .. }) | (Action::Edit { label, value }, _) => {
+                let edit = printable(&truncate_chars(&self.subject.edits.describe(value), MAX_CHARS));
+                format!("makes {}: {edit}", self.name_edit(*label))
+            }
+            (Action::Receive(label), Detail::Duplicate) => format!("gets {} again", self.name_edit(*label)),
+            (Action::Receive(label), Detail::Before(earlier)) => {
+                format!("gets {}, but still lacks {}", self.name_edit(*label), self.name_edit(*earlier))
+            }
+            (Action::Receive(label), _) => format!("gets {}", self.name_edit(*label)),
+            (Action::Sync(peer) | Action::Round(peer), detail) => {
+                let verb = match self.subject.syncs[peer.method].direction {
+                    Direction::OneWay => "pulls from",
+                    Direction::BothWays => "exchanges with",
+                };
+                let method = name_method("sync", peer.method, self.subject.syncs.len());
+                format!("{verb} {}{method}{}", peer.with, describe_rounds(detail))
+            }
+            (Action::Reload { method, id }, _) => {
+                format!(
+                    "reloads{}, and is offered the id {id}",
+                    name_method("reload", *method, self.subject.reloads.len())
+                )
+            }
+            (Action::Read, _) => "is read".to_owned(),
+        }
+    }
+}
+
+/// Adds the view of a read to the line of the step before it. A read that shows nothing new is left out.
+fn merge_read(lines: &mut Vec<Line>, read: Line) {
+    if let Some(last) = lines.last_mut()
+        && last.at == read.at
+        && (last.view.is_none() || last.view == read.view)
+    {
+        last.view = read.view;
+        last.is_marked |= read.is_marked;
+        return;
+    }
+
+    let is_repeated =
+        lines.iter().rfind(|line| line.at == read.at).is_some_and(|line| line.view == read.view);
+    if read.is_marked || !is_repeated {
+        lines.push(read);
+    }
+}
+
+/// Names one of the syncs or reloads of a test, unless it has only one.
+fn name_method(noun: &str, method: usize, count: usize) -> String {
+    if count > 1 { format!(" (by {noun} {} of the test)", method + 1) } else { String::new() }
+}
+
+fn describe_rounds(detail: &Detail) -> String {
+    match *detail {
+        Detail::Rounds { first: 1, has_ended: true, .. } => String::new(),
+        Detail::Rounds { first, last, has_ended } => {
+            let rounds =
+                if first == last { format!("round {first}") } else { format!("rounds {first} to {last}") };
+            format!(", {rounds}{}", if has_ended { ", which ends the sync" } else { "" })
+        }
+        Detail::None | Detail::Edit { .. } | Detail::Duplicate | Detail::Before(_) | Detail::View(_) => {
+            String::new()
+        }
+    }
+}
+
+/// Draws the replicas of a line, with a stroke between the two of a sync.
+fn draw_columns(line: &Line, replicas: &BTreeSet<ReplicaNumber>) -> String {
+    let other = line.peer.map_or(line.at, |peer| peer.with);
+    let stroke = line.at.min(other)..line.at.max(other);
+
+    let mut text = String::new();
+    for &replica in replicas {
+        let is_crossed = stroke.contains(&replica);
+        text.push(match replica {
+            _ if replica == line.at => '●',
+            _ if replica == other && is_crossed => '├',
+            _ if replica == other => '┤',
+            _ if is_crossed => '┼',
+            _ => '│',
+        });
+        text += if is_crossed { "───" } else { "   " };
+    }
+    text
+}

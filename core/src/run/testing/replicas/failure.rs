@@ -1,0 +1,120 @@
+//! A run that breaks a rule, and the test of whether a known failure explains it.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::edits::EditKind;
+use super::step::{Action, Detail, Ending, Label, ReplicaStep, StepRow};
+use crate::sim::handler_status::SeenPanic;
+
+/// A view in a problem.
+#[derive(Clone, Debug)]
+pub(super) struct CitedView {
+    /// The index of the row that has read it.
+    pub(super) row: usize,
+    pub(super) text: String,
+}
+
+/// The rule that the last row of a run has broken.
+#[derive(Clone, Debug)]
+pub(super) enum BrokenRule {
+    /// These edits have given two views.
+    SameEdits {
+        edits: Vec<Label>,
+        views: [CitedView; 2],
+    },
+    /// A replica has shown two views, although it took part in no step between them.
+    SteadyView {
+        views: [CitedView; 2],
+    },
+    /// The views before and after this edit contradict an intention.
+    Intention {
+        edit: Label,
+        views: [CitedView; 2],
+    },
+    /// A sync has made this many rounds in a row without ending.
+    SyncEnds {
+        round_count: u32,
+    },
+    NoPanic(SeenPanic),
+}
+
+impl BrokenRule {
+    pub(super) fn views(&self) -> &[CitedView] {
+        match self {
+            BrokenRule::SameEdits { views, .. }
+            | BrokenRule::SteadyView { views }
+            | BrokenRule::Intention { views, .. } => views,
+            BrokenRule::SyncEnds { .. } | BrokenRule::NoPanic(_) => &[],
+        }
+    }
+
+    /// Returns whether both are the same rule, or panics at the same place.
+    pub(super) fn is_like(&self, other: &BrokenRule) -> bool {
+        if let (BrokenRule::NoPanic(first), BrokenRule::NoPanic(second)) = (self, other) {
+            return first.location == second.location;
+        }
+        std::mem::discriminant(self) == std::mem::discriminant(other)
+    }
+}
+
+/// A kind of step that a run can do without. The numbers are indices of the test's syncs and reloads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum StepKind {
+    #[serde(skip)]
+    Edit(EditKind),
+    Update,
+    EarlyUpdate,
+    Duplicate,
+    Sync(usize),
+    SingleRound,
+    Reload(usize),
+}
+
+pub(super) fn list_step_kinds(rows: &[StepRow]) -> BTreeSet<StepKind> {
+    let mut kinds = BTreeSet::new();
+    for StepRow { step, detail } in rows {
+        match step.does {
+            Action::Receive(_) => kinds.extend([StepKind::Update]),
+            Action::Sync(peer) => kinds.extend([StepKind::Sync(peer.method)]),
+            Action::Round(peer) => kinds.extend([StepKind::Sync(peer.method), StepKind::SingleRound]),
+            Action::Reload { method, .. } => kinds.extend([StepKind::Reload(method)]),
+            Action::Edit { .. } | Action::Read => {}
+        }
+        match detail {
+            Detail::Edit { kind, .. } => kinds.extend([StepKind::Edit(*kind)]),
+            Detail::Duplicate => kinds.extend([StepKind::Duplicate]),
+            Detail::Before(_) => kinds.extend([StepKind::EarlyUpdate]),
+            Detail::None | Detail::Rounds { .. } | Detail::View(_) => {}
+        }
+    }
+    kinds
+}
+
+/// A run up to the step at which it has failed.
+#[derive(Clone, Debug)]
+pub(super) struct FailedSteps {
+    pub(super) rows: Vec<StepRow>,
+    pub(super) ending: Ending,
+    pub(super) rule: BrokenRule,
+    pub(super) step_kinds: BTreeSet<StepKind>,
+}
+
+impl FailedSteps {
+    pub(super) fn new(rows: Vec<StepRow>, ending: Ending, rule: BrokenRule) -> FailedSteps {
+        FailedSteps { step_kinds: list_step_kinds(&rows), rows, ending, rule }
+    }
+
+    pub(super) fn to_steps(&self) -> Vec<ReplicaStep> {
+        self.rows.iter().map(|row| row.step.clone()).collect()
+    }
+
+    /// Returns whether the cause of this shrunk failure may also be that of another: that breaks the same
+    /// rule, and has every kind of step that this one needs. For a panic, the same place is enough.
+    pub(super) fn may_explain(&self, other: &FailedSteps) -> bool {
+        self.rule.is_like(&other.rule)
+            && (matches!(self.rule, BrokenRule::NoPanic(_)) || self.step_kinds.is_subset(&other.step_kinds))
+    }
+}

@@ -1,0 +1,309 @@
+//! Draws the steps of a run while it makes them, because a delivery depends on what a replica lacks.
+//!
+//! Most runs have a style of their own, which leaves out some kinds of steps (swarm testing). A bug often
+//! needs a long series of a few kinds, or the absence of a step that repairs it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::failure::{FailedSteps, StepKind};
+use super::knowledge::EditId;
+use super::runner::{RunResult, Runner};
+use super::step::{Action, Ending, FIRST_NEW_ID, Label, Peer, ReplicaNumber, ReplicaStep};
+use super::subject::{Direction, Subject};
+use super::world::{Stop, ViewTexts, World};
+use crate::base::rng::Stream;
+
+/// The numbers of steps in the runs of every case. Short runs are cheap, and their failures easy to shrink.
+const USUAL_LENGTHS: [u32; 10] = [12, 8, 12, 16, 24, 24, 32, 48, 64, 12];
+
+/// The lengths of the further runs that some cases have, with the number of cases for each such run.
+const LONG_RUNS: [(u32, u64); 3] = [(256, 2), (1_024, 16), (4_096, 128)];
+
+/// A longer run has about as many syncs, reloads and reads as a run of this length, because each of them
+/// costs time in proportion to the state.
+const DENSE_LENGTH: u32 = 64;
+
+/// Maximum number of draws for an edit of a kind that the run has.
+const MAX_EDIT_DRAWS: usize = 100;
+
+/// Returns the lengths of the runs of a case. `index` is the number of earlier cases.
+pub(super) fn list_lengths(index: u64) -> Vec<u32> {
+    let long_runs = LONG_RUNS.iter().filter(|(_, period)| (index + 1).is_multiple_of(*period));
+    USUAL_LENGTHS.into_iter().chain(long_runs.map(|(length, _)| *length)).collect()
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Choice {
+    Edit,
+    Update,
+    Duplicate,
+    Sync,
+    Round,
+    Reload,
+    Read,
+}
+
+/// How the steps of one run are drawn.
+struct Style {
+    replica_count: usize,
+    key_count: u32,
+    /// The chance that a step is made by the replica of the last one, in tenths.
+    stay_tenths: u64,
+    weights: [(Choice, u64); 7],
+    /// A read can cause a bug or hide one, so only some runs read the views after every step.
+    is_watched: bool,
+    omitted: BTreeSet<StepKind>,
+    /// The indices of the syncs and reloads that are not omitted.
+    syncs: Vec<usize>,
+    reloads: Vec<usize>,
+    ending: Ending,
+}
+
+impl Style {
+    /// Draws a style. A third of them have the first value of each list.
+    fn draw(subject: &Subject, length: u32, known: &[FailedSteps], rng: &mut Stream) -> Style {
+        let is_long = length > DENSE_LENGTH;
+        let is_plain = !is_long && rng.below(3) == 0;
+        let mut omitted = avoid_known_failures(known, rng);
+        if !is_plain {
+            omit_edits(subject, &mut omitted, rng);
+        }
+
+        let syncs = list_methods(subject.syncs.len(), StepKind::Sync, &omitted);
+        let reloads = list_methods(subject.reloads.len(), StepKind::Reload, &omitted);
+        let has_updates = subject.updates.is_some() && !omitted.contains(&StepKind::Update);
+        let has_duplicates =
+            has_updates && subject.allows_duplicates && !omitted.contains(&StepKind::Duplicate);
+        let has_rounds = !syncs.is_empty() && subject.has_rounds && !omitted.contains(&StepKind::SingleRound);
+        let ending = draw_ending(subject, has_updates, &syncs, rng);
+
+        let mut pick = |values: &[u64]| if is_plain { values[0] } else { rng.pick_one(values) };
+        let scale = u64::from(length.div_ceil(DENSE_LENGTH));
+        let sync_weights: &[u64] = if has_updates { &[1, 0, 2, 5] } else { &[3, 1, 2, 5] };
+        let key_counts: &[u64] =
+            if is_long { &[3, 64, 256, 4_096, 4_096] } else { &[4, 1, 2, 2, 3, 8, 64, 4_096] };
+        Style {
+            replica_count: pick(&[3, 2, 2, 3, 4]) as usize,
+            key_count: (pick(key_counts) as u32).min(subject.max_key_count),
+            stay_tenths: pick(&[0, 5, 8]),
+            weights: [
+                (Choice::Edit, 6 * scale),
+                (Choice::Update, pick(&[6, 0, 2, 10]) * scale * u64::from(has_updates)),
+                (Choice::Duplicate, pick(&[1, 0, 0, 2]) * scale * u64::from(has_duplicates)),
+                (Choice::Sync, pick(sync_weights) * u64::from(!syncs.is_empty())),
+                (Choice::Round, pick(&[3, 0, 0, 8]) * u64::from(has_rounds)),
+                (Choice::Reload, pick(&[1, 0]) * u64::from(!reloads.is_empty())),
+                (Choice::Read, pick(&[0, 0, 2, 6])),
+            ],
+            is_watched: !is_long && rng.below(2) == 0,
+            omitted,
+            syncs,
+            reloads,
+            ending,
+        }
+    }
+
+    fn draw_choice(&self, rng: &mut Stream) -> Choice {
+        let mut ticket = rng.below(self.weights.iter().map(|(_, weight)| weight).sum());
+        for (choice, weight) in self.weights {
+            if ticket < weight {
+                return choice;
+            }
+            ticket -= weight;
+        }
+        unreachable!("the ticket is below the sum of the weights")
+    }
+}
+
+/// Returns kinds of steps without which no known failure can happen, so that none hides another bug.
+/// A quarter of the runs omit nothing, because a bug that breaks another rule may need the same kinds.
+fn avoid_known_failures(known: &[FailedSteps], rng: &mut Stream) -> BTreeSet<StepKind> {
+    let mut omitted = BTreeSet::new();
+    if known.is_empty() || rng.below(4) == 0 {
+        return omitted;
+    }
+
+    for failure in known {
+        if !failure.step_kinds.is_empty() && failure.step_kinds.is_disjoint(&omitted) {
+            let kinds: Vec<StepKind> = failure.step_kinds.iter().copied().collect();
+            omitted.insert(rng.pick_one(&kinds));
+        }
+    }
+    omitted
+}
+
+/// In two of three runs, omits each kind of edit but one with a chance of a half.
+fn omit_edits(subject: &Subject, omitted: &mut BTreeSet<StepKind>, rng: &mut Stream) {
+    if rng.below(3) == 0 {
+        return;
+    }
+
+    let mut kinds: Vec<StepKind> = subject.edits.list_kinds().map(|(kind, _)| StepKind::Edit(kind)).collect();
+    kinds.retain(|kind| !omitted.contains(kind));
+    rng.shuffle(&mut kinds);
+    omitted.extend(kinds.into_iter().skip(1).filter(|_kind| rng.below(2) == 0));
+}
+
+fn list_methods(count: usize, to_kind: fn(usize) -> StepKind, omitted: &BTreeSet<StepKind>) -> Vec<usize> {
+    (0..count).filter(|method| !omitted.contains(&to_kind(*method))).collect()
+}
+
+fn draw_ending(subject: &Subject, has_updates: bool, syncs: &[usize], rng: &mut Stream) -> Ending {
+    let mut endings: Vec<Ending> = syncs.iter().copied().map(Ending::Sync).collect();
+    if has_updates {
+        endings.push(Ending::Updates);
+    }
+    if endings.is_empty() { subject.first_ending() } else { rng.pick_one(&endings) }
+}
+
+/// Makes a random run with about so many steps. It mostly avoids what the `known` failures need.
+pub(super) fn make_random_run(
+    runner: &Runner<'_>,
+    length: u32,
+    known: &[FailedSteps],
+    rng: &mut Stream,
+) -> RunResult {
+    let style = Style::draw(runner.subject, length, known, rng);
+    let mut drawer = Drawer { subject: runner.subject, style: &style, rng };
+    runner.run(style.ending, ViewTexts::Omitted, &mut |world| drawer.make_steps(world, length))
+}
+
+struct Drawer<'a> {
+    subject: &'a Subject,
+    style: &'a Style,
+    rng: &'a mut Stream,
+}
+
+impl Drawer<'_> {
+    fn make_steps(&mut self, world: &mut World<'_>, length: u32) -> Result<(), Stop> {
+        let replicas = || ReplicaNumber::all().take(self.style.replica_count);
+        if self.style.is_watched {
+            for at in replicas() {
+                read(world, at)?;
+            }
+        }
+
+        let mut at = self.draw_replica();
+        for _ in 0..length {
+            if self.rng.below(10) >= self.style.stay_tenths {
+                at = self.draw_replica();
+            }
+            if let Some(step) = self.draw_step(world, at) {
+                self.make_watched(world, &step)?;
+            }
+        }
+        world.finish(self.style.ending)?;
+
+        // Only now does a replica have all edits of the run to save.
+        if !self.style.reloads.is_empty() {
+            let at = self.draw_replica();
+            world.make(&ReplicaStep { at, does: self.draw_reload() })?;
+            read(world, at)?;
+        }
+        Ok(())
+    }
+
+    fn make_watched(&self, world: &mut World<'_>, step: &ReplicaStep) -> Result<(), Stop> {
+        world.make(step)?;
+        if self.style.is_watched {
+            for at in list_changed_replicas(self.subject, step) {
+                read(world, at)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn draw_replica(&mut self) -> ReplicaNumber {
+        ReplicaNumber::from_index(self.rng.below(self.style.replica_count as u64) as usize)
+    }
+
+    fn draw_step(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<ReplicaStep> {
+        let does = match self.style.draw_choice(self.rng) {
+            Choice::Edit => None,
+            Choice::Update => self.draw_update(world, at).map(|edit| Action::Receive(world.label_of(edit))),
+            Choice::Duplicate => {
+                self.draw_duplicate(world, at).map(|edit| Action::Receive(world.label_of(edit)))
+            }
+            Choice::Sync => Some(Action::Sync(self.draw_peer(at))),
+            Choice::Round => return Some(self.draw_round(world, at)),
+            Choice::Reload => Some(self.draw_reload()),
+            Choice::Read => Some(Action::Read),
+        };
+        Some(ReplicaStep { at, does: does.or_else(|| self.draw_edit())? })
+    }
+
+    fn draw_edit(&mut self) -> Option<Action> {
+        let edits = &self.subject.edits;
+        for _ in 0..MAX_EDIT_DRAWS {
+            let edit = edits.draw(self.style.key_count, self.rng);
+            if !self.style.omitted.contains(&StepKind::Edit(edits.find_kind(&*edit))) {
+                // The label also seeds the adjustment of the edit, so it is random.
+                let label = Label(self.rng.next_word() as u32);
+                return Some(Action::Edit { label, value: Arc::new(edits.to_json(&*edit)) });
+            }
+        }
+        None
+    }
+
+    /// Draws an edit that the replica lacks. In a third of the draws, it is the oldest.
+    fn draw_update(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<EditId> {
+        let knowledge = world.knowledge(at);
+        let all = world.all_edits();
+        let first_lacking = ReplicaNumber::all().map(|author| knowledge.gapless.next(author));
+        let first_lacking: Vec<EditId> = first_lacking.filter(|edit| all.has(*edit)).collect();
+
+        let oldest = first_lacking.iter().copied().min_by_key(|edit| world.position_of(*edit))?;
+        if self.style.omitted.contains(&StepKind::EarlyUpdate) || self.rng.below(3) == 0 {
+            return Some(oldest);
+        }
+
+        let first = self.rng.pick_one(&first_lacking);
+        let offset = self.rng.below((all.count(first.author) - first.index) as u64) as usize;
+        let later = EditId { index: first.index + offset, ..first };
+        Some(if knowledge.has(later) { first } else { later })
+    }
+
+    fn draw_duplicate(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<EditId> {
+        let knowledge = world.knowledge(at);
+        let author = self.draw_replica();
+        let index = self.rng.below(knowledge.possible.count(author).max(1) as u64) as usize;
+        Some(EditId { author, index }).filter(|edit| knowledge.has(*edit))
+    }
+
+    fn draw_peer(&mut self, at: ReplicaNumber) -> Peer {
+        let count = self.style.replica_count;
+        let distance = 1 + self.rng.below(count as u64 - 1) as usize;
+        let with = ReplicaNumber::from_index((at.index() + distance) % count);
+        Peer { with, method: self.rng.pick_one(&self.style.syncs) }
+    }
+
+    /// Draws a round, which mostly continues a sync. Otherwise few syncs would end before the run does.
+    fn draw_round(&mut self, world: &World<'_>, at: ReplicaNumber) -> ReplicaStep {
+        let open = world.list_open_syncs();
+        let (at, peer) = if open.is_empty() || self.rng.below(4) == 0 {
+            (at, self.draw_peer(at))
+        } else {
+            self.rng.pick_one(&open)
+        };
+        ReplicaStep { at, does: Action::Round(peer) }
+    }
+
+    fn draw_reload(&mut self) -> Action {
+        let id = FIRST_NEW_ID + self.rng.below(u64::from(u8::MAX - FIRST_NEW_ID) + 1) as u8;
+        Action::Reload { method: self.rng.pick_one(&self.style.reloads), id }
+    }
+}
+
+fn read(world: &mut World<'_>, at: ReplicaNumber) -> Result<(), Stop> {
+    world.make(&ReplicaStep { at, does: Action::Read })
+}
+
+/// Returns the replicas whose views a step may change.
+pub(super) fn list_changed_replicas(subject: &Subject, step: &ReplicaStep) -> Vec<ReplicaNumber> {
+    match step.peer() {
+        _ if step.is_read() => Vec::new(),
+        Some(peer) if subject.syncs[peer.method].direction == Direction::BothWays => vec![step.at, peer.with],
+        Some(_) | None => vec![step.at],
+    }
+}

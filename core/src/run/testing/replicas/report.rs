@@ -1,0 +1,204 @@
+//! The text of a failure of replicas: the broken rule in a sentence, the views that show it, and the diagram.
+
+use std::sync::{Arc, Mutex};
+
+use super::diagram::{MAX_CHARS, Reads, StepDiagram};
+use super::failure::{BrokenRule, CitedView, FailedSteps};
+use super::random_run::list_changed_replicas;
+use super::runner::Runner;
+use super::saved::SavedSteps;
+use super::shrink::REPETITIONS;
+use super::step::{Action, Label, ReplicaStep, StepRow};
+use super::subject::Subject;
+use super::world::ViewTexts;
+use crate::base::text::{printable, truncate_chars};
+use crate::base::thread_pool::lock;
+use crate::run::execution::panics::join_lines;
+use crate::run::execution::supervision::StepReporter;
+
+/// Maximum number of edits that a sentence names.
+const MAX_NAMED_EDITS: usize = 8;
+
+/// Number of characters of a long view that are shown before its first difference from the other one.
+const CONTEXT_CHARS: usize = 40;
+
+/// Maximum length of the message of a panic, in characters.
+const MAX_PANIC_CHARS: usize = 600;
+
+/// Repeats a failure to read its views, and returns the verdict and the diagram.
+pub(super) fn explain(runner: &Runner<'_>, failure: &FailedSteps) -> String {
+    let watched = if depends_on_reads(runner.subject, failure) {
+        None
+    } else {
+        repeat(runner, failure, &add_reads(runner.subject, failure))
+    };
+    if let Some(watched) = watched {
+        return describe(runner.subject, &watched, Reads::Merged);
+    }
+
+    let Some(repeated) = repeat(runner, failure, &failure.to_steps()) else {
+        return describe(runner.subject, failure, Reads::Listed);
+    };
+    describe(runner.subject, &repeated, Reads::Listed)
+        + "  note    it matters when the views are read, so the diagram has only the reads of the run\n"
+}
+
+/// Returns whether a run has reads apart from those that show its problem, or that its edits need.
+fn depends_on_reads(subject: &Subject, failure: &FailedSteps) -> bool {
+    let is_cited = |index| failure.rule.views().iter().any(|view| view.row == index);
+    let mut earlier_rows = failure.rows.iter().enumerate().rev().skip(1);
+    subject.adjustments.is_empty() && earlier_rows.any(|(index, row)| row.step.is_read() && !is_cited(index))
+}
+
+/// Returns the steps of a failure with a read after each change.
+fn add_reads(subject: &Subject, failure: &FailedSteps) -> Vec<ReplicaStep> {
+    let mut steps = Vec::new();
+    for step in failure.to_steps() {
+        let changed = list_changed_replicas(subject, &step);
+        steps.push(step);
+        steps.extend(changed.into_iter().map(|at| ReplicaStep { at, does: Action::Read }));
+    }
+    steps
+}
+
+/// Runs steps with the texts of their views. Returns `None` unless they break the rule of the failure, and do
+/// so no later than it does.
+fn repeat(runner: &Runner<'_>, failure: &FailedSteps, steps: &[ReplicaStep]) -> Option<Box<FailedSteps>> {
+    let count_changes = |run: &FailedSteps| run.rows.iter().filter(|row| !row.step.is_read()).count();
+    (0..REPETITIONS)
+        .filter_map(|_| runner.replay(steps, failure.ending, ViewTexts::Kept).err())
+        .find(|again| again.rule.is_like(&failure.rule) && count_changes(again) <= count_changes(failure))
+}
+
+fn describe(subject: &Subject, failure: &FailedSteps, reads: Reads) -> String {
+    let diagram = StepDiagram::new(subject, &failure.rows);
+    let mut text = format!("FAIL  `{}`: {}.\n", subject.name, describe_rule(subject, failure));
+
+    let mut marked = vec![failure.rows.len().saturating_sub(1)];
+    if let [first, second] = failure.rule.views() {
+        text += &describe_views(failure, [first, second]);
+        marked = vec![first.row, second.row];
+    }
+    if let BrokenRule::Intention { .. } = failure.rule {
+        marked.remove(0);
+    }
+    format!("{text}\n{}\n{}", diagram.draw(reads, &marked), advise(failure))
+}
+
+/// Returns the broken rule as a sentence without its full stop.
+pub(super) fn describe_rule(subject: &Subject, failure: &FailedSteps) -> String {
+    let diagram = StepDiagram::new(subject, &failure.rows);
+    let last_step = describe_last_step(&diagram, &failure.rows);
+    match &failure.rule {
+        BrokenRule::SameEdits { edits, .. } if edits.is_empty() => {
+            "the views differ without any edit".to_owned()
+        }
+        BrokenRule::SameEdits { edits, .. } => {
+            format!("the same edits ({}) give two views", name_edits(&diagram, edits))
+        }
+        BrokenRule::SteadyView { .. } => {
+            "the view of a replica differs between two reads, although it has learned nothing".to_owned()
+        }
+        BrokenRule::Intention { edit, .. } => {
+            format!("the effect of {} contradicts the `intention` of the test", diagram.name_edit(*edit))
+        }
+        BrokenRule::SyncEnds { round_count } => {
+            format!(
+                "a sync has not ended after {round_count} rounds, although nothing else happened meanwhile"
+            )
+        }
+        BrokenRule::NoPanic(panic) => {
+            let message = printable(&truncate_chars(&join_lines(&panic.message), MAX_PANIC_CHARS));
+            let place =
+                if panic.location.is_empty() { String::new() } else { format!(" at {}", panic.location) };
+            format!("there is a panic{place}, when {last_step}: {}", message.trim_end_matches('.'))
+        }
+    }
+}
+
+fn describe_last_step(diagram: &StepDiagram<'_>, rows: &[StepRow]) -> String {
+    let Some(row) = rows.last() else { return "the first edit is drawn".to_owned() };
+    match row.step.does {
+        Action::Edit { label, .. } => format!("{} makes {}", row.step.at, diagram.name_edit(label)),
+        Action::Reload { .. } => format!("{} reloads", row.step.at),
+        Action::Receive(_) | Action::Sync(_) | Action::Round(_) | Action::Read => {
+            format!("{} {}", row.step.at, diagram.describe(row))
+        }
+    }
+}
+
+fn name_edits(diagram: &StepDiagram<'_>, edits: &[Label]) -> String {
+    if edits.len() > MAX_NAMED_EDITS {
+        return format!("{} of them", edits.len());
+    }
+    edits.iter().map(|label| diagram.name_edit(*label)).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns a line for each of two views. Long ones are shown from just before their first difference.
+fn describe_views(failure: &FailedSteps, [first, second]: [&CitedView; 2]) -> String {
+    let common_count = first.text.chars().zip(second.text.chars()).take_while(|(a, b)| a == b).count();
+    let is_long = [first, second].iter().any(|view| view.text.chars().count() > MAX_CHARS);
+    let skipped_count = if is_long { common_count.saturating_sub(CONTEXT_CHARS) } else { 0 };
+
+    let replicas = [first, second].map(|view| failure.rows[view.row].step.at);
+    let places = if replicas[0] == replicas[1] {
+        [format!("{} before", replicas[0]), format!("{} after ", replicas[1])]
+    } else {
+        replicas.map(|replica| replica.to_string())
+    };
+
+    let mut text = String::new();
+    for (place, view) in places.iter().zip([first, second]) {
+        let rest: String = view.text.chars().skip(skipped_count).collect();
+        let dots = if skipped_count > 0 { ".." } else { "" };
+        text += &format!("      {place}  {dots}{}\n", printable(&truncate_chars(&rest, MAX_CHARS)));
+    }
+    text
+}
+
+/// Returns a row of advice for a failure that is probably a mistake of the test.
+fn advise(failure: &FailedSteps) -> &'static str {
+    match &failure.rule {
+        BrokenRule::SameEdits { views, .. } | BrokenRule::SteadyView { views }
+            if views[0].text == views[1].text =>
+        {
+            "  hint    the views are printed alike, but they are not `==`, as with a NaN or a hidden field\n"
+        }
+        BrokenRule::SameEdits { edits, .. } if edits.is_empty() => {
+            "  hint    a view must leave out what differs between correct replicas, such as their ids\n"
+        }
+        BrokenRule::SteadyView { .. } => {
+            "  hint    a view must not depend on a clock, the order of a hash table, or state that replicas share\n"
+        }
+        BrokenRule::SameEdits { .. }
+        | BrokenRule::Intention { .. }
+        | BrokenRule::SyncEnds { .. }
+        | BrokenRule::NoPanic(_) => "",
+    }
+}
+
+/// Returns what the watchdog needs to report the last of these rows, if its call does not return.
+pub(super) fn describe_stuck_steps(subject: &Arc<Subject>, rows: &Arc<Mutex<Vec<StepRow>>>) -> StepReporter {
+    let shared = (Arc::clone(subject), Arc::clone(rows));
+    let name_call = Box::new(move || {
+        let (subject, rows) = &shared;
+        let rows = lock(rows);
+        let step = describe_last_step(&StepDiagram::new(subject, &rows), &rows);
+        format!("`{}`: the call in which {step}", subject.name)
+    });
+
+    let shared = (Arc::clone(subject), Arc::clone(rows));
+    let draw_and_save = Box::new(move || {
+        let (subject, rows) = &shared;
+        let mut rows = lock(rows).clone();
+        let saved = SavedSteps::of_stuck_run(subject, &rows).save(subject);
+
+        // Their views are not known.
+        let last = rows.pop();
+        rows.retain(|row| !row.step.is_read());
+        rows.extend(last);
+        let diagram = StepDiagram::new(subject, &rows).draw(Reads::Listed, &[rows.len().saturating_sub(1)]);
+        format!("{diagram}\n{}", saved.rows)
+    });
+    StepReporter { name_call, draw_and_save }
+}

@@ -1,0 +1,86 @@
+//! Makes runs on one thread, under the watchdog, and turns their panics into failures.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use super::edits::EditKind;
+use super::failure::{BrokenRule, FailedSteps};
+use super::report::describe_stuck_steps;
+use super::step::{Ending, ReplicaStep, StepRow};
+use super::subject::Subject;
+use super::world::{Stop, ViewTexts, World};
+use crate::base::thread_pool::lock;
+use crate::run::execution::panics::{QuietThread, catch_node_panic, locate_caught_panic};
+use crate::run::execution::supervision::Supervision;
+use crate::sim::teardown::discard;
+
+pub(super) struct Runner<'a> {
+    pub(super) subject: &'a Subject,
+    /// The rows of the run that is under way.
+    rows: Arc<Mutex<Vec<StepRow>>>,
+    supervision: Supervision,
+    _quiet: QuietThread,
+}
+
+/// A run that has broken no rule. It may have been abandoned.
+pub(super) struct PassedSteps {
+    pub(super) rows: Vec<StepRow>,
+    pub(super) effective_kinds: BTreeSet<EditKind>,
+}
+
+pub(super) type RunResult = Result<PassedSteps, Box<FailedSteps>>;
+
+impl<'a> Runner<'a> {
+    pub(super) fn new(subject: &'a Arc<Subject>, seed: u64) -> Runner<'a> {
+        let rows = Arc::default();
+        let supervision = Supervision::of_steps(seed, describe_stuck_steps(subject, &rows));
+        Runner { subject, rows, supervision, _quiet: QuietThread::begin() }
+    }
+
+    /// Makes the steps of a list, and then lets the replicas get what they lack.
+    pub(super) fn replay(&self, steps: &[ReplicaStep], ending: Ending, view_texts: ViewTexts) -> RunResult {
+        self.run(ending, view_texts, &mut |world| {
+            for step in steps {
+                world.make(step)?;
+            }
+            world.finish(ending)
+        })
+    }
+
+    /// Lets `make_steps` drive new replicas.
+    pub(super) fn run(
+        &self,
+        ending: Ending,
+        view_texts: ViewTexts,
+        make_steps: &mut dyn FnMut(&mut World<'_>) -> Result<(), Stop>,
+    ) -> RunResult {
+        let status = self.supervision.status();
+        let mut world = World::new(self.subject, status, &self.rows, view_texts);
+        let result = catch_node_panic(|| {
+            make_steps(&mut world)?;
+            // One at a time, because a second panic during the first would abort the process.
+            while let Some(value) = world.take_any_value() {
+                drop(value);
+            }
+            Ok(())
+        });
+        let rule = match result {
+            Ok(Ok(()) | Err(Stop::Abandoned)) => None,
+            Ok(Err(Stop::Broken(rule))) => Some(*rule),
+            Err(panic) => Some(BrokenRule::NoPanic(locate_caught_panic(&*panic))),
+        };
+
+        let effective_kinds = std::mem::take(&mut world.effective_kinds);
+        while let Some(value) = world.take_any_value() {
+            discard(value);
+        }
+        discard(world);
+        status.end_steps();
+
+        let rows = std::mem::take(&mut *lock(&self.rows));
+        match rule {
+            Some(rule) => Err(Box::new(FailedSteps::new(rows, ending, rule))),
+            None => Ok(PassedSteps { rows, effective_kinds }),
+        }
+    }
+}

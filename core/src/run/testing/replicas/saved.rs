@@ -1,0 +1,143 @@
+//! The files in which a test of replicas keeps its failures, and their retest.
+//!
+//! They are not within `failures/`, because they are no scenarios, and only their own test can run them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::failure::{BrokenRule, FailedSteps, StepKind, list_step_kinds};
+use super::runner::Runner;
+use super::shrink::REPETITIONS;
+use super::step::{Action, Ending, ReplicaStep, StepRow};
+use super::subject::Subject;
+use super::world::ViewTexts;
+use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
+use crate::scenario::failure_text::ScenarioText;
+
+const FORMAT: u32 = 1;
+
+/// Asserts that the name of a test can be that of its folder.
+#[track_caller]
+pub(super) fn assert_folder_name(name: &str) {
+    let is_allowed = |c: char| c.is_alphanumeric() || " -_.".contains(c);
+    assert!(
+        name.starts_with(char::is_alphanumeric) && name.chars().all(is_allowed),
+        "{name:?} cannot be the name of a test, because it also names a folder; write one such as \"map\""
+    );
+}
+
+fn to_folder(subject: &Subject) -> String {
+    format!("replica-failures/{}", subject.name)
+}
+
+/// The content of a file.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct SavedSteps {
+    format: u32,
+    /// The kinds of steps without which a retest proves nothing.
+    needs: BTreeSet<StepKind>,
+    needs_intention: bool,
+    ending: Ending,
+    steps: Vec<ReplicaStep>,
+}
+
+/// A file that was written, or at least tried.
+pub(super) struct WrittenFile {
+    pub(super) path: PathBuf,
+    /// The row of a report with its path, or with the reason why it is missing.
+    pub(super) rows: String,
+}
+
+/// What a saved failure shows today.
+pub(super) enum StepsRetest {
+    Fixed,
+    /// The test no longer has something that the failure needs.
+    Untested,
+    Fails(Box<FailedSteps>),
+}
+
+impl SavedSteps {
+    pub(super) fn of_failure(failure: &FailedSteps) -> SavedSteps {
+        let needs_intention = matches!(failure.rule, BrokenRule::Intention { .. });
+        SavedSteps { needs_intention, ..SavedSteps::new(&failure.rows, failure.ending) }
+    }
+
+    pub(super) fn of_stuck_run(subject: &Subject, rows: &[StepRow]) -> SavedSteps {
+        SavedSteps::new(rows, subject.first_ending())
+    }
+
+    fn new(rows: &[StepRow], ending: Ending) -> SavedSteps {
+        let mut needs = list_step_kinds(rows);
+        needs.retain(|kind| !matches!(kind, StepKind::Edit(_)));
+        let steps = rows.iter().map(|row| row.step.clone()).collect();
+        SavedSteps { format: FORMAT, needs, needs_intention: false, ending, steps }
+    }
+
+    /// Writes the file, with one step on each line.
+    pub(super) fn save(&self, subject: &Subject) -> WrittenFile {
+        let SavedSteps { format, needs, needs_intention, ending, steps } = self;
+        let steps: Vec<String> = steps.iter().map(to_json).collect();
+        let text = ScenarioText::new(format!(
+            "{{\n  \"format\": {format},\n  \"needs\": {},\n  \"needs_intention\": {needs_intention},\n  \
+             \"ending\": {},\n  \"steps\": [\n    {}\n  ]\n}}\n",
+            to_json(needs),
+            to_json(ending),
+            steps.join(",\n    ")
+        ));
+
+        let folder = to_folder(subject);
+        WrittenFile { path: text.to_path(&folder), rows: text.save_in(&folder, &[]) }
+    }
+
+    /// Reads a file. The error says why it is no run of this test.
+    pub(super) fn read(subject: &Subject, path: &Path) -> Result<SavedSteps, String> {
+        #[derive(Deserialize)]
+        struct Header {
+            format: u32,
+        }
+
+        let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
+        let text = text.trim_start_matches('\u{feff}');
+        let Header { format } = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        if format != FORMAT {
+            return Err(format!("it has the format {format}, but this version of rumormill reads {FORMAT}"));
+        }
+
+        let saved: SavedSteps = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        for step in &saved.steps {
+            if let Action::Edit { value, .. } = &step.does {
+                (subject.edits.parse)(value).map_err(|error| format!("{value} is no edit: {error}"))?;
+            }
+        }
+        Ok(saved)
+    }
+
+    /// Runs the steps several times, because the user's code need not be deterministic.
+    pub(super) fn retest(&self, runner: &Runner<'_>) -> StepsRetest {
+        let subject = runner.subject;
+        let ending = if subject.has_ending(self.ending) { self.ending } else { subject.first_ending() };
+
+        let mut is_tested = !self.needs_intention || !subject.intentions.is_empty();
+        for _ in 0..REPETITIONS {
+            match runner.replay(&self.steps, ending, ViewTexts::Omitted) {
+                Ok(passed) => is_tested &= self.needs.is_subset(&list_step_kinds(&passed.rows)),
+                Err(failure) => return StepsRetest::Fails(failure),
+            }
+        }
+        if is_tested { StepsRetest::Fixed } else { StepsRetest::Untested }
+    }
+}
+
+fn to_json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("steps and their kinds are plain data")
+}
+
+/// Returns the saved failures of a test. The error names a folder that cannot be listed.
+pub(super) fn list_files(subject: &Subject) -> Result<Vec<PathBuf>, String> {
+    let folder = PathBuf::from(to_folder(subject));
+    let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
+    let paths: Result<Vec<_>, _> = entries.into_iter().collect();
+    paths.map_err(|UnreadableFolder { path, error }| format!("{}: {error}", path.display()))
+}
