@@ -29,6 +29,7 @@ mod captures;
 mod channel;
 mod cli;
 mod convergence;
+mod crdts;
 mod data_folder;
 mod definitions;
 mod determinism;

@@ -94,7 +94,7 @@ pub(super) fn describe_rule(subject: &Subject, failure: &FailedSteps) -> String 
             "the views differ without any edit".to_owned()
         }
         BrokenRule::SameEdits { edits, .. } => {
-            format!("the same edits ({}) give two views", name_edits(&diagram, edits))
+            format!("the same {} give two views", name_edits(&diagram, edits))
         }
         BrokenRule::SteadyView { .. } => {
             "the view of a replica differs between two reads, although it has learned nothing".to_owned()
@@ -129,9 +129,10 @@ fn describe_last_step(diagram: &StepDiagram<'_>, rows: &[StepRow]) -> String {
 
 fn name_edits(diagram: &StepDiagram<'_>, edits: &[Label]) -> String {
     if edits.len() > MAX_NAMED_EDITS {
-        return format!("{} of them", edits.len());
+        return format!("{} edits", edits.len());
     }
-    edits.iter().map(|label| diagram.name_edit(*label)).collect::<Vec<_>>().join(", ")
+    let names: Vec<String> = edits.iter().map(|label| diagram.name_edit(*label)).collect();
+    format!("edits ({})", names.join(", "))
 }
 
 /// Returns a line for each of two views. Long ones are shown from just before their first difference.

@@ -477,13 +477,17 @@ impl<'a> World<'a> {
         self.read(replicas[0]).map(drop)
     }
 
-    /// Syncs the first replica with each other one that has more or less, until all have every edit.
-    /// That takes several passes only if edits were made during a sync, or on top of early updates.
+    /// Syncs replicas that lack something, until all have every edit. That takes several passes only if edits
+    /// were made during a sync, or on top of early updates.
+    ///
+    /// The last replica and the first one gather the edits in opposite orders. If all got them from one, they
+    /// would agree even if a merge depended on the order.
     fn sync_all(&mut self, replicas: &[ReplicaNumber], method: usize) -> Result<(), Stop> {
-        let hub = replicas[0];
-        let gathering = replicas[1..].iter().map(|other| (hub, *other));
-        let spreading = replicas[1..].iter().map(|other| (*other, hub));
-        let pairs: Vec<_> = gathering.chain(spreading).collect();
+        let [first, ref others @ ..] = *replicas else { return Ok(()) };
+        let last = replicas[replicas.len() - 1];
+        let mut pairs: Vec<_> = replicas.iter().rev().map(|other| (last, *other)).collect();
+        pairs.extend(others.iter().map(|other| (first, *other)));
+        pairs.extend(others.iter().map(|other| (*other, first)));
 
         while replicas.iter().any(|at| self.knowledge(*at).complete != self.all_edits()) {
             for &(at, with) in &pairs {
