@@ -64,7 +64,7 @@ impl Child {
 fn first_report(output: &CommandOutput) -> &str {
     assert_says(output, FAILED, &["FAIL"]);
     let report = &output.stderr[output.stderr.find("FAIL").unwrap()..];
-    &report[..report.find("  found ").or(report.find("  file ")).unwrap()]
+    &report[..report.find("  saved ").or(report.find("  file ")).unwrap()]
 }
 
 fn map() -> MapTest {
@@ -166,6 +166,7 @@ fn a_saved_failure_is_retested_first() {
     expect![[r#"
         {
           "format": 1,
+          "shrinking": "finished",
           "needs": [{"sync":0},{"reload":0}],
           "needs_intention": false,
           "ending": {"sync":0},
@@ -191,6 +192,14 @@ fn a_saved_failure_is_retested_first() {
     let text = std::fs::read_to_string(path).unwrap();
     std::fs::write(path, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
     assert_eq!(first_report(&child.rerun("lossy")), first_report(&found));
+
+    let longer =
+        text.replace("\"finished", "\"unfinished").replace("[\n", "[{\"at\":4,\"does\":\"read\"},\n");
+    std::fs::remove_file(path).unwrap();
+    std::fs::write(path.with_file_name("draft.json"), longer).unwrap();
+    assert_eq!(first_report(&child.rerun("lossy")), first_report(&found));
+    assert_eq!(child.list_saved(), std::slice::from_ref(path));
+
     for (old, new, error) in [
         ("Remove", "Erase", "is no edit: unknown variant `Erase`"),
         ("\"at\":1", "\"at\":0", "replicas have the numbers 1 to 5 at line"),
@@ -243,7 +252,7 @@ fn only_an_intention_finds_an_edit_that_all_replicas_drop() {
         let test = if variant == "intention" { test.intention(is_intended) } else { test };
         test.assert_pass_within(Budget::Cases(3));
     });
-    assert_says(&child.run(""), 0, &["the edit `Remove` (it never changed a view)", "(add `.duplicates`)"]);
+    assert_says(&child.run(""), 0, &["the edit `Remove` (it never changed a view)", "(add `.duplicates`"]);
     expect![[r#"
         FAIL  `map`: the effect of e2 contradicts the `intention` of the test.
               r1 before  {0: 0}
@@ -278,7 +287,7 @@ fn updates_come_early_and_twice_if_the_test_allows_that() {
         };
         test.assert_pass_within(Budget::Cases(2));
     });
-    assert_says(&child.run(""), 0, &["updates in any order (use `Order::Any`)"]);
+    assert_says(&child.run(""), 0, &["updates in any order (use `Order::Any`"]);
     assert_says(&child.run("any order"), FAILED, &["gets e2, but still lacks e1"]);
     assert_says(&child.run("duplicates"), FAILED, &["gets e1 again"]);
 }

@@ -199,7 +199,11 @@ fn test_text(budget: Budget) {
     let create = |id| Text { id, letters: Vec::new(), applied: BTreeMap::new(), waiting: BTreeMap::new() };
     let view = |text: &mut Text| text.letters.iter().filter_map(|letter| letter.1).collect::<Vec<_>>();
     Replicas::new("text", create, Text::edit, view)
-        .updates(Order::Any, |text, update| update.iter().for_each(|(stamp, it)| text.receive(*stamp, it)))
+        .updates(Order::Any, |text, update| {
+            if let Some((stamp, operation)) = update {
+                text.receive(*stamp, operation);
+            }
+        })
         .duplicates()
         .pull_in_rounds(|mut in_flight: Vec<(Stamp, TextOperation)>, to, from| {
             for (stamp, operation) in in_flight.drain(..) {

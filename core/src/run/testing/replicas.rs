@@ -29,9 +29,11 @@ use std::marker::PhantomData;
 use crate::base::id::NodeId;
 use crate::base::rng::Stream;
 
+mod coverage;
 mod diagram;
 mod edits;
 mod failure;
+mod findings;
 mod knowledge;
 mod random_run;
 mod report;
@@ -67,6 +69,7 @@ pub enum Order {
 /// It needs at least one way to spread edits: [`updates`](Replicas::updates), or a sync such as
 /// [`pull`](Replicas::pull). It may have several syncs and several reloads, and then mixes them.
 #[must_use = "the test runs only when you call `assert_pass_within`"]
+#[non_exhaustive]
 pub struct Replicas<R, E, U, V> {
     subject: Subject,
     types: PhantomData<fn(R, E, U, V)>,

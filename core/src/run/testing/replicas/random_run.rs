@@ -28,8 +28,10 @@ const DENSE_LENGTH: u32 = 64;
 const MAX_EDIT_DRAWS: usize = 100;
 
 /// Returns the lengths of the runs of a case. `index` is the number of earlier cases.
-pub(super) fn list_lengths(index: u64) -> Vec<u32> {
-    let long_runs = LONG_RUNS.iter().filter(|(_, period)| (index + 1).is_multiple_of(*period));
+pub(super) fn list_lengths(subject: &Subject, index: u64) -> Vec<u32> {
+    // An adjustment reads the view at each edit, which makes the time of a run quadratic.
+    let kinds = if subject.adjustments.is_empty() { &LONG_RUNS } else { &LONG_RUNS[..2] };
+    let long_runs = kinds.iter().filter(|(_, period)| (index + 1).is_multiple_of(*period));
     USUAL_LENGTHS.into_iter().chain(long_runs.map(|(length, _)| *length)).collect()
 }
 

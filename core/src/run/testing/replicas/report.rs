@@ -179,7 +179,11 @@ fn advise(failure: &FailedSteps) -> &'static str {
 }
 
 /// Returns what the watchdog needs to report the last of these rows, if its call does not return.
-pub(super) fn describe_stuck_steps(subject: &Arc<Subject>, rows: &Arc<Mutex<Vec<StepRow>>>) -> StepReporter {
+pub(super) fn describe_stuck_steps(
+    subject: &Arc<Subject>,
+    rows: &Arc<Mutex<Vec<StepRow>>>,
+    earlier_reports: String,
+) -> StepReporter {
     let shared = (Arc::clone(subject), Arc::clone(rows));
     let name_call = Box::new(move || {
         let (subject, rows) = &shared;
@@ -199,7 +203,8 @@ pub(super) fn describe_stuck_steps(subject: &Arc<Subject>, rows: &Arc<Mutex<Vec<
         rows.retain(|row| !row.step.is_read());
         rows.extend(last);
         let diagram = StepDiagram::new(subject, &rows).draw(Reads::Listed, &[rows.len().saturating_sub(1)]);
-        format!("{diagram}\n{}", saved.rows)
+        let gap = if earlier_reports.is_empty() { "" } else { "\n" };
+        format!("{diagram}\n{}{gap}{earlier_reports}", saved.rows)
     });
     StepReporter { name_call, draw_and_save }
 }

@@ -31,9 +31,10 @@ pub(super) struct PassedSteps {
 pub(super) type RunResult = Result<PassedSteps, Box<FailedSteps>>;
 
 impl<'a> Runner<'a> {
-    pub(super) fn new(subject: &'a Arc<Subject>, seed: u64) -> Runner<'a> {
+    /// `earlier_reports` are printed, too, if a call never returns.
+    pub(super) fn new(subject: &'a Arc<Subject>, seed: u64, earlier_reports: String) -> Runner<'a> {
         let rows = Arc::default();
-        let supervision = Supervision::of_steps(seed, describe_stuck_steps(subject, &rows));
+        let supervision = Supervision::of_steps(seed, describe_stuck_steps(subject, &rows, earlier_reports));
         Runner { subject, rows, supervision, _quiet: QuietThread::begin() }
     }
 

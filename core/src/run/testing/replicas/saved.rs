@@ -36,11 +36,20 @@ fn to_folder(subject: &Subject) -> String {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct SavedSteps {
     format: u32,
+    pub(super) shrinking: Shrinking,
     /// The kinds of steps without which a retest proves nothing.
     needs: BTreeSet<StepKind>,
     needs_intention: bool,
     ending: Ending,
     steps: Vec<ReplicaStep>,
+}
+
+/// Whether the steps of a file are as few as the shrinker can make them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Shrinking {
+    Finished,
+    Unfinished,
 }
 
 /// A file that was written, or at least tried.
@@ -59,9 +68,9 @@ pub(super) enum StepsRetest {
 }
 
 impl SavedSteps {
-    pub(super) fn of_failure(failure: &FailedSteps) -> SavedSteps {
+    pub(super) fn of_failure(failure: &FailedSteps, shrinking: Shrinking) -> SavedSteps {
         let needs_intention = matches!(failure.rule, BrokenRule::Intention { .. });
-        SavedSteps { needs_intention, ..SavedSteps::new(&failure.rows, failure.ending) }
+        SavedSteps { shrinking, needs_intention, ..SavedSteps::new(&failure.rows, failure.ending) }
     }
 
     pub(super) fn of_stuck_run(subject: &Subject, rows: &[StepRow]) -> SavedSteps {
@@ -72,16 +81,24 @@ impl SavedSteps {
         let mut needs = list_step_kinds(rows);
         needs.retain(|kind| !matches!(kind, StepKind::Edit(_)));
         let steps = rows.iter().map(|row| row.step.clone()).collect();
-        SavedSteps { format: FORMAT, needs, needs_intention: false, ending, steps }
+        SavedSteps {
+            format: FORMAT,
+            shrinking: Shrinking::Unfinished,
+            needs,
+            needs_intention: false,
+            ending,
+            steps,
+        }
     }
 
     /// Writes the file, with one step on each line.
     pub(super) fn save(&self, subject: &Subject) -> WrittenFile {
-        let SavedSteps { format, needs, needs_intention, ending, steps } = self;
+        let SavedSteps { format, shrinking, needs, needs_intention, ending, steps } = self;
         let steps: Vec<String> = steps.iter().map(to_json).collect();
         let text = ScenarioText::new(format!(
-            "{{\n  \"format\": {format},\n  \"needs\": {},\n  \"needs_intention\": {needs_intention},\n  \
-             \"ending\": {},\n  \"steps\": [\n    {}\n  ]\n}}\n",
+            "{{\n  \"format\": {format},\n  \"shrinking\": {},\n  \"needs\": {},\n  \
+             \"needs_intention\": {needs_intention},\n  \"ending\": {},\n  \"steps\": [\n    {}\n  ]\n}}\n",
+            to_json(shrinking),
             to_json(needs),
             to_json(ending),
             steps.join(",\n    ")

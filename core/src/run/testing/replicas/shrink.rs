@@ -17,7 +17,10 @@ use super::world::ViewTexts;
 /// Number of repetitions that tell whether a run always fails. If not, each candidate gets as many.
 pub(super) const REPETITIONS: usize = 8;
 
-/// Maximum number of steps for which the passes that take quadratic time are made.
+/// Maximum number of steps for which edits are simplified. That takes dozens of runs for each edit.
+const MAX_READABLE_LENGTH: usize = 100;
+
+/// Maximum number of steps for which all their pairs and moves are tried.
 const MAX_SMALL_LENGTH: usize = 24;
 
 /// Maximum number of simpler values that are tried for each part of an edit.
@@ -182,8 +185,10 @@ impl StepShrinker<'_> {
             self.remove_ranges();
             self.remove_replicas();
             if self.steps == before {
-                self.simplify_edits();
                 self.simplify_ids();
+            }
+            if self.steps == before && self.steps.len() <= MAX_READABLE_LENGTH {
+                self.simplify_edits();
             }
             if self.steps == before && self.steps.len() <= MAX_SMALL_LENGTH {
                 self.remove_pairs();

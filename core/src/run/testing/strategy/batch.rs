@@ -1,4 +1,5 @@
-//! Runs the consecutive seeds of a test on several threads, within its budget. It does not know what a case is.
+//! Runs the consecutive seeds of a test on several threads, within its budget.
+//! It does not know what a case is.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
