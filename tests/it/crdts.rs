@@ -113,15 +113,15 @@ fn a_merge_that_depends_on_the_order_fails_in_the_first_cases() {
     });
     expect![[r#"
         FAIL  `map`: the same edits (e1, e2) give two views.
-              r3  {1: 1}
-              r1  {1: 0}
+              r3  {}
+              r1  {0: 0}
 
           r1  r2  r3  step                                view after it
-          │   ●   │   makes e1: Put { key: 1, value: 0 }  {1: 0}
-          ●   │   │   makes e2: Put { key: 1, value: 1 }  {1: 1}
-          │   ├───●   pulls from r2                       {1: 0}
-          ├───┼───●   pulls from r1                       {1: 1}  ✗
-          ●───┤   │   pulls from r2                       {1: 0}  ✗
+          ●   │   │   makes e1: Remove { key: 0 }         {}
+          │   ●   │   makes e2: Put { key: 0, value: 0 }  {0: 0}
+          │   ├───●   pulls from r2                       {0: 0}
+          ├───┼───●   pulls from r1                       {}  ✗
+          ●───┤   │   pulls from r2                       {0: 0}  ✗
 
     "#]]
     .assert_eq(first_report(&child.run("theirs always wins")));
@@ -151,14 +151,14 @@ fn a_saved_failure_is_retested_first() {
     let [path] = &child.list_saved()[..] else { panic!("{found:?}") };
     expect![[r#"
         FAIL  `map`: the same edits (e1, e2) give two views.
-              r2  {}
-              r1  {0: 0}
+              r1 before  {}
+              r1 after   {0: 0}
 
           r1  r2  step                                view after it
-          ●   │   makes e1: Put { key: 0, value: 0 }  {0: 0}
-          ├───●   pulls from r1                       {0: 0}
-          │   ●   makes e2: Remove { key: 0 }         {}  ✗
-          │   ●   reloads, and is offered the id 6    {}
+          │   ●   makes e1: Put { key: 0, value: 0 }  {0: 0}
+          ●───┤   pulls from r2                       {0: 0}
+          ●   │   makes e2: Remove { key: 0 }         {}  ✗
+          ●   │   reloads, and is offered the id 6    {}
           ●───┤   pulls from r2                       {0: 0}  ✗
 
     "#]]
@@ -171,11 +171,11 @@ fn a_saved_failure_is_retested_first() {
           "needs_intention": false,
           "ending": {"sync":0},
           "steps": [
-            {"at":1,"does":{"edit":{"label":3852921792,"value":{"Put":{"key":0,"value":0}}}}},
-            {"at":2,"does":{"sync":{"with":1,"method":0}}},
-            {"at":2,"does":{"edit":{"label":3466378389,"value":{"Remove":{"key":0}}}}},
-            {"at":2,"does":{"reload":{"method":0,"id":6}}},
-            {"at":2,"does":"read"},
+            {"at":2,"does":{"edit":{"label":480444974,"value":{"Put":{"key":0,"value":0}}}}},
+            {"at":1,"does":{"sync":{"with":2,"method":0}}},
+            {"at":1,"does":{"edit":{"label":3998323752,"value":{"Remove":{"key":0}}}}},
+            {"at":1,"does":{"reload":{"method":0,"id":6}}},
+            {"at":1,"does":"read"},
             {"at":1,"does":{"sync":{"with":2,"method":0}}},
             {"at":1,"does":"read"}
           ]
@@ -357,17 +357,17 @@ fn steps_come_between_the_rounds_of_a_sync() {
     expect![[r#"
         FAIL  `map`: the same edits (e1) give two views.
               r3  {0: 0}
-              r1  {}
+              r2  {}
 
           r1  r2  r3  step                                         view after it
-          ●───┤   │   pulls from r2, round 1                       {}
           │   │   ●   makes e1: Put { key: 0, value: 0 }           {0: 0}  ✗
-          ●───┼───┤   pulls from r3                                {0: 0}
-          ●───┤   │   pulls from r2, round 2, which ends the sync  {}  ✗
+          ├───●   │   pulls from r1, round 1                       {}
+          │   ●───┤   pulls from r3                                {0: 0}
+          ├───●   │   pulls from r1, round 2, which ends the sync  {}  ✗
 
     "#]]
     .assert_eq(first_report(&child.run("")));
-    assert_says(&child.run("no end"), FAILED, &["a sync has not ended after 1020 rounds"]);
+    assert_says(&child.run("no end"), FAILED, &["a sync has not ended after 120 rounds"]);
 }
 
 #[test]
@@ -406,15 +406,15 @@ fn a_read_that_causes_a_bug_has_its_own_line() {
     });
     expect![[r#"
         FAIL  `map`: the same edits (e1) give two views.
-              r1  {0: 0}
-              r2  {}
+              r2  {0: 0}
+              r1  {}
 
           r1  r2  step                                view after it
-          ●   │   makes e1: Put { key: 0, value: 0 }
-          ●   │   is read                             {0: 0}  ✗
-          │   ●   is read                             {}
-          ├───●   pulls from r1
-          │   ●   is read                             {}  ✗
+          ●   │   is read                             {}
+          │   ●   makes e1: Put { key: 0, value: 0 }
+          │   ●   is read                             {0: 0}  ✗
+          ●───┤   pulls from r2
+          ●   │   is read                             {}  ✗
 
           note    it matters when the views are read, so the diagram has only the reads of the run
     "#]]
@@ -424,10 +424,13 @@ fn a_read_that_causes_a_bug_has_its_own_line() {
 #[test]
 fn maps_grow_large_unless_the_test_limits_their_keys() {
     let child = Child::new("maps_grow_large_unless_the_test_limits_their_keys", |variant| {
-        let size = choose_size(65, 300, 300);
+        let size = choose_size(40, 300, 300);
         let test = correct_map().reload(move |entries, _| assert!(entries.len() < size, "the page is full"));
-        let test = if variant == "limited" { test.max_key_count(8) } else { test };
-        test.assert_pass_within(Budget::Cases(choose_size(10, 100, 100)));
+        if variant == "limited" {
+            let assert_small = |entries: &mut Entries, _| assert!(entries.keys().all(|key| *key < 8));
+            return test.reload(assert_small).max_key_count(8).assert_pass_within(Budget::Cases(8));
+        }
+        test.assert_pass_within(Budget::Cases(choose_size(32, 500, 500)));
     });
     assert_says(&child.run("limited"), 0, &["passed"]);
     assert_says(&child.run(""), FAILED, &["the page is full"]);

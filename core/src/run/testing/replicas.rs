@@ -169,7 +169,7 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
     /// returns the state for the next round, or `None` at the end. By then, the first replica must have all
     /// that the second had in the first round. A reload of either replica drops the state.
     ///
-    /// A sync fails if it has not ended after 1,000 undisturbed rounds, and 10 more for each edit of the run.
+    /// A sync fails if it has not ended after 100 undisturbed rounds, and 10 more for each edit of the run.
     pub fn pull_in_rounds<S: Default + 'static>(
         mut self,
         round: impl Fn(S, &mut R, &mut R) -> Option<S> + Send + Sync + 'static,

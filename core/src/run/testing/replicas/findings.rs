@@ -91,8 +91,8 @@ impl<'a> StepFindings<'a> {
         let rule = describe_rule(self.subject, &failure);
         print_note(&format!("`{}` is shrinking a failure: {rule}", self.subject.name));
 
-        let runner = self.start_runner(0);
-        let shrunk = shrink(&runner, failure, &self.failures, &allowance.limit_shrinking());
+        let mut runner = self.start_runner(0);
+        let shrunk = shrink(&mut runner, failure, &self.failures, &allowance.limit_shrinking());
         let shrinking = if shrunk.is_cut_short { Shrinking::Unfinished } else { Shrinking::Finished };
         let file = SavedSteps::of_failure(&shrunk.failure, shrinking).save(self.subject);
         if file.path != earlier_file && file.path.exists() {

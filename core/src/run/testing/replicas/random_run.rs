@@ -18,11 +18,15 @@ use crate::base::rng::Stream;
 const USUAL_LENGTHS: [u32; 10] = [12, 8, 12, 16, 24, 24, 32, 48, 64, 12];
 
 /// The lengths of the further runs that some cases have, with the number of cases for each such run.
-const LONG_RUNS: [(u32, u64); 3] = [(256, 2), (1_024, 16), (4_096, 128)];
+/// They are rare, because the steps of most libraries get slower as the state grows.
+const LONG_RUNS: [(u32, u64); 3] = [(256, 8), (1_024, 64), (4_096, 512)];
 
 /// A longer run has about as many syncs, reloads and reads as a run of this length, because each of them
 /// costs time in proportion to the state.
 const DENSE_LENGTH: u32 = 64;
+
+/// Maximum length of a run with [`Watching::Comparison`].
+const MAX_COMPARED_LENGTH: u32 = 32;
 
 /// Maximum number of draws for an edit of a kind that the run has.
 const MAX_EDIT_DRAWS: usize = 100;
@@ -46,6 +50,16 @@ enum Choice {
     Read,
 }
 
+/// What follows each step. A read can cause a bug or hide one, so runs differ in this.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Watching {
+    Nothing,
+    Read,
+    /// The view is also compared with that of a new replica. That takes quadratic time, but otherwise most
+    /// sets of edits are seen by one replica only, and a later edit may overwrite what it shows wrongly.
+    Comparison,
+}
+
 /// How the steps of one run are drawn.
 struct Style {
     replica_count: usize,
@@ -53,8 +67,13 @@ struct Style {
     /// The chance that a step is made by the replica of the last one, in tenths.
     stay_tenths: u64,
     weights: [(Choice, u64); 7],
-    /// A read can cause a bug or hide one, so only some runs read the views after every step.
-    is_watched: bool,
+    watching: Watching,
+    /// The mean number of steps after which all replicas catch up, if they do before the end. Views can be
+    /// compared only if replicas have the same edits, and later edits may overwrite a difference.
+    catch_up_interval: Option<u64>,
+    /// Whether the first replica gets the updates of the second only if the order demands it, or when all
+    /// catch up. Otherwise an update that has come early rarely waits for long.
+    has_slow_link: bool,
     omitted: BTreeSet<StepKind>,
     /// The indices of the syncs and reloads that are not omitted.
     syncs: Vec<usize>,
@@ -84,7 +103,8 @@ impl Style {
         let scale = u64::from(length.div_ceil(DENSE_LENGTH));
         let sync_weights: &[u64] = if has_updates { &[1, 0, 2, 5] } else { &[3, 1, 2, 5] };
         let key_counts: &[u64] =
-            if is_long { &[3, 64, 256, 4_096, 4_096] } else { &[4, 1, 2, 2, 3, 8, 64, 4_096] };
+            if is_long { &[3, 64, 256, 4_096, 4_096] } else { &[4, 1, 2, 2, 3, 8, 4_096, 4_096, 4_096] };
+        let catch_up_intervals: &[u64] = if is_long { &[0, 32] } else { &[0, 0, 0, 4] };
         Style {
             replica_count: pick(&[3, 2, 2, 3, 4]) as usize,
             key_count: (pick(key_counts) as u32).min(subject.max_key_count),
@@ -98,7 +118,9 @@ impl Style {
                 (Choice::Reload, pick(&[1, 0]) * u64::from(!reloads.is_empty())),
                 (Choice::Read, pick(&[0, 0, 2, 6])),
             ],
-            is_watched: !is_long && rng.below(2) == 0,
+            catch_up_interval: Some(pick(catch_up_intervals)).filter(|interval| *interval > 0),
+            has_slow_link: pick(&[1, 1, 0]) == 1,
+            watching: draw_watching(length, has_updates, rng),
             omitted,
             syncs,
             reloads,
@@ -115,6 +137,16 @@ impl Style {
             ticket -= weight;
         }
         unreachable!("the ticket is below the sum of the weights")
+    }
+}
+
+fn draw_watching(length: u32, has_updates: bool, rng: &mut Stream) -> Watching {
+    if length > DENSE_LENGTH || rng.below(2) == 0 {
+        Watching::Nothing
+    } else if has_updates && length <= MAX_COMPARED_LENGTH {
+        Watching::Comparison
+    } else {
+        Watching::Read
     }
 }
 
@@ -179,9 +211,9 @@ struct Drawer<'a> {
 
 impl Drawer<'_> {
     fn make_steps(&mut self, world: &mut World<'_>, length: u32) -> Result<(), Stop> {
-        let replicas = || ReplicaNumber::all().take(self.style.replica_count);
-        if self.style.is_watched {
-            for at in replicas() {
+        let replicas: Vec<ReplicaNumber> = ReplicaNumber::all().take(self.style.replica_count).collect();
+        if self.style.watching != Watching::Nothing {
+            for &at in &replicas {
                 read(world, at)?;
             }
         }
@@ -193,6 +225,9 @@ impl Drawer<'_> {
             }
             if let Some(step) = self.draw_step(world, at) {
                 self.make_watched(world, &step)?;
+            }
+            if self.style.catch_up_interval.is_some_and(|interval| self.rng.below(interval) == 0) {
+                world.catch_up(&replicas, self.style.ending)?;
             }
         }
         world.finish(self.style.ending)?;
@@ -208,9 +243,14 @@ impl Drawer<'_> {
 
     fn make_watched(&self, world: &mut World<'_>, step: &ReplicaStep) -> Result<(), Stop> {
         world.make(step)?;
-        if self.style.is_watched {
-            for at in list_changed_replicas(self.subject, step) {
-                read(world, at)?;
+        if self.style.watching == Watching::Nothing {
+            return Ok(());
+        }
+
+        for at in list_changed_replicas(self.subject, step) {
+            read(world, at)?;
+            if self.style.watching == Watching::Comparison {
+                world.compare_with_new_replica(at)?;
             }
         }
         Ok(())
@@ -253,10 +293,14 @@ impl Drawer<'_> {
         let knowledge = world.knowledge(at);
         let all = world.all_edits();
         let first_lacking = ReplicaNumber::all().map(|author| knowledge.gapless.next(author));
-        let first_lacking: Vec<EditId> = first_lacking.filter(|edit| all.has(*edit)).collect();
+        let mut first_lacking: Vec<EditId> = first_lacking.filter(|edit| all.has(*edit)).collect();
+        let may_come_early = !self.style.omitted.contains(&StepKind::EarlyUpdate);
+        if may_come_early && self.style.has_slow_link && at.index() == 0 {
+            first_lacking.retain(|edit| edit.author.index() != 1);
+        }
 
         let oldest = first_lacking.iter().copied().min_by_key(|edit| world.position_of(*edit))?;
-        if self.style.omitted.contains(&StepKind::EarlyUpdate) || self.rng.below(3) == 0 {
+        if !may_come_early || self.rng.below(3) == 0 {
             return Some(oldest);
         }
 

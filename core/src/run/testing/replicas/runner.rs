@@ -8,7 +8,7 @@ use super::failure::{BrokenRule, FailedSteps};
 use super::report::describe_stuck_steps;
 use super::step::{Ending, ReplicaStep, StepRow};
 use super::subject::Subject;
-use super::world::{Stop, ViewTexts, World};
+use super::world::{RoundLimit, Stop, ViewTexts, World};
 use crate::base::thread_pool::lock;
 use crate::run::execution::panics::{QuietThread, catch_node_panic, locate_caught_panic};
 use crate::run::execution::supervision::Supervision;
@@ -16,6 +16,7 @@ use crate::sim::teardown::discard;
 
 pub(super) struct Runner<'a> {
     pub(super) subject: &'a Subject,
+    pub(super) round_limit: RoundLimit,
     /// The rows of the run that is under way.
     rows: Arc<Mutex<Vec<StepRow>>>,
     supervision: Supervision,
@@ -35,7 +36,7 @@ impl<'a> Runner<'a> {
     pub(super) fn new(subject: &'a Arc<Subject>, seed: u64, earlier_reports: String) -> Runner<'a> {
         let rows = Arc::default();
         let supervision = Supervision::of_steps(seed, describe_stuck_steps(subject, &rows, earlier_reports));
-        Runner { subject, rows, supervision, _quiet: QuietThread::begin() }
+        Runner { subject, round_limit: RoundLimit::GENEROUS, rows, supervision, _quiet: QuietThread::begin() }
     }
 
     /// Makes the steps of a list, and then lets the replicas get what they lack.
@@ -56,7 +57,7 @@ impl<'a> Runner<'a> {
         make_steps: &mut dyn FnMut(&mut World<'_>) -> Result<(), Stop>,
     ) -> RunResult {
         let status = self.supervision.status();
-        let mut world = World::new(self.subject, status, &self.rows, view_texts);
+        let mut world = World::new(self.subject, status, &self.rows, view_texts, self.round_limit);
         let result = catch_node_panic(|| {
             make_steps(&mut world)?;
             // One at a time, because a second panic during the first would abort the process.

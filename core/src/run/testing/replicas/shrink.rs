@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use serde_json::Value as Json;
 
-use super::failure::FailedSteps;
+use super::failure::{BrokenRule, FailedSteps};
 use super::runner::Runner;
 use super::step::{Action, FIRST_NEW_ID, ReplicaNumber, ReplicaStep};
 use super::subject::Subject;
-use super::world::ViewTexts;
+use super::world::{RoundLimit, ViewTexts};
 
 /// Number of repetitions that tell whether a run always fails. If not, each candidate gets as many.
 pub(super) const REPETITIONS: usize = 8;
@@ -37,6 +37,26 @@ pub(super) struct ShrunkSteps {
 /// Shrinks a failure while `keep_going`, to a run that breaks the same rule and that no `known` failure may
 /// explain.
 pub(super) fn shrink(
+    runner: &mut Runner<'_>,
+    failure: FailedSteps,
+    known: &[FailedSteps],
+    keep_going: &dyn Fn() -> bool,
+) -> ShrunkSteps {
+    // Each failing run of an endless sync has hundreds of rounds, so only the result gets all of them.
+    if matches!(failure.rule, BrokenRule::SyncEnds { .. }) {
+        runner.round_limit = RoundLimit::TIGHT;
+        let shrunk = shrink_fully(runner, failure.clone(), known, keep_going);
+        runner.round_limit = RoundLimit::GENEROUS;
+        if let Err(confirmed) = runner.replay(&shrunk.failure.to_steps(), failure.ending, ViewTexts::Omitted)
+            && confirmed.rule.is_like(&failure.rule)
+        {
+            return ShrunkSteps { failure: *confirmed, ..shrunk };
+        }
+    }
+    shrink_fully(runner, failure, known, keep_going)
+}
+
+fn shrink_fully(
     runner: &Runner<'_>,
     failure: FailedSteps,
     known: &[FailedSteps],

@@ -23,9 +23,19 @@ use crate::base::rng::Key;
 use crate::base::thread_pool::lock;
 use crate::sim::handler_status::HandlerStatus;
 
-/// Maximum number of rounds of a sync in a row, and how many more each edit of the run allows.
-const MAX_ROUNDS: u32 = 1_000;
-const MAX_ROUNDS_PER_EDIT: u32 = 10;
+/// Maximum number of rounds of a sync in a row.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RoundLimit {
+    without_edits: u32,
+    per_edit: u32,
+}
+
+impl RoundLimit {
+    /// The limit for a verdict.
+    pub(super) const GENEROUS: RoundLimit = RoundLimit { without_edits: 100, per_edit: 10 };
+    /// A limit that makes the runs of an endless sync cheap, but that a correct one might exceed.
+    pub(super) const TIGHT: RoundLimit = RoundLimit { without_edits: 16, per_edit: 0 };
+}
 
 /// Why a run ends early.
 pub(super) enum Stop {
@@ -99,6 +109,7 @@ pub(super) struct World<'a> {
     /// The watchdog reads them, too, so they are never locked during a call of the user's code.
     rows: &'a Mutex<Vec<StepRow>>,
     view_texts: ViewTexts,
+    round_limit: RoundLimit,
     members: [Member; MAX_REPLICAS],
     pasts: Pasts,
     ids_of_labels: IndexMap<Label, EditId>,
@@ -116,12 +127,14 @@ impl<'a> World<'a> {
         status: &'a HandlerStatus,
         rows: &'a Mutex<Vec<StepRow>>,
         view_texts: ViewTexts,
+        round_limit: RoundLimit,
     ) -> World<'a> {
         World {
             subject,
             status,
             rows,
             view_texts,
+            round_limit,
             members: Default::default(),
             pasts: Pasts::default(),
             ids_of_labels: IndexMap::default(),
@@ -302,7 +315,8 @@ impl<'a> World<'a> {
         let first = sync.round_count + 1;
         let row = self.begin(step, Detail::Rounds { first, last: first, has_ended: false })?;
 
-        let max_rounds = MAX_ROUNDS + MAX_ROUNDS_PER_EDIT * self.ids_of_labels.len() as u32;
+        let max_rounds =
+            self.round_limit.without_edits + self.round_limit.per_edit * self.ids_of_labels.len() as u32;
         for _ in 0..max_rounds {
             self.make_round(step.at, peer, &mut sync);
             let has_ended = sync.session.is_none();
@@ -451,30 +465,54 @@ impl<'a> World<'a> {
             .map(|reading| CitedView { row: reading.row, text: (self.subject.format_view)(&*reading.view) })
     }
 
-    /// Gives each replica and a new one the edits that they lack, and reads their views.
-    /// Nothing is delivered twice, because that would repair a loss and so hide it.
-    pub(super) fn finish(&mut self, ending: Ending) -> Result<(), Stop> {
-        for (at, peer) in self.list_open_syncs() {
-            self.make(&ReplicaStep { at, does: Action::Sync(peer) })?;
+    /// Compares the view that a replica has just shown with that of a new replica which gets the same updates
+    /// in order. If they are equal, the new replica leaves no rows. The run must not use the last replica.
+    pub(super) fn compare_with_new_replica(&mut self, at: ReplicaNumber) -> Result<(), Stop> {
+        let row_count = lock(self.rows).len();
+        let seen = self.knowledge(at).complete;
+        let is_first_reading = self.first_readings.get(&seen).is_some_and(|first| first.row + 1 == row_count);
+        if !is_first_reading || self.subject.updates.is_none() {
+            return Ok(());
         }
 
+        let new = ReplicaNumber::from_index(MAX_REPLICAS - 1);
+        self.deliver_lacking(new, seen)?;
+        self.read(new)?;
+        self.members[new.index()] = Member::default();
+        lock(self.rows).truncate(row_count);
+        Ok(())
+    }
+
+    /// Ends a run: each replica and a new one catch up. One is read twice, to check that its view is steady.
+    pub(super) fn finish(&mut self, ending: Ending) -> Result<(), Stop> {
         let exists = |at: &ReplicaNumber| self.members[at.index()].replica.is_some();
         let mut replicas: Vec<ReplicaNumber> = ReplicaNumber::all().filter(exists).collect();
         replicas.extend(ReplicaNumber::all().find(|at| !exists(at)));
+
+        self.catch_up(&replicas, ending)?;
+        self.read(replicas[0]).map(drop)
+    }
+
+    /// Gives replicas the edits that they lack, and reads their views. They must include all that have edited.
+    /// Nothing is delivered twice, because that would repair a loss and so hide it.
+    pub(super) fn catch_up(&mut self, replicas: &[ReplicaNumber], ending: Ending) -> Result<(), Stop> {
+        for (at, peer) in self.list_open_syncs() {
+            self.make(&ReplicaStep { at, does: Action::Sync(peer) })?;
+        }
 
         let may_sync =
             !self.subject.needs_certainty() || replicas.iter().all(|at| self.knowledge(*at).is_certain());
         if let Ending::Sync(method) = ending
             && may_sync
         {
-            self.sync_all(&replicas, method)?;
+            self.sync_all(replicas, method)?;
         }
 
-        for &at in &replicas {
+        for &at in replicas {
             self.deliver_lacking(at, self.all_edits())?;
             self.look_up_view(at)?;
         }
-        self.read(replicas[0]).map(drop)
+        Ok(())
     }
 
     /// Syncs replicas that lack something, until all have every edit. That takes several passes only if edits
