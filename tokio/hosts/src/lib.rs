@@ -66,7 +66,7 @@ pub use test::Test;
 #[cfg(can_simulate)]
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::simulation::probes::{digest_runs, find_problem, limit_shrinking, run_calmly};
-    pub use crate::simulation::script_driver::check_script;
     pub use crate::simulation::search::check;
+    pub use crate::simulation::search::probes::{digest_runs, find_problem, limit_shrinking, run_calmly};
+    pub use crate::simulation::search::script_driver::check_script;
 }

@@ -140,7 +140,7 @@ impl Test {
         panic!("rumormill-hosts needs {}", env!("MISSING"));
 
         #[cfg(can_simulate)]
-        match crate::simulation::script_driver::check_script(self, script) {
+        match crate::simulation::search::script_driver::check_script(self, script) {
             Ok(notes) => {
                 for note in notes {
                     rumormill_core::internal::hosts::print_note(&note);

@@ -29,7 +29,7 @@ impl Details {
     /// Returns the details of an error that displays as `text`.
     pub(super) fn find(error: &dyn Debug, text: &str) -> Details {
         #[cfg(can_simulate)]
-        let _outside = crate::simulation::OutsideHost::begin();
+        let _outside = crate::simulation::os::current::OutsideHost::begin();
 
         // For `{:?}`, anyhow and eyre would format a backtrace. The writer fails once it has enough.
         let mut beginning = Beginning(String::new());

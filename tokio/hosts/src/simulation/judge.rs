@@ -7,24 +7,27 @@ use rumormill_core::prelude::*;
 use rumormill_core::text::truncate_chars;
 use rumormill_core::workload::Verdict;
 
-use super::delivery::judge_delivery;
-use super::refusal::Hint;
-use super::registers::judge_registers;
-use super::session::Session;
-use super::unknowns::Unknowns;
-use super::workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
 use crate::error::Details;
 use crate::role::END_OF_RUN;
+use crate::simulation::session::Session;
+use crate::simulation::session::refusal::Hint;
+
+pub(crate) mod causes;
+pub(crate) mod delivery;
+mod registers;
+mod unknowns;
+pub(crate) mod variant;
+pub(crate) mod workload;
+
+use delivery::judge_delivery;
+use registers::judge_registers;
+use unknowns::Unknowns;
+use workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
 
-pub(super) fn judge(
-    settings: &Settings,
-    history: &History,
-    events: &Events,
-    context: &RunContext<'_>,
-) -> Judged<()> {
+fn judge(settings: &Settings, history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
     let session = &Session::find(&settings.test);
     let registers = judge_registers(history, events, context);
     let mut problems = Vec::new();

@@ -19,15 +19,22 @@ use rumormill_core::text::{format_count, printable};
 use rumormill_core::workload::Verdict;
 use rumormill_node::rng::Key;
 
-use super::clocks::{add_clock_note, describe_counter_clock};
-use super::delivery::{ChannelPromise, find_unchecked_channel};
-use super::endurance::{Endurance, try_outages};
-use super::libc_functions::plain_thread::run_uncaptured;
-use super::machine::Machine;
-use super::refusal::Hint;
-use super::session::Session;
-use super::{saved, scenarios, shrinking};
+use crate::simulation::host::machine::Machine;
+use crate::simulation::judge::delivery::{ChannelPromise, find_unchecked_channel};
+use crate::simulation::os::clocks::{add_clock_note, describe_counter_clock};
+use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
+use crate::simulation::session::Session;
+use crate::simulation::session::refusal::Hint;
 use crate::{Budget, Fault, NetworkFault, Test};
+
+mod endurance;
+pub(crate) mod probes;
+mod saved;
+mod scenarios;
+pub(crate) mod script_driver;
+mod shrinking;
+
+use endurance::{Endurance, try_outages};
 
 const CALM_RUN_COUNT: u64 = 4;
 const COLLIDING_RUN_COUNT: u64 = 2;
@@ -40,7 +47,7 @@ const FURTHER_CASES: u32 = 6;
 /// A pass with fewer runs warns of low coverage.
 const ENOUGH_RUNS: u64 = 2_000;
 
-pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
     with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), the name of a temporary file, or a \
@@ -155,12 +162,12 @@ fn check_stages(
     Ok(note + &search.describe_caveats(&warnings) + &warn_of_late_error(session, search).unwrap_or_default())
 }
 
-pub(super) fn new_search(session: &Session) -> HostSearch {
+fn new_search(session: &Session) -> HostSearch {
     let usual = scenarios::to_plan(session).usual;
     HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_faultless)
 }
 
-pub(super) fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
+fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
     let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
     if let Some(run) = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT) {
         return SearchEnd::Fail(Box::new(run));
@@ -269,7 +276,7 @@ fn describe_lost_failure(session: &Session) -> String {
     describe_unrepeated(lock(&session.first_failure).as_deref().unwrap_or("A run has not ended"))
 }
 
-pub(super) fn describe_unrepeated(failure: &str) -> String {
+fn describe_unrepeated(failure: &str) -> String {
     format!(
         "FAIL  {}.\n\nThis did not happen again when the run was repeated, so it has no diagram.\n\n\
          {UNREPEATABLE_CAUSES}",
@@ -348,7 +355,7 @@ warning: {text}
     ))
 }
 
-pub(super) fn add_hints(session: &Session, mut message: String) -> String {
+fn add_hints(session: &Session, mut message: String) -> String {
     // No function of ours sees such a call, and its error reaches us only as text.
     if message.contains("Bad file descriptor") {
         lock(&session.hints).insert(Hint::BadDescriptor);

@@ -14,12 +14,16 @@ use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::scenario::Date;
 use rumormill_node::NodeId;
 
-use super::delivery::Findings;
-use super::libc_functions::system_calls::route_system_call;
-use super::refusal::Hint;
-use super::step_counts::StepCounts;
 use crate::sim::HostPlan;
+use crate::simulation::judge::delivery::Findings;
+use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
+
+pub(crate) mod refusal;
+pub(crate) mod step_counts;
+
+use refusal::Hint;
+use step_counts::StepCounts;
 
 /// Maximum number of hints in a report.
 const MAX_HINTS: usize = 4;
@@ -27,48 +31,48 @@ const MAX_HINTS: usize = 4;
 static SESSIONS: Mutex<BTreeMap<String, Arc<Session>>> = Mutex::new(BTreeMap::new());
 static HAS_CLOSED: Condvar = Condvar::new();
 
-pub(super) struct Session {
-    pub(super) test: Test,
-    pub(super) outline: Outline,
-    pub(super) start_date: Date,
-    pub(super) counts: Mutex<StepCounts>,
+pub(crate) struct Session {
+    pub(crate) test: Test,
+    pub(crate) outline: Outline,
+    pub(crate) start_date: Date,
+    pub(crate) counts: Mutex<StepCounts>,
     /// The message for the first thing that could not be simulated.
-    pub(super) refusal: OnceLock<String>,
+    pub(crate) refusal: OnceLock<String>,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
-    pub(super) first_failure: Mutex<Option<String>>,
-    pub(super) hints: Mutex<BTreeSet<Hint>>,
+    pub(crate) first_failure: Mutex<Option<String>>,
+    pub(crate) hints: Mutex<BTreeSet<Hint>>,
     /// What the latest of the first runs has measured.
-    pub(super) measured_idle_cost: Mutex<Option<IdleCost>>,
+    pub(crate) measured_idle_cost: Mutex<Option<IdleCost>>,
     /// The cost by which the search chooses its scenarios. Its first run decides it.
-    pub(super) idle_cost: OnceLock<IdleCost>,
-    pub(super) deliveries: Mutex<Findings>,
+    pub(crate) idle_cost: OnceLock<IdleCost>,
+    pub(crate) deliveries: Mutex<Findings>,
     /// Whether a closure of `spawn_blocking` has synced a file, other than one of `tokio::fs`.
-    pub(super) has_synced_in_closure: AtomicBool,
+    pub(crate) has_synced_in_closure: AtomicBool,
 }
 
 /// A [`Sim`] without its closures.
 #[derive(PartialEq)]
-pub(super) struct Outline {
-    pub(super) hosts: Vec<HostPlan>,
-    pub(super) roles: Vec<RoleOutline>,
-    pub(super) faults: BTreeSet<NetworkFault>,
-    pub(super) warmup: Duration,
-    pub(super) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
-    pub(super) files: Files,
+pub(crate) struct Outline {
+    pub(crate) hosts: Vec<HostPlan>,
+    pub(crate) roles: Vec<RoleOutline>,
+    pub(crate) faults: BTreeSet<NetworkFault>,
+    pub(crate) warmup: Duration,
+    pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
+    pub(crate) files: Files,
     /// The ports of `localhost` that lead to one host from all others.
-    pub(super) port_owners: BTreeMap<u16, NodeId>,
+    pub(crate) port_owners: BTreeMap<u16, NodeId>,
 }
 
 #[derive(PartialEq)]
-pub(super) struct RoleOutline {
-    pub(super) name: &'static str,
-    pub(super) steps: BTreeMap<&'static str, &'static Location<'static>>,
-    pub(super) has_checks: bool,
-    pub(super) faults: BTreeSet<Fault>,
+pub(crate) struct RoleOutline {
+    pub(crate) name: &'static str,
+    pub(crate) steps: BTreeMap<&'static str, &'static Location<'static>>,
+    pub(crate) has_checks: bool,
+    pub(crate) faults: BTreeSet<Fault>,
 }
 
 impl Outline {
-    pub(super) fn of(sim: &Sim) -> Outline {
+    pub(crate) fn of(sim: &Sim) -> Outline {
         let mut roles = Vec::new();
         for role in &sim.roles {
             let steps = role.steps.iter().map(|step| (step.name, step.place)).collect();
@@ -98,11 +102,11 @@ impl Outline {
         }
     }
 
-    pub(super) fn has_steps(&self) -> bool {
+    pub(crate) fn has_steps(&self) -> bool {
         self.roles.iter().any(|role| !role.steps.is_empty())
     }
 
-    pub(super) fn allows(&self, fault: Fault) -> bool {
+    pub(crate) fn allows(&self, fault: Fault) -> bool {
         self.roles.iter().any(|role| role.faults.contains(&fault))
     }
 }
@@ -124,8 +128,10 @@ fn list_port_owners(sim: &Sim) -> BTreeMap<u16, NodeId> {
 
 impl Session {
     /// Begins a session. If a test with the same name is running, this waits for its end.
-    pub(super) fn open(test: Test) -> OpenSession {
-        rumormill_ambient::internal::report_clock_loops_with(super::clocks::refuse_clock_loop);
+    pub(crate) fn open(test: Test) -> OpenSession {
+        rumormill_ambient::internal::report_clock_loops_with(
+            crate::simulation::os::clocks::refuse_clock_loop,
+        );
         rumormill_ambient::internal::route_system_calls_with(route_system_call);
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         let session = Arc::new(Session {
@@ -148,19 +154,19 @@ impl Session {
         OpenSession(session)
     }
 
-    pub(super) fn idle_cost(&self) -> IdleCost {
+    pub(crate) fn idle_cost(&self) -> IdleCost {
         self.idle_cost.get().copied().unwrap_or_default()
     }
 
-    pub(super) fn seed(&self) -> u64 {
+    pub(crate) fn seed(&self) -> u64 {
         self.test.seed.unwrap_or(0)
     }
 
-    pub(super) fn find(name: &str) -> Arc<Session> {
+    pub(crate) fn find(name: &str) -> Arc<Session> {
         lock(&SESSIONS).get(name).cloned().expect("only its own test runs a scenario")
     }
 
-    pub(super) fn add_hint(&self, hint: Hint) {
+    pub(crate) fn add_hint(&self, hint: Hint) {
         let mut hints = lock(&self.hints);
         if hints.len() < MAX_HINTS {
             hints.insert(hint);
@@ -169,7 +175,7 @@ impl Session {
 }
 
 /// A guard during which runs can find a session.
-pub(super) struct OpenSession(Arc<Session>);
+pub(crate) struct OpenSession(Arc<Session>);
 
 impl Deref for OpenSession {
     type Target = Session;

@@ -1,0 +1,12 @@
+//! A host as a node of the simulator. It runs the closures of the test on its operating system, and tells the
+//! judge what they have done. It does not know which runs a test makes.
+
+mod closures;
+mod ending;
+mod exit;
+mod idle_meter;
+pub(crate) mod machine;
+mod packet;
+mod process;
+pub(crate) mod run;
+pub(crate) mod script_tasks;

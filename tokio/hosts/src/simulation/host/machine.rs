@@ -1,0 +1,477 @@
+//! The one node of all tests. It connects the handlers of the simulator to a kernel and a runtime.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_node::NodeId;
+use rumormill_node::internal::files::{
+    end_process, has_waiting_writers, may_stop, offer_sync_timer, pin_calls, wake_tasks,
+};
+use rumormill_node::internal::streams::{
+    Disturbance, KernelFinder, Output, SharedStack, ShortReads, Stack, StreamKernel, to_kernel_finder,
+};
+use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, log_queue, to_host_layout};
+use rumormill_node::node::{Ambient, Call, Context, Files, Node};
+use rumormill_node::time::{Span, Time};
+use rumormill_tokio::internal::{HostRuntime, Lags, SocketHooks};
+
+use super::closures::{begin_closures, end_closure};
+use super::ending::end_run;
+use super::exit::{Exit, RESTART_DELAY};
+use super::packet::Packet;
+use super::process::{Effect, Process};
+use super::run::{Config, Duty, Run};
+use crate::channel::{Record, Stage};
+use crate::role::END_OF_RUN;
+use crate::simulation::judge::delivery::to_event;
+use crate::simulation::judge::workload::{Request, Response, Steps, Success};
+use crate::simulation::os::current::{
+    HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel,
+};
+use crate::simulation::os::kernel::{Kernel, Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
+use crate::simulation::os::output;
+use crate::simulation::session::Session;
+use crate::simulation::session::refusal::Refusal;
+use crate::{Error, Fault, NetworkFault, Promise};
+
+/// Time after which a host answers the final request although it has not ended its run.
+const REPORT_DELAY: Span = Span::from_secs(2);
+/// Even the smallest send buffer of Linux takes so many bytes at once, and libraries rely on that for their
+/// handshakes.
+const WHOLE_WRITE_BYTES: usize = 2_048;
+/// Maximum number of events that tokio takes at a time. Its default would make each start slow.
+const MAX_EVENTS: usize = 64;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Timer {
+    /// A timer of tokio may be due, or tasks are still ready.
+    Wake,
+    /// Connections retransmit data, and check their timeouts.
+    Streams,
+    /// Calls on files have finished, for which tasks wait.
+    Files,
+    Restart,
+    Report,
+}
+
+pub(crate) struct Machine {
+    pub(crate) run: Rc<Run>,
+    stack: SharedStack,
+    /// `None` after `main` has failed.
+    program: Option<Program>,
+    last_exit: Option<Exit>,
+    /// The final requests that have no answer yet.
+    final_calls: Vec<Call>,
+    /// When the host has last got a packet from itself, and how many at that instant.
+    own_packets: (Time, u64),
+}
+
+/// All that ends with the process of a host.
+struct Program {
+    kernel: SharedKernel,
+    runtime: HostRuntime,
+    process: Rc<Process>,
+    started_at: Time,
+    /// When [`Timer::Wake`] fires, on the monotonic clock.
+    deadline: Option<Time>,
+}
+
+impl Program {
+    fn boot(machine: &Machine, ctx: &mut Context<'_, Machine>) -> Program {
+        let kernel = Kernel::new(ctx.me(), &machine.run, machine.stack.clone(), ctx.rng().next_word());
+        let kernel = Arc::new(Mutex::new(kernel));
+        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me(), ctx.host_time()));
+
+        let of_thread = Arc::clone(&kernel);
+        let hooks = SocketHooks {
+            enable_io: |builder| _ = builder.enable_io().max_io_events_per_tick(MAX_EVENTS),
+            has_events: Box::new(|| with_kernel(Kernel::has_events) == Some(true)),
+            report_busy_task,
+            announce_thread,
+            adopt_thread: Box::new(move || adopt_thread(&of_thread)),
+            begin_closures,
+            end_closure,
+        };
+        let scope = HostScope::enter(&kernel);
+        let runtime = HostRuntime::start(hooks, process.role().allowed_panics, ctx);
+        drop(scope);
+
+        lock(&kernel).finish_boot();
+        Program { kernel, runtime, process, started_at: ctx.host_time(), deadline: None }
+    }
+
+    /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
+    fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
+        let now = ctx.monotonic_now();
+        let output = log_queue(ctx).map(|log| output::Output::new(log, ctx.me(), ctx.host_time()));
+        lock(&self.kernel).begin_handler(now, ctx.now(), output);
+
+        let mut spawn = Some(spawn);
+        let deliver = &mut || {
+            wake_tasks();
+            if let Some(spawn) = spawn.take() {
+                spawn(Rc::clone(&self.process));
+            }
+        };
+        let mut lags = Lags { max_length: self.process.find_max_lag(), begun: Span::ZERO };
+        let scope = HostScope::enter(&self.kernel);
+        let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, &mut lags, ctx)));
+        drop(scope);
+        lock(&self.kernel).end_handler();
+
+        let run = &self.process.run;
+        run.causes.borrow_mut().note_lag(lags.begun, ctx.host_time());
+        assert!(run.session.refusal.get().is_none(), "the test was refused");
+        let delay = result.unwrap_or_else(|panic| {
+            let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
+            // This panic of tokio has only its text.
+            if text.starts_with("cannot call `block_in_place`") {
+                lock(&self.kernel).refuse(Refusal::BlockInPlace);
+            }
+            if may_stop() {
+                let error = Error::from_text(text.to_owned(), self.process.role().place);
+                self.process.push(Effect::Exit(error));
+                return None;
+            }
+            run.note_failure(format!("{} panicked: {text}", ctx.me()));
+            resume_unwind(panic)
+        });
+
+        if let Some(caller) = lock(&self.kernel).looping_caller.take() {
+            let text = "a loop keeps using a socket that gives or takes no data. Look for a read of 0 bytes, \
+                or an error, that does not end it";
+            forward_panic(&caller, text);
+        }
+
+        let deadline = delay.map(|delay| now + delay);
+        if std::mem::replace(&mut self.deadline, deadline) != deadline {
+            match delay {
+                Some(delay) => ctx.set_timer(Timer::Wake, delay),
+                None => ctx.cancel_timer(Timer::Wake),
+            }
+        }
+    }
+
+    fn kill(self) {
+        self.process.abandon_steps();
+
+        let scope = HostScope::enter(&self.kernel);
+        self.runtime.finish_closures();
+        with_kernel(Kernel::end);
+        self.runtime.crash(self.process);
+        drop(scope);
+        lock(&self.kernel).note_leaks();
+    }
+}
+
+impl Machine {
+    fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
+        assert!(self.run.session.refusal.get().is_none(), "the test was refused");
+        self.program = Some(Program::boot(self, ctx));
+        let uptime = ctx.host_time().since(Time::ZERO);
+        self.run_tasks(ctx, |process| process.start(uptime.into()));
+    }
+
+    fn run_tasks(&mut self, ctx: &mut Context<'_, Self>, spawn: impl FnOnce(Rc<Process>)) {
+        let Some(program) = &mut self.program else { return };
+        if self.run.has_failed.get() {
+            return;
+        }
+        if self.run.sim.faults.contains(&NetworkFault::Split) {
+            let mut disturbance = Disturbance::new(ctx);
+            disturbance.whole_write_bytes = WHOLE_WRITE_BYTES;
+            disturbance.short_reads =
+                if self.run.has_whole_reads { ShortReads::Never } else { ShortReads::Noted };
+            self.stack.lock().disturbance = Some(disturbance);
+        }
+
+        // Connections take no bytes after the first call on files, so theirs precede all calls.
+        offer_sync_timer(ctx, Timer::Files);
+        pin_calls(ctx, Some(0));
+        self.run.now.set(ctx.host_time());
+        program.run(ctx, spawn);
+        if self.stack.lock().disturbance.take().is_some_and(|disturbance| disturbance.has_filled_buffer) {
+            self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
+        }
+        self.flush(ctx);
+
+        if self.has_ended(ctx.me()) {
+            self.answer_final_calls(ctx);
+        }
+        if has_waiting_writers() {
+            ctx.set_timer(Timer::Files, Span::ZERO);
+        }
+    }
+
+    /// Passes on the datagrams and the effects of the tasks, each after the calls on files that precede it.
+    fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
+        let Some(program) = &self.program else { return };
+        let mut effects = Vec::new();
+        let mut kernel = lock(&program.kernel);
+        for (call_count, record) in kernel.records.drain(..) {
+            if self.admit_record(record, ctx.me()) {
+                effects.push((call_count, Effect::Emit(to_event(record))));
+            }
+        }
+        for (call_count, (to, segment)) in kernel.take_outbox() {
+            effects.push((call_count, Effect::Send(to, Packet::new(segment))));
+        }
+        drop(kernel);
+        effects.extend(program.process.effects.take());
+        effects.sort_by_key(|(call_count, _)| *call_count);
+
+        for (call_count, effect) in effects {
+            pin_calls(ctx, Some(call_count));
+            match effect {
+                Effect::Send(to, packet) => ctx.send(to, packet),
+                Effect::Reply(call, response) => ctx.reply(call, response),
+                Effect::Emit(event) => ctx.emit(event),
+                Effect::Retry(name) => ctx.note(format_args!("tries `{name}` after the faults")),
+                Effect::Exit(error) => self.exit(&error, ctx),
+            }
+        }
+        pin_calls(ctx, None);
+    }
+
+    /// Notes what the end of the run must wait for, and returns whether the judge gets a record.
+    /// A task may send forever, so later acknowledgements oblige ever less: once the end has begun they do
+    /// not delay the last steps, and after those steps they do not count.
+    fn admit_record(&self, record: Record, me: NodeId) -> bool {
+        let run = &self.run;
+        if record.stage == Stage::Acknowledged && run.is_ending.get() {
+            return run.duties.iter().any(|duty| duty.get() != Duty::Nothing);
+        }
+
+        if run.sim.channels.get(record.channel).is_some_and(|it| it.contains(&Promise::AtLeastOnce)) {
+            run.awaited.borrow_mut().add(record, me);
+        }
+        true
+    }
+
+    /// Ends the process after its `main` has failed, or a task has panicked at an error of the disk.
+    /// Its connections close as after a kill.
+    fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
+        ctx.note(format_args!("exits: {}", error.text));
+        let Some(program) = self.program.take() else { return };
+        let exit = Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref());
+        self.run.early_exit_count.update(|count| count + u64::from(exit.is_early));
+        self.last_exit = Some(exit);
+        self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
+
+        if program.process.may_exit() {
+            self.run.counts.borrow_mut().restart_count += 1;
+            ctx.set_timer(Timer::Restart, RESTART_DELAY);
+        }
+
+        let orphans = self.stack.lock().take_orphans();
+        self.stack = SharedStack::new(orphans);
+        program.kill();
+        end_process();
+        self.flush(ctx);
+    }
+
+    fn has_events(&self) -> bool {
+        !self.run.has_failed.get()
+            && self.program.as_ref().is_some_and(|program| lock(&program.kernel).has_events())
+    }
+
+    /// Runs the tasks if a socket has changed for them. Most acknowledgements change none.
+    fn follow_sockets(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.has_events() { self.run_tasks(ctx, drop) } else { self.flush(ctx) }
+    }
+
+    /// Sends what is due, and sets the timer of the connections.
+    fn flush(&mut self, ctx: &mut Context<'_, Self>) {
+        let Output { segments, delay } = self.stack.lock().flush(ctx.monotonic_now());
+        for (to, segment) in segments {
+            ctx.send(to, Packet::new(segment));
+        }
+
+        // A connection may have failed just now. Tasks that are still ready have a timer of their own.
+        if self.has_events() && !self.is_about_to_wake(ctx.monotonic_now()) {
+            ctx.set_timer(Timer::Streams, Span::ZERO);
+        } else if let Some(delay) = delay {
+            ctx.set_timer(Timer::Streams, delay);
+        }
+        self.pass_effects(ctx);
+    }
+
+    fn is_about_to_wake(&self, now: Time) -> bool {
+        let deadline = self.program.as_ref().and_then(|program| program.deadline);
+        deadline.is_some_and(|deadline| deadline.since(now) <= Span::from_millis(2))
+    }
+
+    fn has_ended(&self, me: NodeId) -> bool {
+        self.run.has_failed.get() || self.run.duties[me.index()].get() == Duty::Nothing
+    }
+
+    /// Lets the process do its part in the end of the run, if that is due.
+    fn begin_ending(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.run.is_ending.get()
+            && !self.has_ended(ctx.me())
+            && let Some(program) = &self.program
+            && !program.process.is_ending.replace(true)
+        {
+            self.run_tasks(ctx, |process| HostRuntime::spawn(END_OF_RUN, end_run(process)));
+        }
+    }
+
+    fn answer_final_calls(&mut self, ctx: &mut Context<'_, Self>) {
+        for call in std::mem::take(&mut self.final_calls) {
+            ctx.reply(call, self.to_final_response(ctx.me(), ctx.host_time()));
+            ctx.cancel_timer(Timer::Report);
+        }
+    }
+
+    fn to_final_response(&self, me: NodeId, now: Time) -> Response {
+        if let Some(exit) = &self.last_exit
+            && !self.run.has_failed.get()
+            && !exit.has_recovered(now)
+        {
+            return Response::NotYet(exit.failure.clone());
+        }
+        if self.has_ended(me) {
+            return Response::Ok(Success::default());
+        }
+
+        let obstacle = self.program.as_ref().and_then(|program| program.process.find_obstacle());
+        obstacle.map_or(Response::Waiting, Response::NotYet)
+    }
+
+    fn count_own_packet(&mut self, now: Time) {
+        let (last, count) = self.own_packets;
+        self.own_packets = (now, if last == now { count + 1 } else { 1 });
+        if count >= MAX_INSTANT_PACKETS
+            && let Some(program) = &self.program
+        {
+            lock(&program.kernel).stop_at(Limit::InstantPackets);
+        }
+    }
+}
+
+fn list_roles(config: &Config) -> RoleLayout {
+    let outline = &Session::find(&config.test).outline;
+    let hosts = outline.hosts.iter().map(|host| {
+        let [pause, kill, crash, skew, clock_step, disk, full_disk] =
+            Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
+        (host.name, HostFaults { pause, kill, crash, skew, clock_step, disk, full_disk })
+    });
+    to_host_layout(hosts, outline.files.max_size(MAX_FILE_SIZE))
+}
+
+impl Node for Machine {
+    const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
+    const FILES: Files = Files::STRICT;
+    const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|machine| {
+        Some(StreamKernel {
+            stack: machine.stack.clone(),
+            timer: Timer::Streams,
+            as_segment: |packet| Some(&mut packet.0),
+            to_message: Packet::new,
+        })
+    }));
+
+    type Workload = Steps;
+    type Config = Config;
+    type Message = Packet;
+    type Timer = Timer;
+    type Durable = ();
+
+    fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Machine {
+        let mut machine = Machine {
+            run: config.find_run(),
+            stack: SharedStack::new(Stack::new(ctx.me(), None, Time::ZERO)),
+            program: None,
+            last_exit: None,
+            final_calls: Vec::new(),
+            own_packets: (Time::ZERO, 0),
+        };
+        if !machine.run.sim.faults.contains(&NetworkFault::LostReset) {
+            machine.stack.lock().repeat_resets();
+        }
+        machine.run.has_late_power_loss.set(machine.run.is_ending.get());
+        machine.run.awaited.borrow_mut().forget_host(ctx.me());
+        machine.start_program(ctx);
+        machine
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        if request.step == END_OF_RUN {
+            self.run.begin_ending(ctx.host_time());
+            self.final_calls.push(call);
+            ctx.set_timer(Timer::Report, REPORT_DELAY);
+            self.begin_ending(ctx);
+            if self.has_ended(ctx.me()) {
+                self.answer_final_calls(ctx);
+            }
+        } else if let Some(script) = self.run.sim.script.clone() {
+            self.run_tasks(ctx, super::script_tasks::to_handler(script, request, call));
+        } else if !self.run.has_failed.get()
+            && self.program.as_ref().is_some_and(|program| program.process.admit(request))
+        {
+            self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
+        } else {
+            ctx.reply(call, Response::Skipped);
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, Packet(segment): Packet, ctx: &mut Context<'_, Self>) {
+        self.run.count_event(ctx.host_time());
+        if from == ctx.me() {
+            self.count_own_packet(ctx.host_time());
+        }
+        self.run.causes.borrow_mut().note_packet(from, ctx.me(), segment.as_packet(), ctx.host_time());
+        self.stack.note_dead_stream(from, &segment, ctx);
+
+        match (segment.as_datagram(), &self.program) {
+            (Some(datagram), Some(program)) => lock(&program.kernel).deliver_datagram(from, datagram.clone()),
+            (None, _) | (_, None) => self.stack.lock().receive(from, *segment, ctx.monotonic_now()),
+        }
+        self.follow_sockets(ctx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        self.run.count_event(ctx.host_time());
+        match timer {
+            Timer::Wake => {
+                if let Some(program) = &mut self.program {
+                    program.deadline = None;
+                }
+                self.run_tasks(ctx, drop);
+            }
+            Timer::Streams => {
+                self.stack.lock().handle_timer(ctx.monotonic_now());
+                self.follow_sockets(ctx);
+            }
+            Timer::Files => self.run_tasks(ctx, drop),
+            Timer::Restart => {
+                self.start_program(ctx);
+                self.begin_ending(ctx);
+            }
+            Timer::Report => self.answer_final_calls(ctx),
+        }
+    }
+
+    fn explain_silence(&self) -> Vec<String> {
+        self.program.as_ref().map(|program| program.runtime.describe_tasks()).unwrap_or_default()
+    }
+
+    fn is_tick(timer: &Timer) -> bool {
+        matches!(timer, Timer::Files | Timer::Report)
+    }
+
+    fn classify_message(_: &Packet) -> u64 {
+        0
+    }
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        if let Some(program) = self.program.take() {
+            program.kill();
+        }
+    }
+}

@@ -1,0 +1,341 @@
+//! The tasks that call the closures of one host, from its start until it is killed or its `main` fails.
+//! This module decides what an error means, and knows no socket.
+
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::panic::Location;
+use std::rc::Rc;
+use std::time::Duration;
+
+use rumormill_core::base::rounded::format_span;
+use rumormill_node::NodeId;
+use rumormill_node::internal::files::{count_calls, may_stop};
+use rumormill_node::node::Call;
+use rumormill_node::time::{Span, Time};
+use rumormill_tokio::internal::HostRuntime;
+use tokio::sync::{Mutex, MutexGuard, SetOnce};
+
+use super::packet::Packet;
+use super::run::Run;
+use crate::role::{Action, RoleKind, RolePlan, State};
+use crate::simulation::judge::causes::Latency;
+use crate::simulation::judge::to_problem;
+use crate::simulation::judge::workload::{
+    Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Reading, Request, Response, Success, Unknown,
+};
+use crate::{Error, Fault, Result, Step};
+
+/// Maximum number of open steps of a host: if they take turns, and if they overlap. Further ones are skipped,
+/// so that an outage leaves no backlog.
+const MAX_SERIAL_STEPS: usize = 3;
+const MAX_CONCURRENT_STEPS: usize = 16;
+
+/// Maximum time for which ready tasks wait where that must not cause a timeout.
+const MAX_BRIEF_LAG: Span = Span::from_millis(1);
+
+/// What a task asks of the simulator.
+pub(super) enum Effect {
+    Send(NodeId, Packet),
+    Reply(Call, Response),
+    Emit(Event),
+    /// The end of the run has come to this step or check.
+    Retry(&'static str),
+    /// `main` has failed, or a task has panicked at an error of the disk.
+    Exit(Error),
+}
+
+pub(super) struct Process {
+    pub(super) run: Rc<Run>,
+    pub(super) me: NodeId,
+    /// Each has the number of the handler's calls on files that precede it.
+    pub(super) effects: RefCell<Vec<(usize, Effect)>>,
+    /// The state for steps. `None` while a client is not connected.
+    state: Mutex<Option<State>>,
+    has_main_returned: SetOnce<()>,
+    is_connecting: Cell<bool>,
+    connect_count: Cell<u64>,
+    /// The requests whose steps have not returned, the oldest first.
+    open_steps: RefCell<Vec<Request>>,
+    /// The last two instants at which requests have arrived.
+    request_times: Cell<(Time, Time)>,
+    /// When its last step has ended, or else when it has started.
+    idle_since: Cell<Time>,
+    /// Whether its task for the end of the run is under way.
+    pub(super) is_ending: Cell<bool>,
+    /// What keeps this host from ending its run, apart from an open step.
+    pub(super) obstacle: RefCell<Option<Failure>>,
+}
+
+impl Process {
+    pub(super) fn new(run: Rc<Run>, me: NodeId, now: Time) -> Process {
+        Process {
+            run,
+            me,
+            effects: RefCell::default(),
+            state: Mutex::new(None),
+            has_main_returned: SetOnce::new(),
+            is_connecting: Cell::new(false),
+            connect_count: Cell::new(0),
+            open_steps: RefCell::default(),
+            request_times: Cell::new((Time::ZERO, Time::ZERO)),
+            idle_since: Cell::new(now),
+            is_ending: Cell::new(false),
+            obstacle: RefCell::default(),
+        }
+    }
+
+    pub(super) fn role(&self) -> &RolePlan {
+        &self.run.sim.roles[self.run.sim.hosts[self.me.index()].role]
+    }
+
+    /// Returns whether the process is started again if it ends now. Stopping is a correct response to an
+    /// error of the disk.
+    pub(super) fn may_exit(&self) -> bool {
+        self.role().restarts || may_stop()
+    }
+
+    /// Returns the longest time for which ready tasks may wait now.
+    pub(super) fn find_max_lag(&self) -> Span {
+        let is_warm = self.run.now.get().since(Time::ZERO) > self.run.sim.warmup.into();
+        let excuses_timeouts = !self.run.is_calm && self.run.latency == Latency::Unbounded;
+        if is_warm && excuses_timeouts && self.role().faults.contains(&Fault::Pause) {
+            self.run.max_lag
+        } else {
+            MAX_BRIEF_LAG
+        }
+    }
+
+    fn host_index(&self) -> usize {
+        self.run.sim.hosts[self.me.index()].index
+    }
+
+    pub(super) fn push(&self, effect: Effect) {
+        self.effects.borrow_mut().push((count_calls(), effect));
+    }
+
+    pub(super) fn fail(&self, failure: Failure) {
+        // Repetitions compare this text, and a `Debug` text may have descriptors or addresses.
+        let repeatable = Failure { details: failure.details.without_cause(), ..failure.clone() };
+        self.run.note_failure(to_problem(self.me, &repeatable).text);
+        self.push(Effect::Emit(Event::Fails(failure)));
+    }
+
+    /// Spawns `main`, or the first `connect`. `uptime` is the time since the run has begun.
+    pub(super) fn start(self: Rc<Self>, uptime: Duration) {
+        match self.role().kind {
+            RoleKind::Hosts => HostRuntime::spawn("main", self.run_main()),
+            RoleKind::Clients => HostRuntime::spawn("connect", async move {
+                tokio::time::sleep(self.run.sim.warmup.saturating_sub(uptime)).await;
+                if let Err(error) = self.lock_state().await {
+                    self.judge_error("connect", None, &error);
+                }
+            }),
+        }
+    }
+
+    async fn run_main(self: Rc<Self>) {
+        match (self.role().start)(self.host_index()).await {
+            Ok(state) => {
+                *self.state.lock().await = Some(state);
+                _ = self.has_main_returned.set(());
+            }
+            Err(error) => {
+                if !self.may_exit() {
+                    self.fail(Failure::new(FailureKind::Exit, "main", &error));
+                }
+                self.push(Effect::Exit(error));
+            }
+        }
+    }
+
+    /// Waits for the turn of a step, and for its state.
+    async fn lock_state(&self) -> Result<MutexGuard<'_, Option<State>>> {
+        let role = self.role();
+        if role.kind == RoleKind::Hosts {
+            self.has_main_returned.wait().await;
+        }
+
+        let mut state = self.state.lock().await;
+        if state.is_none() {
+            self.is_connecting.set(true);
+            let result = self.limit_time(role.place, (role.start)(self.host_index())).await;
+            self.is_connecting.set(false);
+            *state = Some(result?);
+            self.connect_count.update(|count| count + 1);
+        }
+        Ok(state)
+    }
+
+    async fn limit_time<T>(
+        &self,
+        place: &'static Location<'static>,
+        work: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        let Some(time) = self.role().timeout else { return work.await };
+        tokio::time::timeout(time, work).await.unwrap_or_else(|_| {
+            let text = format!("cancelled after {}", format_span(time.into()));
+            Err(Error { is_unknown: true, ..Error::from_text(text, place) })
+        })
+    }
+
+    /// Runs a step or a check once.
+    pub(super) async fn perform(self: &Rc<Self>, action: &Action, id: u64) -> Result<Success> {
+        let mut slot = self.lock_state().await?;
+        let connect_count = self.connect_count.get();
+        let state = slot.as_deref_mut().expect("a locked state exists");
+
+        let Some(clone_state) = self.role().clone_state else {
+            let result = self.execute(action, id, state).await;
+            slot.take_if(|_| self.drops_client(&result));
+            return result;
+        };
+
+        let mut state = clone_state(state);
+        drop(slot);
+        let result = self.execute(action, id, &mut *state).await;
+        if self.drops_client(&result) {
+            // Another step may have replaced the client meanwhile.
+            self.state.lock().await.take_if(|_| self.connect_count.get() == connect_count);
+        }
+        result
+    }
+
+    /// Calls the closure of a step or a check whose turn has come.
+    async fn execute(self: &Rc<Self>, action: &Action, id: u64, state: &mut dyn Any) -> Result<Success> {
+        let began = self.run.take_position();
+        let process = Rc::clone(self);
+        let announce_write = move |key: &str| {
+            process.run.counts.borrow_mut().write_count += 1;
+            process.push(Effect::Emit(Event::Writes { key: key.to_owned(), value: id, began: Some(began) }));
+        };
+
+        let step = Step::new(id, self.host_index(), Box::new(announce_write));
+        self.limit_time(action.place, (action.body)(state, &step)).await?;
+
+        let execution = Execution { id, began, ended: self.run.take_position() };
+        let mut success =
+            Success { execution: step.has_used_registers().then_some(execution), ..Success::default() };
+        for (key, value) in step.into_reads() {
+            success.read.insert(key, value.map_or(Reading::Nothing, Reading::Value));
+        }
+        Ok(success)
+    }
+
+    /// Tells the judge of a success for which no request waits.
+    pub(super) fn announce_success(&self, success: &Success) {
+        if success.execution.is_some() {
+            self.push(Effect::Emit(Event::Succeeds(success.clone())));
+        }
+    }
+
+    fn drops_client(&self, result: &Result<Success>) -> bool {
+        self.role().reconnects && result.as_ref().is_err_and(|error| error.is_unknown)
+    }
+
+    /// Fails the run, unless the outcome is unknown. The judge looks for the cause of that.
+    pub(super) fn judge_error(&self, action: &str, id: Option<u64>, error: &Error) {
+        let kind = match (error.is_unknown, self.run.is_calm) {
+            (true, false) => return,
+            (false, false) => FailureKind::Error,
+            (_, true) => FailureKind::CalmError,
+        };
+        self.fail(Failure { id, ..Failure::new(kind, action, error) });
+    }
+
+    fn find_step(&self, name: &str) -> Option<&Action> {
+        self.role().steps.iter().find(|step| step.name == name)
+    }
+
+    /// Returns whether a step may begin, and then counts it as open.
+    /// Only a retest can repeat an id, because it adds requests to those of its file.
+    pub(super) fn admit(&self, request: Request) -> bool {
+        let limit = if self.role().clone_state.is_some() { MAX_CONCURRENT_STEPS } else { MAX_SERIAL_STEPS };
+        let is_admitted = !self.run.is_ending.get()
+            && self.find_step(request.step).is_some()
+            && self.open_steps.borrow().len() < limit
+            && self.run.used_ids.borrow_mut().insert(request.id);
+
+        if is_admitted {
+            self.open_steps.borrow_mut().push(request);
+            self.run.open_step_count.update(|count| count + 1);
+        }
+        is_admitted
+    }
+
+    /// Returns the earliest time at which the current request was sent. A pause may have held it back.
+    fn note_request(&self) -> Time {
+        let now = self.run.now.get();
+        self.request_times.update(|times| if times.1 < now { (times.1, now) } else { times });
+        self.request_times.get().0
+    }
+
+    /// Runs a step that was admitted, and answers its request.
+    pub(super) async fn serve(self: Rc<Self>, request: Request, call: Call) {
+        let Request { step: name, id } = request;
+        let deadline = self.note_request() + REQUEST_TIMEOUT;
+        let began = self.run.now.get();
+        let idle_time = began.since(self.idle_since.get());
+        self.run.causes.borrow_mut().note_step(began);
+        let result = self.perform(self.find_step(name).expect("the step was admitted"), id).await;
+
+        let ended = self.run.now.get();
+        self.idle_since.set(ended);
+        self.open_steps.borrow_mut().retain(|open| open.id != id);
+        self.run.open_step_count.update(|count| count - 1);
+
+        let mut counts = self.run.counts.borrow_mut();
+        let response = match result {
+            Ok(success) => {
+                counts.counts_of(self.role().name, name).successes += 1;
+                counts.read_count += success.read.len() as u64;
+                counts.hit_count +=
+                    success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
+                if ended >= deadline {
+                    self.announce_success(&success);
+                }
+                Response::Ok(success)
+            }
+            Err(error) => {
+                counts.counts_of(self.role().name, name).unknowns += 1;
+                self.judge_error(name, Some(id), &error);
+                let causes = self.run.causes.borrow();
+                let unknown = Unknown {
+                    failure: Failure { id: Some(id), ..Failure::new(FailureKind::Uncaused, name, &error) },
+                    period: began..ended,
+                    disturbed_at: causes.disturbed_at,
+                    is_by_chance: causes.is_by_chance(ended.since(began), idle_time, self.run.latency),
+                };
+
+                let mut unknown = error.is_unknown.then(|| Box::new(unknown));
+                if let Some(unknown) = unknown.take_if(|_| ended >= deadline) {
+                    self.push(Effect::Emit(Event::GivesUp(*unknown)));
+                }
+                Response::Failed { error: error.text, unknown }
+            }
+        };
+        self.push(Effect::Reply(call, response));
+    }
+
+    /// Forgets the open steps of a process that ends.
+    pub(super) fn abandon_steps(&self) {
+        self.run.open_step_count.update(|count| count - self.open_steps.take().len());
+    }
+
+    /// Returns why this host has not ended its run, or `None` if it only waits for others.
+    pub(super) fn find_obstacle(&self) -> Option<Failure> {
+        let role = self.role();
+        if role.kind == RoleKind::Hosts && !self.has_main_returned.initialized() {
+            return Some(Failure::without_error(FailureKind::NoState, "main", role.place));
+        }
+
+        let obstacle = self.obstacle.borrow().clone();
+        let has_error = obstacle.as_ref().is_some_and(|obstacle| obstacle.kind != FailureKind::Hang);
+        if self.is_connecting.get() && !has_error {
+            return Some(Failure::without_error(FailureKind::Hang, "connect", role.place));
+        }
+
+        let Some(&Request { step, id }) = self.open_steps.borrow().first() else { return obstacle };
+        let place = self.find_step(step)?.place;
+        Some(Failure { id: Some(id), ..Failure::without_error(FailureKind::Hang, step, place) })
+    }
+}

@@ -1,0 +1,216 @@
+//! What the hosts of one run share: the closures of the test, and how far the run has got.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::{has_abandoned_run, spare_work};
+use rumormill_core::workload::HistoryIndex;
+use rumormill_node::internal::files::count_calls;
+use rumormill_node::time::{Span, Time};
+use rumormill_tokio::internal::MAX_LAG;
+use serde::{Deserialize, Serialize};
+
+use super::idle_meter::IdleMeter;
+use crate::Sim;
+use crate::simulation::judge::causes::{Causes, Latency};
+use crate::simulation::judge::delivery::Awaited;
+use crate::simulation::os::file_system::Attributes;
+use crate::simulation::os::output::Muted;
+use crate::simulation::session::refusal::Hint;
+use crate::simulation::session::step_counts::StepCounts;
+use crate::simulation::session::{Outline, Session};
+
+const CHANGING_TEST: &str =
+    "The closure of `Test::new` must add the same hosts, steps and faults in each run.";
+
+/// The settings of the protocol in a scenario.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) struct Config {
+    pub(crate) test: String,
+    /// Whether it is one of the first runs, in which nothing excuses an unknown outcome.
+    pub(crate) is_calm: bool,
+    #[serde(default)]
+    pub(crate) latency: Latency,
+    /// The longest time for which ready tasks wait, if it is not the usual one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) max_lag: Option<Span>,
+    /// Whether shrinking has found that the failure needs no short read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_whole_reads: bool,
+    /// The faults that the test allowed. Only a retest reads them.
+    pub(crate) network_faults: Vec<String>,
+    #[serde(skip)]
+    pub(crate) run: RunSlot,
+}
+
+impl Config {
+    /// Returns the run that owns these settings. Its first host creates it.
+    pub(crate) fn find_run(&self) -> Rc<Run> {
+        Rc::clone(self.run.0.get_or_init(|| Rc::new(Run::new(self))))
+    }
+}
+
+/// The place of a run in its settings. Each run has a clone of those, and a clone of this is empty.
+#[derive(Default)]
+pub(crate) struct RunSlot(OnceCell<Rc<Run>>);
+
+impl Clone for RunSlot {
+    fn clone(&self) -> RunSlot {
+        RunSlot::default()
+    }
+}
+
+impl Hash for RunSlot {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl fmt::Debug for RunSlot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RunSlot")
+    }
+}
+
+/// What a host still has to do at the [end](super::ending) of its run.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Duty {
+    Checks,
+    Steps,
+    Nothing,
+}
+
+impl Duty {
+    fn list_whole(sim: &Sim) -> impl Iterator<Item = Duty> {
+        let roles = sim.hosts.iter().map(|host| &sim.roles[host.role]);
+        roles.map(|role| match (&role.checks[..], &role.steps[..]) {
+            ([], []) => Duty::Nothing,
+            ([], _) => Duty::Steps,
+            (_, _) => Duty::Checks,
+        })
+    }
+}
+
+pub(crate) struct Run {
+    pub(crate) session: Arc<Session>,
+    pub(crate) sim: Sim,
+    pub(crate) is_calm: bool,
+    pub(crate) latency: Latency,
+    pub(crate) max_lag: Span,
+    pub(crate) has_whole_reads: bool,
+    /// One for each host.
+    pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
+    pub(crate) awaited: RefCell<Awaited>,
+    pub(crate) counts: RefCell<StepCounts>,
+    pub(crate) causes: RefCell<Causes>,
+    pub(crate) used_ids: RefCell<BTreeSet<u64>>,
+    /// The steps of all hosts that have not returned.
+    pub(crate) open_step_count: Cell<usize>,
+    /// The failures of a `main` that may belong to a crash loop.
+    pub(crate) early_exit_count: Cell<u64>,
+    pub(crate) is_ending: Cell<bool>,
+    /// Whether a host has lost power since the last final request.
+    pub(crate) has_late_power_loss: Cell<bool>,
+    /// Whether a closure has certainly failed the run. No task runs after that.
+    pub(crate) has_failed: Cell<bool>,
+    pub(crate) duties: Vec<Cell<Duty>>,
+    /// The time of the current handler.
+    pub(crate) now: Cell<Time>,
+    position_count: Cell<u64>,
+    idle_meter: Cell<IdleMeter>,
+}
+
+impl Run {
+    fn new(config: &Config) -> Run {
+        let session = Session::find(&config.test);
+        let _muted = Muted::begin();
+        let sim = session.test.to_sim();
+        if Outline::of(&sim) != session.outline {
+            panic!("{}", session.refusal.get_or_init(|| format!("REFUSED  {CHANGING_TEST}\n")));
+        }
+
+        let duties = Duty::list_whole(&sim).map(Cell::new).collect();
+        Run {
+            file_attributes: sim.hosts.iter().map(|_| Arc::default()).collect(),
+            session,
+            sim,
+            is_calm: config.is_calm,
+            latency: config.latency,
+            max_lag: config.max_lag.unwrap_or(MAX_LAG),
+            has_whole_reads: config.has_whole_reads,
+            awaited: RefCell::default(),
+            counts: RefCell::default(),
+            causes: RefCell::default(),
+            used_ids: RefCell::default(),
+            open_step_count: Cell::new(0),
+            early_exit_count: Cell::new(0),
+            is_ending: Cell::new(false),
+            has_late_power_loss: Cell::new(false),
+            has_failed: Cell::new(false),
+            duties,
+            now: Cell::new(Time::ZERO),
+            position_count: Cell::new(0),
+            idle_meter: Cell::default(),
+        }
+    }
+
+    pub(crate) fn count_event(&self, now: Time) {
+        self.idle_meter.update(|meter| meter.count(now));
+    }
+
+    /// Begins the [end](super::ending) of the run, unless it has begun.
+    /// After a late power loss, the hosts that had finished begin again, to show what it has destroyed.
+    pub(crate) fn begin_ending(&self, now: Time) {
+        if !self.is_ending.replace(true) && self.is_calm {
+            *lock(&self.session.measured_idle_cost) = Some(self.idle_meter.get().count(now).to_cost());
+        }
+
+        if self.has_late_power_loss.take() {
+            for (duty, whole) in self.duties.iter().zip(Duty::list_whole(&self.sim)) {
+                if duty.get() == Duty::Nothing {
+                    duty.set(whole);
+                }
+            }
+        }
+    }
+
+    /// Tells the session of a failure, unless a crash may still undo a call on files before it.
+    /// The end of a walk is not that of a whole run, so it counts only where no repetition can confirm it.
+    /// A script stops at its first failure, so no crash follows.
+    pub(crate) fn note_failure(&self, text: String) {
+        if (count_calls() == 0 || self.sim.script.is_some())
+            && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs)
+            && !has_abandoned_run()
+        {
+            spare_work();
+            lock(&self.session.first_failure).get_or_insert(text);
+            self.has_failed.set(true);
+            if self.is_calm && self.sim.hosts.iter().any(|host| host.index > 0) {
+                self.session.add_hint(Hint::SharedState);
+            }
+        }
+    }
+
+    /// Returns the next position among the beginnings and ends of the steps of all hosts.
+    pub(crate) fn take_position(&self) -> HistoryIndex {
+        self.position_count.update(|count| count + 1);
+        HistoryIndex { index: self.position_count.get(), at: self.now.get() }
+    }
+
+    /// Returns an id for a step that the scenario does not list.
+    pub(crate) fn take_new_id(&self) -> u64 {
+        let mut used = self.used_ids.borrow_mut();
+        let id = used.last().map_or(1, |last| last + 1);
+        used.insert(id);
+        id
+    }
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        lock(&self.session.counts).add_run(self.counts.get_mut());
+    }
+}

@@ -1,0 +1,249 @@
+//! The judge of delivery: checks what hosts have recorded on their channels against the promises.
+//!
+//! The rules for one message are those of the workload `channel`. But here no crash or disconnection excuses
+//! a loss, any number of hosts may send, and a lost message is never taken for one out of order.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_core::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::workload::{Event, Events, History};
+use crate::Promise;
+use crate::channel::{Record, Stage};
+use crate::simulation::os::current::with_kernel;
+use crate::simulation::session::Session;
+
+/// A message in an event.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) struct Message {
+    id: u64,
+    #[serde(rename = "on")]
+    channel: String,
+}
+
+/// A promise with the name of its channel.
+pub(crate) type ChannelPromise = (&'static str, Promise);
+
+/// What the judge has learned from the runs of a test.
+#[derive(Default)]
+pub(crate) struct Findings {
+    /// The promise that the latest run has broken. After a failure, that is the run of the report.
+    pub(crate) last_broken: Option<ChannelPromise>,
+    /// The channels on which some run has had something to check.
+    checked: BTreeSet<&'static str>,
+}
+
+#[track_caller]
+pub(crate) fn push_record(record: Record) {
+    let is_recorded = with_kernel(|kernel| kernel.push_record(record)).is_some();
+    assert!(
+        is_recorded,
+        "the channel `{}` is used outside a host; use it in a step or a task",
+        record.channel
+    );
+}
+
+pub(crate) fn to_event(record: Record) -> Event {
+    let message = Message { id: record.message, channel: record.channel.to_owned() };
+    match record.stage {
+        Stage::Sent => Event::Sends(message),
+        Stage::Acknowledged => Event::Acknowledged(message),
+        Stage::Received => Event::Receives(message),
+    }
+}
+
+/// The messages for which the end of a run waits before its last steps, because a further message could
+/// make a stuck one arrive.
+#[derive(Default)]
+pub(crate) struct Awaited {
+    /// Each has the host that has recorded its acknowledgement.
+    missing: BTreeMap<(&'static str, u64), NodeId>,
+    received: BTreeSet<(&'static str, u64)>,
+}
+
+impl Awaited {
+    pub(crate) fn add(&mut self, record: Record, node: NodeId) {
+        let key = (record.channel, record.message);
+        match record.stage {
+            Stage::Acknowledged if !self.received.contains(&key) => _ = self.missing.insert(key, node),
+            Stage::Sent | Stage::Acknowledged => {}
+            Stage::Received => {
+                self.missing.remove(&key);
+                self.received.insert(key);
+            }
+        }
+    }
+
+    /// Stops waiting for the messages of a host that has gone down. It may have lost the events that wait for
+    /// its disk, so only the judge knows which acknowledgements count.
+    pub(crate) fn forget_host(&mut self, node: NodeId) {
+        self.missing.retain(|_, sender| *sender != node);
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.missing.is_empty()
+    }
+}
+
+/// An event of a run.
+#[derive(Clone, Copy)]
+struct Place {
+    position: usize,
+    time: Time,
+    node: NodeId,
+}
+
+/// The events of one channel. Of a message's sends and acknowledgements, only the first ones count.
+#[derive(Default)]
+struct Ledger {
+    sends: BTreeMap<u64, Place>,
+    acks: BTreeMap<u64, Place>,
+    receipts: Vec<(u64, Place)>,
+}
+
+/// What is wrong on a channel.
+struct Violation {
+    /// `None` for a message that was never sent.
+    promise: Option<Promise>,
+    text: String,
+    /// The event that shows it. For a loss, that is the acknowledgement.
+    place: Place,
+    messages: Vec<u64>,
+}
+
+impl Ledger {
+    fn new(channel: &str, events: &Events) -> Ledger {
+        let mut ledger = Ledger::default();
+        for (position, &(time, node, ref event)) in events.iter().enumerate() {
+            let place = Place { position, time, node };
+            match event {
+                Event::Sends(it) if it.channel == channel => _ = ledger.sends.entry(it.id).or_insert(place),
+                Event::Acknowledged(it) if it.channel == channel => {
+                    _ = ledger.acks.entry(it.id).or_insert(place)
+                }
+                Event::Receives(it) if it.channel == channel => ledger.receipts.push((it.id, place)),
+                _ => {}
+            }
+        }
+        ledger
+    }
+
+    /// Returns whether it has all that these promises are about.
+    fn can_check(&self, promises: &BTreeSet<Promise>) -> bool {
+        let needs_acks = promises.contains(&Promise::AtLeastOnce) || promises.contains(&Promise::InOrder);
+        !self.receipts.is_empty() && (!needs_acks || !self.acks.is_empty())
+    }
+
+    fn find_violation(&self, promise: Promise) -> Option<Violation> {
+        match promise {
+            Promise::AtLeastOnce => self.find_loss(),
+            Promise::AtMostOnce => self.find_duplicate(),
+            Promise::InOrder => self.find_disorder(),
+        }
+    }
+
+    fn find_invented(&self) -> Option<Violation> {
+        let &(id, place) = self.receipts.iter().find(|(id, _)| !self.sends.contains_key(id))?;
+        let text =
+            format!("{} received message {id}, for which no host has called `record_send`", place.node);
+        Some(Violation { promise: None, text, place, messages: vec![id] })
+    }
+
+    fn find_loss(&self) -> Option<Violation> {
+        let received: BTreeSet<u64> = self.receipts.iter().map(|(id, _)| *id).collect();
+        let lost: Vec<_> = self.acks.iter().filter(|(id, _)| !received.contains(*id)).collect();
+        let &(&id, &place) = lost.iter().min_by_key(|(_, place)| place.position)?;
+
+        let mut text = format!("message {id} of {} was acknowledged, but has never arrived", place.node);
+        if lost.len() > 1 {
+            text += &format!(". {} of {} such messages are lost", lost.len(), self.acks.len());
+        }
+        Some(Violation { promise: Some(Promise::AtLeastOnce), text, place, messages: vec![id] })
+    }
+
+    fn find_duplicate(&self) -> Option<Violation> {
+        let mut received = BTreeSet::new();
+        let &(id, place) = self.receipts.iter().find(|(id, _)| !received.insert(*id))?;
+        let text = format!("message {id} has arrived a second time, at {}", place.node);
+        Some(Violation { promise: Some(Promise::AtMostOnce), text, place, messages: vec![id] })
+    }
+
+    fn find_disorder(&self) -> Option<Violation> {
+        let mut received = BTreeSet::new();
+        // For each sender: the position and the id of its latest send whose message has arrived.
+        let mut newest = BTreeMap::new();
+        for &(id, place) in self.receipts.iter().filter(|(id, _)| received.insert(*id)) {
+            let Some(send) = self.sends.get(&id) else { continue };
+            let (sent_at, new_id) = newest.get(&send.node).copied().unwrap_or((send.position, id));
+            if self.acks.get(&id).is_some_and(|ack| ack.position < sent_at) && new_id != id {
+                let text = format!(
+                    "{} received message {id} after message {new_id}, although it was acknowledged before {} sent \
+                     that one",
+                    place.node, send.node
+                );
+                return Some(Violation {
+                    promise: Some(Promise::InOrder),
+                    text,
+                    place,
+                    messages: vec![id, new_id],
+                });
+            }
+            newest.insert(send.node, (sent_at, new_id).max((send.position, id)));
+        }
+        None
+    }
+}
+
+/// Returns the first violation on any channel. A loss comes last, because more time may remove it.
+pub(crate) fn judge_delivery(
+    session: &Session,
+    history: &History,
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Option<Problem> {
+    let mut violations = Vec::new();
+    for (&channel, promises) in &session.outline.channels {
+        let ledger = Ledger::new(channel, events);
+        let broken = promises.iter().filter_map(|promise| ledger.find_violation(*promise));
+        violations.extend(broken.chain(ledger.find_invented()).map(|violation| (channel, violation)));
+        if ledger.can_check(promises) {
+            lock(&session.deliveries).checked.insert(channel);
+        }
+    }
+
+    let is_loss = |violation: &Violation| violation.promise == Some(Promise::AtLeastOnce);
+    let (channel, violation) =
+        violations.into_iter().min_by_key(|(_, it)| (is_loss(it), it.place.position))?;
+    lock(&session.deliveries).last_broken = violation.promise.map(|promise| (channel, promise));
+
+    let (kind, subject) = match violation.promise {
+        Some(Promise::AtLeastOnce) => ("lost", "loses a message"),
+        Some(Promise::AtMostOnce) => ("repeated", "repeats a message"),
+        Some(Promise::InOrder) => ("reordered", "reorders messages"),
+        None => ("invented", "invents a message"),
+    };
+    let text = format!("`{channel}` {subject}: {}", violation.text);
+    // The problem has no value, because a diagram would say that each binary packet lacks it.
+    let mut problem = Problem::new(format!("{kind} on `{channel}`"), text);
+
+    let Place { mut time, node, .. } = violation.place;
+    if is_loss(&violation) {
+        problem = context.mark_eventual(problem);
+        time = context.ended;
+    }
+    let steps =
+        history.iter().filter(|entry| entry.request.id > 0 && violation.messages.contains(&entry.request.id));
+    Some(context.cite(problem, || Citation::at(time, node).with_all(steps.map(|entry| entry.invoked))))
+}
+
+/// Returns why the runs of a test prove nothing about one of its channels, if so.
+pub(crate) fn find_unchecked_channel(session: &Session) -> Option<String> {
+    let findings = lock(&session.deliveries);
+    let channel = session.outline.channels.keys().find(|channel| !findings.checked.contains(*channel))?;
+    Some(format!(
+        "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, `record_ack` and \
+         `record_receipt`"
+    ))
+}

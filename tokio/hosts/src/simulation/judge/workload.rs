@@ -1,0 +1,394 @@
+//! The one workload of all tests. A request is the name of a step with a number, so it can be saved and
+//! shrunk.
+
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+use std::ops::Range;
+use std::panic::Location;
+
+use rumormill_core::internal::RecoveryPlan;
+use rumormill_core::internal::hosts::HOST_WORKLOAD;
+use rumormill_core::prelude::*;
+use rumormill_core::workload::HistoryIndex;
+use rumormill_node::rng::Stream;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::delivery::Message;
+use super::variant::read_variant;
+use crate::error::{Details, Error};
+use crate::names::intern;
+use crate::role::END_OF_RUN;
+use crate::simulation::session::Session;
+
+/// Number of ids that are shuffled together. Values that grow with time would hide the bugs of code that
+/// breaks ties by value.
+const SHUFFLED_IDS: usize = 32;
+
+/// The ids of a run begin below this number. They seed the choices of steps, so runs must differ in them.
+/// They are also the values of registers, which some protocols keep in 16 bits.
+const FIRST_ID_BOUND: u64 = 20_000;
+
+/// The mean number of steps that begin together in a run with bursts.
+const MEAN_BURST_SIZE: u64 = 3;
+
+/// Time after which the simulator no longer waits for the response to a step.
+pub(crate) const REQUEST_TIMEOUT: Span = Span::from_secs(30);
+
+const FINAL_REQUEST: Request = Request { step: END_OF_RUN, id: 0 };
+
+pub(crate) struct Steps;
+
+pub(crate) type History = [EntryOf<Steps>];
+pub(crate) type Events = [(Time, NodeId, Event)];
+
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct Request {
+    pub(crate) step: &'static str,
+    pub(crate) id: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+struct RequestFields {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    id: Option<u64>,
+}
+
+impl Serialize for Request {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let fields = RequestFields { id: Some(self.id).filter(|id| *id > 0) };
+        serializer.serialize_newtype_variant("Request", 0, self.step, &fields)
+    }
+}
+
+impl<'de> Deserialize<'de> for Request {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Request, D::Error> {
+        let (step, RequestFields { id }) = read_variant(deserializer)?;
+        Ok(Request { step: intern(&step), id: id.unwrap_or(0) })
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Response {
+    Ok(Success),
+    /// The step may have had its effect. If that fails the run, an event says so.
+    Failed {
+        error: String,
+        /// `Some` for an unknown outcome, unless an event has it.
+        #[serde(skip)]
+        unknown: Option<Box<Unknown>>,
+    },
+    /// The step has not begun, because its host was busy or had no process.
+    Skipped,
+    /// The host has not ended its run, for this reason.
+    #[serde(rename = "stuck")]
+    NotYet(Failure),
+    /// The host waits for another one.
+    Waiting,
+}
+
+/// As for [`Success`], the hash has only what is written as JSON.
+impl Hash for Response {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        std::mem::discriminant(self).hash(hasher);
+        match self {
+            Response::Ok(success) => success.hash(hasher),
+            Response::Failed { error, .. } => error.hash(hasher),
+            Response::NotYet(failure) => failure.hash(hasher),
+            Response::Skipped | Response::Waiting => {}
+        }
+    }
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Event {
+    Writes {
+        key: String,
+        value: u64,
+        #[serde(skip)]
+        began: Option<HistoryIndex>,
+    },
+    /// A step that has used registers has succeeded, and no client waits for its response.
+    Succeeds(Success),
+    Fails(Failure),
+    /// A step has an unknown outcome, and no client waits for its response.
+    GivesUp(Unknown),
+    Sends(Message),
+    Acknowledged(Message),
+    Receives(Message),
+}
+
+/// An unknown outcome of a step, with what its host knows about its [causes](super::causes).
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Unknown {
+    pub(crate) failure: Failure,
+    #[serde(skip)]
+    pub(crate) period: Range<Time>,
+    #[serde(skip)]
+    pub(crate) disturbed_at: Option<Time>,
+    #[serde(skip)]
+    pub(crate) is_by_chance: bool,
+}
+
+impl Hash for Unknown {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.failure.hash(hasher);
+    }
+}
+
+/// What the judge of registers must know of a step that has succeeded. Diagrams show only its reads.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Success {
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) read: BTreeMap<String, Reading>,
+    /// `None` if it has used no register.
+    #[serde(skip)]
+    pub(crate) execution: Option<Execution>,
+}
+
+/// What a step has read from a register. It is no `Option`, because diagrams leave out a `null`.
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Reading {
+    Nothing,
+    #[serde(untagged)]
+    Value(u64),
+}
+
+/// The simulator requires that a response has the same hash after it was written as JSON and read again.
+impl Hash for Success {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.read.hash(hasher);
+    }
+}
+
+pub(crate) fn find_success(entry: &EntryOf<Steps>) -> Option<&Success> {
+    if let Outcome::Ok(Response::Ok(success)) = &entry.outcome { Some(success) } else { None }
+}
+
+/// When the closure of a step has run. Its request may have waited for earlier steps before that.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Execution {
+    pub(crate) id: u64,
+    pub(crate) began: HistoryIndex,
+    pub(crate) ended: HistoryIndex,
+}
+
+/// What has gone wrong in a closure of the test. Diagrams show only its name and its error.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Failure {
+    /// The name of the closure, such as "main".
+    #[serde(rename = "in")]
+    pub(crate) action: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) error: String,
+    #[serde(skip)]
+    pub(crate) details: Details,
+    #[serde(skip)]
+    pub(crate) kind: FailureKind,
+    #[serde(skip)]
+    pub(crate) place: String,
+    /// The id of its request, if it has one.
+    #[serde(skip)]
+    pub(crate) id: Option<u64>,
+}
+
+/// As for [`Success`], the hash has only what is written as JSON.
+impl Hash for Failure {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.action, &self.error).hash(hasher);
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) enum FailureKind {
+    #[default]
+    Error,
+    /// An error or an unknown outcome in a run without faults.
+    CalmError,
+    /// An unknown outcome that no fault has preceded.
+    Uncaused,
+    /// An unknown outcome long after the last fault. It fails only the run that illustrates its warning.
+    Late,
+    Exit,
+    /// The steps or checks of a host wait for its `main`.
+    NoState,
+    Hang,
+    NoRecovery,
+    /// The same for a client that is kept after unknown outcomes.
+    BrokenClient,
+    /// A script has returned an error.
+    Script,
+    ScriptHang,
+}
+
+impl Failure {
+    pub(crate) fn new(kind: FailureKind, action: &str, error: &Error) -> Failure {
+        Failure {
+            error: error.text.clone(),
+            details: error.details.clone(),
+            ..Failure::without_error(kind, action, error.place)
+        }
+    }
+
+    pub(crate) fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
+        Failure {
+            action: action.to_owned(),
+            kind,
+            error: String::new(),
+            details: Details::None,
+            place: place.to_string(),
+            id: None,
+        }
+    }
+}
+
+/// The settings of the workload in a scenario.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, schemars::JsonSchema)]
+pub(crate) struct Settings {
+    #[serde(flatten)]
+    load: Load,
+    pub(crate) test: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) forbids_late_errors: bool,
+    /// Whether steps come in groups that begin at one instant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_bursts: bool,
+}
+
+impl AsRef<Load> for Settings {
+    fn as_ref(&self) -> &Load {
+        &self.load
+    }
+}
+
+/// Moves most operations to the time of the one before. Many also repeat its step, on any host that has that
+/// step, because most races are between two requests of one kind.
+fn form_bursts(operations: &mut [Operation<Request>], choices: &[(NodeId, &str)], rng: &mut Stream) {
+    for index in 1..operations.len() {
+        if rng.below(MEAN_BURST_SIZE) == 0 {
+            continue;
+        }
+
+        let Operation { at, node: previous_node, request: Request { step, .. }, .. } = operations[index - 1];
+        let operation = &mut operations[index];
+        operation.at = at;
+        if rng.below(3) == 0 {
+            let mut twins = choices.to_vec();
+            twins.retain(|(_, name)| *name == step);
+            // The steps of one host may take turns, so another host is preferred.
+            if twins.len() > 1 {
+                twins.retain(|(node, _)| *node != previous_node);
+            }
+            operation.node = rng.pick_one(&twins).0;
+            operation.client.0 = operation.node.0;
+            operation.request.step = step;
+        }
+    }
+}
+
+impl Interface for Steps {
+    type Request = Request;
+    type Response = Response;
+    type Event = Event;
+}
+
+impl Workload for Steps {
+    const NAME: &'static str = HOST_WORKLOAD;
+    const ABOUT: &'static str = "hosts take the steps of a test";
+
+    type Config = Settings;
+    type Witness = Vec<(Time, NodeId, Event)>;
+    type Figures = ();
+
+    fn draw(settings: &Settings, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+        let outline = &Session::find(&settings.test).outline;
+        let mut choices = Vec::new();
+        for (node, host) in (0..).map(NodeId).zip(&outline.hosts) {
+            choices.extend(outline.roles[host.role].steps.keys().map(|step| (node, *step)));
+        }
+        if choices.is_empty() {
+            return Vec::new();
+        }
+
+        let mut operations =
+            settings.load.draw(members, clients, key, |_| (FINAL_REQUEST, ReadOrWrite::Changes));
+        let mut rng = Key::new(key.stream().next_word(), "steps").stream();
+        let mut ids: Vec<u64> = (1 + rng.below(FIRST_ID_BOUND)..).take(operations.len()).collect();
+        for chunk in ids.chunks_mut(SHUFFLED_IDS) {
+            rng.shuffle(chunk);
+        }
+
+        for (operation, id) in operations.iter_mut().zip(ids) {
+            let (node, step) = rng.pick_one(&choices);
+            operation.node = node;
+            operation.client.0 = node.0;
+            operation.request = Request { step, id };
+        }
+        if settings.has_bursts {
+            form_bursts(&mut operations, &choices, &mut rng);
+        }
+        operations
+    }
+
+    fn final_request() -> Option<Request> {
+        Some(FINAL_REQUEST)
+    }
+
+    /// The end of a run, which the hosts make themselves, takes its place.
+    fn recovery_plan(_: &Settings, _: &History) -> Option<RecoveryPlan<Request, Response>> {
+        None
+    }
+
+    fn is_read(request: &Request) -> bool {
+        request.step == END_OF_RUN
+    }
+
+    fn answers(_: &Request, _: &Response) -> bool {
+        true
+    }
+
+    fn describe_request(request: &Request) -> Option<String> {
+        let Request { step, id } = request;
+        Some(if *id == 0 { (*step).to_owned() } else { format!("{step} id {id}") })
+    }
+
+    fn describe_response(response: &Response) -> Option<String> {
+        Some(match response {
+            Response::Ok(Success { read, .. }) if read.is_empty() => "ok".to_owned(),
+            Response::Ok(Success { read, .. }) => {
+                let texts = read.values().map(|reading| match reading {
+                    Reading::Nothing => "nothing".to_owned(),
+                    Reading::Value(value) => value.to_string(),
+                });
+                texts.collect::<Vec<_>>().join(", ")
+            }
+            Response::Failed { error, .. } => error.clone(),
+            Response::Skipped => "skipped".to_owned(),
+            Response::NotYet(failure) if failure.error.is_empty() => {
+                format!("`{}` still waits", failure.action)
+            }
+            Response::NotYet(failure) => failure.error.clone(),
+            Response::Waiting => "waits".to_owned(),
+        })
+    }
+
+    fn witness(_: &Members) -> Self::Witness {
+        Vec::new()
+    }
+
+    fn judge(_: &[EntryOf<Self>], _: &Self::Witness, _: &RunContext<'_>) -> Judged<()> {
+        unreachable!("`judge_by` replaces it")
+    }
+
+    fn judge_by(
+        settings: &Settings,
+        history: &[EntryOf<Self>],
+        events: &Self::Witness,
+        context: &RunContext<'_>,
+    ) -> Judged<()> {
+        super::judge(settings, history, events, context)
+    }
+}

@@ -1,0 +1,11 @@
+//! The operating system of a host: its sockets, files, variables and output, and the way to them from a call
+//! of the C library. It knows no task, no step and no verdict.
+
+pub(crate) mod clocks;
+pub(crate) mod current;
+pub(crate) mod file_system;
+pub(crate) mod kernel;
+#[expect(unsafe_code, reason = "it defines functions of the C library")]
+pub(crate) mod libc_functions;
+pub(crate) mod output;
+mod variables;

@@ -1,0 +1,93 @@
+//! The host for which the calling thread works, if any.
+//!
+//! While a call is inside its kernel, the thread works for no host. So what the kernel itself calls, such as
+//! the allocator, reaches the real C library.
+
+use std::cell::Cell;
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::base::thread_pool::lock;
+
+use super::kernel::{Kernel, Limit};
+
+pub(crate) type SharedKernel = Arc<Mutex<Kernel>>;
+
+thread_local! {
+    /// This has no destructor, so any thread can read it at any time, even in a signal handler.
+    static IS_IN_HOST: Cell<bool> = const { Cell::new(false) };
+    static KERNEL: Cell<Option<SharedKernel>> = const { Cell::new(None) };
+    static IS_THREAD_ANNOUNCED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// A guard during which the thread works for a host.
+pub(crate) struct HostScope(());
+
+impl HostScope {
+    pub(crate) fn enter(kernel: &SharedKernel) -> HostScope {
+        adopt_thread(kernel);
+        HostScope(())
+    }
+}
+
+impl Drop for HostScope {
+    fn drop(&mut self) {
+        IS_IN_HOST.set(false);
+        KERNEL.set(None);
+    }
+}
+
+/// A guard during which the calls of the thread reach the real C library, so that they change no host.
+pub(crate) struct OutsideHost {
+    was_in_host: bool,
+}
+
+impl OutsideHost {
+    pub(crate) fn begin() -> OutsideHost {
+        OutsideHost { was_in_host: IS_IN_HOST.replace(false) }
+    }
+}
+
+impl Drop for OutsideHost {
+    fn drop(&mut self) {
+        IS_IN_HOST.set(self.was_in_host);
+    }
+}
+
+/// Lets the calling thread work for a host from now on.
+pub(crate) fn adopt_thread(kernel: &SharedKernel) {
+    KERNEL.set(Some(Arc::clone(kernel)));
+    IS_IN_HOST.set(true);
+}
+
+pub(crate) fn is_in_host() -> bool {
+    IS_IN_HOST.get()
+}
+
+/// Calls the kernel of the present host. Returns `None` if there is none, or if the thread is ending.
+pub(crate) fn with_kernel<T>(call: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
+    if !IS_IN_HOST.replace(false) {
+        return None;
+    }
+
+    let result = KERNEL.try_with(Cell::take).ok().flatten().map(|kernel| {
+        let result = call(&mut lock(&kernel));
+        KERNEL.set(Some(kernel));
+        result
+    });
+    IS_IN_HOST.set(true);
+    result
+}
+
+/// Ends the test of the present host, whose tasks have been ready for too many polls.
+pub(crate) fn report_busy_task(count: u64, task: String) {
+    with_kernel(|kernel| kernel.stop_at(Limit::Polls { count, task }));
+}
+
+/// Allows the next thread that this one starts, which is that of `spawn_blocking`.
+pub(crate) fn announce_thread() {
+    IS_THREAD_ANNOUNCED.set(true);
+}
+
+pub(crate) fn take_thread_announcement() -> bool {
+    IS_THREAD_ANNOUNCED.take()
+}

@@ -1,0 +1,99 @@
+//! Runs with one outage that outlasts the timeouts of TCP. The other runs have outages of at most ten
+//! minutes.
+//!
+//! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
+//! runs are limited by their events, and a test that cannot afford one says so.
+
+use rumormill_core::internal::hosts::{Allowance, FailingRun};
+use rumormill_core::run::of;
+use rumormill_core::scenario::Scenario;
+use rumormill_core::workload::Verdict;
+use rumormill_node::time::Span;
+
+use super::scenarios::{to_idle, to_very_long_outage};
+use crate::simulation::host::machine::Machine;
+use crate::simulation::session::Session;
+use crate::{Budget, NetworkFault};
+
+/// The lengths of the runs in seconds. The outage takes about three quarters, so it outlasts retransmissions
+/// (925 s), and in the longest run also the default keepalive (7,875 s).
+const LENGTHS: [u64; 4] = [1_400, 1_400, 1_400, 12_000];
+
+/// The events that these runs get for each second and for each case of a budget.
+const EVENTS_PER_SECOND: u64 = 3_000;
+const EVENTS_PER_CASE: u64 = 2_000;
+
+/// They follow a budget of seconds, and are abandoned after this fraction of it.
+const OVERTIME_DIVISOR: u32 = 10;
+
+/// The events that one run may have even with a small budget.
+const MIN_EVENT_LIMIT: u64 = 60_000;
+
+/// The events for which even the shortest run counts, so that a budget allows few runs of idle hosts.
+const MIN_RUN_COST: u64 = 500;
+
+/// The time of the run that shows how busy the hosts are without steps.
+const IDLE_SECONDS: u64 = 20;
+
+/// What the very long outages of a test have shown.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Endurance {
+    RuledOut,
+    TooCostly,
+    Survived,
+}
+
+/// Makes runs until their share of the budget is used up. The error is the first one that fails.
+pub(super) fn try_outages(session: &Session, budget: Budget) -> Result<Endurance, Box<FailingRun>> {
+    if !session.outline.faults.contains(&NetworkFault::LongOutage) {
+        return Ok(Endurance::RuledOut);
+    }
+
+    let (total_events, overtime) = match budget {
+        Budget::Cases(count) => (EVENTS_PER_CASE * u64::from(count), budget),
+        Budget::Seconds(seconds) => {
+            (EVENTS_PER_SECOND * u64::from(seconds), Budget::Seconds(seconds / OVERTIME_DIVISOR))
+        }
+        _ => (MIN_EVENT_LIMIT, budget),
+    };
+    let allowance = Allowance::start(overtime);
+    let max_events = total_events.max(MIN_EVENT_LIMIT);
+
+    let idle = to_idle(session, Span::from_secs(IDLE_SECONDS));
+    let Some(idle_events) = try_run(idle, max_events * IDLE_SECONDS / LENGTHS[0], allowance)? else {
+        return Ok(Endurance::TooCostly);
+    };
+    let lengths = LENGTHS.into_iter().filter(|seconds| idle_events * seconds <= max_events * IDLE_SECONDS);
+
+    let mut endurance = Endurance::TooCostly;
+    let mut event_count = 0;
+    for (number, seconds) in (0..).zip(lengths.cycle()) {
+        let seed = session.seed().wrapping_add(number);
+        let scenario = to_very_long_outage(session, Span::from_secs(seconds), seed);
+        let Some(events) = try_run(scenario, max_events, allowance)? else { break };
+        endurance = Endurance::Survived;
+
+        event_count += events.max(MIN_RUN_COST);
+        if event_count >= total_events {
+            break;
+        }
+    }
+    Ok(endurance)
+}
+
+/// Makes a run, and returns its number of events, or `None` if those or the time were used up first.
+fn try_run(
+    scenario: Scenario,
+    max_events: u64,
+    allowance: Allowance,
+) -> Result<Option<u64>, Box<FailingRun>> {
+    let limited = Scenario { max_events, ..scenario.clone() };
+    let Some(summary) = allowance.spend(|| of::<Machine>().run_for(&limited, &[])) else { return Ok(None) };
+    if summary.problems.iter().any(|problem| problem.kind == "max_events") {
+        return Ok(None);
+    }
+    if summary.verdict == Verdict::Fail {
+        return Err(Box::new(FailingRun { scenario, walk: None }));
+    }
+    Ok(Some(summary.counters.events))
+}

@@ -1,0 +1,57 @@
+//! Parts of a test by themselves, for the tests and the measurements of this package.
+
+use std::ops::{ControlFlow, Range};
+
+use rumormill_core::base::thread_pool::run_in_order;
+use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
+use rumormill_core::run::of;
+
+use super::endurance::try_outages;
+use super::scenarios;
+use super::{add_hints, new_search, search_runs};
+use crate::simulation::host::machine::Machine;
+use crate::simulation::session::Session;
+use crate::{Budget, Test};
+
+/// Returns the digests of runs with faults and these seeds, which are made on so many threads.
+pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<String> {
+    let session = Session::open(test);
+    let mut digests = Vec::new();
+    run_in_order(
+        seeds,
+        &mut vec![(); thread_count],
+        |(), seed| Some(of::<Machine>().run(&scenarios::to_stormy(&session, seed), None, None)),
+        |summary| {
+            digests.push(format!("{} {}", summary.verdict, summary.digest));
+            ControlFlow::<()>::Continue(())
+        },
+    );
+    digests
+}
+
+/// Searches as a test does, and returns the text of the first failure without shrinking it.
+pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
+    let session = Session::open(test);
+    run_quietly(|| {
+        let run = match search_runs(&session, &new_search(&session), Allowance::start(budget)) {
+            SearchEnd::Fail(run) => run,
+            SearchEnd::Pass => try_outages(&session, budget).err()?,
+            SearchEnd::TooFewVerdicts(_) => return None,
+        };
+        Some(of::<Machine>().run_for(&run.scenario, &[]).problems.first()?.text.clone())
+    })
+}
+
+/// Makes one run without faults, and returns its refusal or its problem, if any.
+pub fn run_calmly(test: Test) -> Option<String> {
+    let session = Session::open(test);
+    let summary = run_quietly(|| of::<Machine>().run_for(&scenarios::to_calm(&session, 0), &[]));
+    let problem = summary.problems.first().map(|problem| add_hints(&session, problem.text.clone()));
+    session.refusal.get().cloned().or(problem)
+}
+
+/// Returns a test that shrinks a failure for so many batches of runs, however long they take.
+pub fn limit_shrinking(mut test: Test, batch_count: u64) -> Test {
+    test.max_shrink_batches = Some(batch_count);
+    test
+}

@@ -1,0 +1,145 @@
+//! Retests the saved failures of a test, as far as they still describe its hosts and faults.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
+use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
+use rumormill_core::run::of;
+use rumormill_node::time::Span;
+use serde_json::{Value, json};
+
+use super::scenarios::PROTOCOL;
+use super::shrinking::report_unfinished;
+use crate::role::END_OF_RUN;
+use crate::simulation::host::machine::Machine;
+use crate::simulation::session::{Outline, Session};
+use crate::{Budget, NetworkFault};
+
+/// The runs with other timing that each file gets at least, and for each case of the test's budget.
+const MIN_RUNS: u64 = 20;
+const RUNS_PER_CASE: u64 = 10;
+
+/// With a budget of seconds, all files together get half of that time, but each at least so many runs.
+const MIN_TIMED_RUNS: u64 = 3;
+
+/// Maximum length of a fault that is no long outage.
+const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
+
+/// Returns the number of failures that are fixed. The error is the message for the first one that is not.
+pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, String> {
+    let started_at = Instant::now();
+    let keep_going = |run_count| match budget {
+        Budget::Cases(count) => run_count < MIN_RUNS.max(RUNS_PER_CASE * u64::from(count)),
+        Budget::Seconds(seconds) => {
+            run_count < MIN_TIMED_RUNS || started_at.elapsed() < Duration::from_secs(seconds.into()) / 2
+        }
+        _ => run_count < MIN_RUNS,
+    };
+
+    let folder = std::env::current_dir().unwrap_or_default().join(to_host_folder(&session.test.name));
+    let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
+
+    let mut fixed_count = 0;
+    for entry in entries {
+        let path =
+            entry.map_err(|UnreadableFolder { path, error }| format!("{}: {error}\n", path.display()))?;
+        let name = path.display();
+        match retest_file(session, &path, &keep_going) {
+            Ok(Retest::Fixed) => fixed_count += 1,
+            Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
+            Ok(Retest::Fails(text)) => return Err(text),
+            Err(error) => {
+                return Err(format!("{name} is no saved failure of this test; remove it.\n{error}\n"));
+            }
+        }
+    }
+    Ok(fixed_count)
+}
+
+fn retest_file(session: &Session, path: &Path, keep_going: &dyn Fn(u64) -> bool) -> Result<Retest, String> {
+    let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
+    let mut file: Value = serde_json::from_str(&text).map_err(|error| error.to_string())?;
+
+    // The test may have been renamed, and its certificates may be newer than the file.
+    for pointer in [format!("/protocol/{PROTOCOL}/test"), format!("/workload/{HOST_WORKLOAD}/test")] {
+        *file.pointer_mut(&pointer).ok_or("it names no test")? = json!(session.test.name);
+    }
+    file["name"] = json!(session.test.name);
+    file["start_date"] = json!(session.start_date);
+
+    // Other timing adds long pauses, after which even a right server may have closed an idle connection.
+    let is_calm = file["protocol"][PROTOCOL]["is_calm"] == true;
+    let keep_going = &|run_count| !is_calm && keep_going(run_count);
+    if let Some(change) = find_change(&session.outline, &file) {
+        return Ok(Retest::Untested(format!("{change}, so remove the file")));
+    }
+
+    let text = file.to_string();
+    if let Some(report) = report_unfinished(session, path, &text) {
+        return Ok(Retest::Fails(report));
+    }
+    Ok(match retest(of::<Machine>(), "the file", &text, keep_going)? {
+        Retest::Fails(report) => Retest::Fails(format!("{report}  file    {}\n", path.display())),
+        outcome => outcome,
+    })
+}
+
+/// Returns why a file is no longer a run of its test, if so.
+fn find_change(outline: &Outline, file: &Value) -> Option<String> {
+    let names: Vec<_> = outline.hosts.iter().map(|host| host.name).collect();
+    if file["names"] != json!(names) || file["nodes"] != names.len() {
+        return Some("the test has other hosts now".to_owned());
+    }
+
+    let warmup = serde_json::from_value(file["warmup"].clone()).unwrap_or(Span::ZERO);
+    if warmup < outline.warmup.into() {
+        return Some("the test has a longer warmup now".to_owned());
+    }
+
+    let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
+    for fault in NetworkFault::ALL.into_iter().filter(|fault| !outline.faults.contains(fault)) {
+        if allowed_then.contains(&json!(fault.as_kind())) && needs_fault(file, fault, outline) {
+            return Some(format!("the test no longer allows its fault `NetworkFault::{fault:?}`"));
+        }
+    }
+
+    for step in file["operations"].as_array()?.iter().map(|operation| &operation["request"]["type"]) {
+        if step != END_OF_RUN
+            && !outline.roles.iter().flat_map(|role| role.steps.keys()).any(|name| step == name)
+        {
+            return Some(format!("the test no longer has the step {step}"));
+        }
+    }
+    None
+}
+
+/// Returns whether a saved run has something that only a fault of this kind could cause in the test.
+fn needs_fault(file: &Value, kind: NetworkFault, outline: &Outline) -> bool {
+    let list = |key: &str| file[key].as_array().into_iter().flatten();
+    let has_deviation = |name: &str| list("deviations").any(|deviation| !deviation[name].is_null());
+    let has = |pointer: &str| list("faults").any(|fault| fault["fault"].pointer(pointer).is_some());
+    let has_path = |name: &str| !file["protocol"][PROTOCOL]["@rare_paths"][name].is_null();
+    let is_long = |fault: &Value| {
+        serde_json::from_value(fault["for"].clone()).is_ok_and(|length: Span| length > LONGEST_SHORT_OUTAGE)
+    };
+
+    // Both of these make packets late.
+    let allows_delays =
+        [NetworkFault::Partition, NetworkFault::Slow].iter().any(|it| outline.faults.contains(it));
+    let needs_delays = has_deviation("delay") && !allows_delays;
+
+    match kind {
+        NetworkFault::Partition => has("/partition") || has("/cut") || has("/hold") || needs_delays,
+        NetworkFault::LongOutage => list("faults").any(is_long),
+        NetworkFault::Flaky => {
+            has("/link/loss") || has("/link/duplicate") || has_deviation("lose") || has_deviation("duplicate")
+        }
+        NetworkFault::Slow => has("/link/latency") || needs_delays,
+        NetworkFault::Reset => has("/reset"),
+        NetworkFault::Split => has("/split") || has_path("small buffers") || has_path("split segments"),
+        NetworkFault::SilentDrop => has("/silent_drop"),
+        // Other faults cause it, and the retest shows what they do without it.
+        NetworkFault::LostReset => false,
+    }
+}

@@ -1,0 +1,251 @@
+//! The scenarios of a test. Their keys are no part of its interface.
+//!
+//! A hunt measures how long a failover takes. Most tests of hosts have none, and their timeouts are unknown,
+//! so the seeds have several paces instead.
+
+use rumormill_core::internal::hosts::HOST_WORKLOAD;
+use rumormill_core::internal::plan::{IdleCost, Scenarios};
+use rumormill_core::internal::{OpenSettings, with_random_rare_paths};
+use rumormill_core::run::{of, read};
+use rumormill_core::scenario::Scenario;
+use rumormill_node::time::Span;
+use serde_json::{Value, json};
+
+use crate::script::MAX_TIME_LIMIT;
+use crate::simulation::host::machine::Machine;
+use crate::simulation::host::run::{Config, RunSlot};
+use crate::simulation::judge::causes::Latency;
+use crate::simulation::judge::workload::REQUEST_TIMEOUT;
+use crate::simulation::session::Session;
+use crate::{Fault, NetworkFault};
+
+pub(super) const PROTOCOL: &str = rumormill_core::internal::hosts::HOST_PROTOCOL;
+
+/// The usual times between two faults, in milliseconds. Only the last pace has long outages.
+const PACES: [u64; 4] = [1_000, 100, 300, 3_000];
+/// Those that costly hosts get, each as often as it should be drawn. They mostly have elections, which short
+/// faults do not outlast.
+const COSTLY_PACES: [u64; 6] = [1_000, 1_000, 1_000, 1_000, 300, 3_000];
+/// The length of a load, in such intervals, and the steps in each.
+const INTERVALS_PER_RUN: u64 = 20;
+const STEPS_PER_INTERVAL: f64 = 6.0;
+
+/// The steps per second in the first runs, which have no faults, and their number in each run.
+const CALM_RATES: [u64; 4] = [20, 100, 400, 100];
+const CALM_STEPS: u64 = 40;
+
+/// The loads of the later runs without faults, as steps per second and seconds. None of them is a flood.
+const LONG_CALM_LOADS: [(f64, u64); 4] = [(10.0, 10), (10.0, 30), (10.0, 30), (4.0, 100)];
+
+/// The one load of such runs for costly hosts, and the number of cases that share a run.
+const COSTLY_CALM_LOAD: (f64, u64) = (15.0, 10);
+const CASES_PER_COSTLY_CALM_RUN: u64 = 8;
+
+/// The time between the load and the end of a run: for costly hosts, and in the run that measures the cost.
+/// Hosts that need longer to recover get it.
+const COSTLY_SETTLE: Span = Span::from_secs(1);
+const MEASURING_SETTLE: Span = Span::from_secs(2);
+
+/// The steps per second of runs in which requests collide, and their number in each run.
+/// The slower load meets the tasks of timers more often.
+const COLLIDING_RATES: [f64; 2] = [100.0, 25.0];
+const COLLIDING_STEPS: f64 = 300.0;
+
+/// The steps of such a run for costly hosts, and the number of cases that share one.
+const COSTLY_COLLIDING_STEPS: f64 = 150.0;
+const CASES_PER_COSTLY_COLLIDING_RUN: u64 = 4;
+
+/// The longest lag in such a run, as the number of steps that begin meanwhile, and the chance of a lag.
+const STEPS_PER_LAG: f64 = 4.0;
+const LAG_CHANCE: f64 = 0.75;
+
+/// The steps of a run with a very long outage. About a tenth come before the outage.
+const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
+
+/// The number of events at which a run fails. Long waits end at an eighth of it.
+pub(super) const MAX_EVENTS: u64 = 2_000_000;
+
+/// Returns a scenario without a nemesis.
+fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
+    let Session { test, outline, start_date, .. } = session;
+    let config = Config {
+        test: test.name.clone(),
+        is_calm: false,
+        latency: Latency::Unbounded,
+        max_lag: None,
+        has_whole_reads: false,
+        network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
+        run: RunSlot::default(),
+    };
+    let mut json = json!({
+        "name": test.name,
+        "nodes": outline.hosts.len(),
+        "protocol": { PROTOCOL: config },
+        "network": { "latency": { "exponential": { "mean": "3ms" } } },
+        "workload": { HOST_WORKLOAD: { "test": test.name, "rate": rate, "time_limit": time_limit } },
+        "warmup": Span::from(outline.warmup),
+        "timeout": REQUEST_TIMEOUT,
+        "max_events": MAX_EVENTS,
+        "start_date": start_date,
+    });
+    if session.idle_cost() == IdleCost::High {
+        json["settle"] = json!(COSTLY_SETTLE);
+    }
+    json
+}
+
+fn to_scenario(json: &Value) -> Scenario {
+    read(of::<Machine>(), "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Returns one of the first runs.
+pub(super) fn to_calm(session: &Session, seed: u64) -> Scenario {
+    let rate = CALM_RATES[seed as usize % CALM_RATES.len()];
+    let mut json = to_json(session, rate as f64, Span::from_millis(1_000 * CALM_STEPS / rate));
+    json["protocol"][PROTOCOL]["is_calm"] = json!(true);
+    with_calm_paths(json, seed)
+}
+
+/// Returns the very first run, whose end shows what idle time costs.
+pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
+    Scenario { settle: MEASURING_SETTLE, ..to_calm(session, seed) }
+}
+
+/// Returns the run without faults that belongs to a case, if it has one.
+pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
+    let session = &Session::find(&usual.name);
+    match session.idle_cost() {
+        IdleCost::Low if seed.is_multiple_of(2) => {
+            let load = LONG_CALM_LOADS[(seed / 2) as usize % LONG_CALM_LOADS.len()];
+            Some(to_long_calm(session, load, seed / 2))
+        }
+        IdleCost::Low => Some(to_colliding(session, seed / 2)),
+        IdleCost::High if seed % CASES_PER_COSTLY_CALM_RUN == 1 => {
+            Some(to_long_calm(session, COSTLY_CALM_LOAD, seed))
+        }
+        IdleCost::High if seed % CASES_PER_COSTLY_COLLIDING_RUN == 3 => Some(to_colliding(session, seed)),
+        IdleCost::High => None,
+    }
+}
+
+/// Returns a long run whose latency is bounded, so that even the shortest timeout needs a cause.
+fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Scenario {
+    let mut json = to_json(session, rate, Span::from_secs(seconds));
+    json["protocol"][PROTOCOL]["latency"] = json!(Latency::Bounded);
+    json["network"]["latency"] = to_bounded_latency();
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(!seed.is_multiple_of(2));
+    with_calm_paths(json, seed)
+}
+
+fn to_bounded_latency() -> Value {
+    json!({ "uniform": { "min": "100us", "max": "6ms" } })
+}
+
+/// Returns the run of a script before its first command. No packet is faster than a command.
+pub(super) fn to_script(session: &Session) -> Scenario {
+    let mut json = to_json(session, 0.0, Span::from_millis(1));
+    json["network"]["latency"] = to_bounded_latency();
+    json["operations"] = json!([]);
+    json["warmup"] = json!(Span::ZERO);
+    json["timeout"] = json!(Span::from(MAX_TIME_LIMIT));
+    Scenario { seed: session.seed(), ..to_scenario(&json) }
+}
+
+/// Returns a run in which steps begin together, and tasks stop midway until several more have arrived.
+pub(super) fn to_colliding(session: &Session, seed: u64) -> Scenario {
+    let (rate, step_count) = match session.idle_cost() {
+        IdleCost::Low => (COLLIDING_RATES[seed as usize % COLLIDING_RATES.len()], COLLIDING_STEPS),
+        IdleCost::High => (COLLIDING_RATES[0], COSTLY_COLLIDING_STEPS),
+    };
+    let to_span = |steps: f64| Span::from_millis((1_000.0 * steps / rate) as u64);
+
+    let mut json = to_json(session, rate, to_span(step_count));
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
+    json["protocol"][PROTOCOL]["max_lag"] = json!(to_span(STEPS_PER_LAG));
+    json["protocol"][PROTOCOL]["@rare_paths"] = json!({ "slow tasks": LAG_CHANCE });
+    Scenario { seed, ..to_scenario(&json) }
+}
+
+/// Returns a run of this length without steps and faults.
+pub(super) fn to_idle(session: &Session, length: Span) -> Scenario {
+    Scenario { settle: COSTLY_SETTLE, ..to_scenario(&to_json(session, 0.0, length)) }
+}
+
+/// Returns a run of this length, most of which is one partition, kill or pause.
+pub(super) fn to_very_long_outage(session: &Session, length: Span, seed: u64) -> Scenario {
+    let mut json = to_json(session, VERY_LONG_OUTAGE_STEPS / length.as_secs_f64(), length);
+    json["nemesis"] = json!({ "kinds": [NetworkFault::LongOutage.as_kind()] });
+    Scenario { seed, ..to_scenario(&json) }
+}
+
+fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
+    // The path "small buffers" is left out, because it slows a connection down as a fault does.
+    let chance = if seed.is_multiple_of(2) { 0.0 } else { 0.25 };
+    json["protocol"][PROTOCOL]["@rare_paths"] = json!({ "slow tasks": chance, "split segments": chance });
+    Scenario { seed, ..to_scenario(&json) }
+}
+
+/// Returns the same run, which fails at an unknown outcome long after the last fault.
+pub(super) fn forbid_late_errors(scenario: &Scenario) -> Scenario {
+    let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    json["workload"][HOST_WORKLOAD]["forbids_late_errors"] = json!(true);
+    to_scenario(&json)
+}
+
+/// Returns the same run, in which each read takes all that has arrived.
+pub(super) fn without_short_reads(scenario: &Scenario) -> Scenario {
+    let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    json["protocol"][PROTOCOL]["has_whole_reads"] = json!(true);
+    to_scenario(&json)
+}
+
+/// Returns whether a run comes from [`without_short_reads`].
+pub(super) fn has_whole_reads(scenario: &Scenario) -> bool {
+    let json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    json["protocol"][PROTOCOL]["has_whole_reads"] == true
+}
+
+/// Returns a run with random faults. That of costly hosts is short.
+pub(super) fn to_stormy(session: &Session, seed: u64) -> Scenario {
+    let pace = match session.idle_cost() {
+        IdleCost::Low => PACES[0],
+        IdleCost::High => PACES[1],
+    };
+    with_random_rare_paths(Scenario { seed, ..to_paced(session, pace) })
+}
+
+fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
+    let outline = &session.outline;
+    let mut faults = outline.faults.clone();
+    if Some(&interval_millis) != PACES.last() {
+        faults.remove(&NetworkFault::LongOutage);
+    }
+    faults.remove(&NetworkFault::LostReset);
+    if outline.hosts.len() == 1 {
+        faults.clear();
+    }
+    let mut kinds: Vec<_> = faults.iter().map(|fault| fault.as_kind()).collect();
+    kinds.extend(Fault::ALL.into_iter().filter(|fault| outline.allows(*fault)).map(Fault::as_kind));
+
+    let interval = Span::from_millis(interval_millis);
+    let rate = STEPS_PER_INTERVAL / interval.as_secs_f64();
+    let mut json = to_json(session, rate, Span::from_millis(INTERVALS_PER_RUN * interval_millis));
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
+    if !kinds.is_empty() {
+        kinds.extend(["swarm", "reactive"]);
+        json["nemesis"] = json!({ "kinds": kinds, "interval": interval });
+    }
+    to_scenario(&json)
+}
+
+/// Returns what the search draws from.
+pub(super) fn to_plan(session: &Session) -> Scenarios {
+    let idle_cost = session.idle_cost();
+    let paces = match idle_cost {
+        IdleCost::Low => &PACES[..],
+        IdleCost::High => &COSTLY_PACES,
+    };
+    let variants: Vec<_> = paces.iter().map(|interval| to_paced(session, *interval)).collect();
+    let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
+    Scenarios { usual: variants[0].clone(), variants, open, idle_cost }
+}

@@ -1,0 +1,287 @@
+//! Makes the one run of a script on a `Cluster`, and reports it. This module applies the commands between
+//! two events, and knows no task.
+
+use std::any::Any;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use rumormill_core::base::rounded::{format_span, format_time};
+use rumormill_core::base::thread_pool::lock;
+use rumormill_core::cluster::{Cluster, Sent};
+use rumormill_core::internal::hosts::{explain, print_note, run_quietly};
+use rumormill_core::run::{catch_node_panic, of};
+use rumormill_core::scenario::Scenario;
+use rumormill_core::text::{format_thousands, printable};
+use rumormill_core::workload::Verdict;
+use rumormill_node::node::Node as _;
+use rumormill_node::time::Span;
+
+use super::scenarios::{MAX_EVENTS, to_script};
+use super::{PROGRESS_INTERVAL, add_hints, describe_unrepeated};
+use crate::role::RoleKind;
+use crate::script::{Command, HostCall, ScriptPlan, ScriptState};
+use crate::simulation::host::machine::Machine;
+use crate::simulation::host::run::Run;
+use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, START};
+use crate::simulation::judge::workload::Request;
+use crate::simulation::os::clocks::{add_clock_note, describe_counter_clock};
+use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
+use crate::simulation::session::Session;
+use crate::{Result, Script, Test};
+
+/// Maximum number of events of a script. The repetition for its diagram must stay below [`MAX_EVENTS`].
+const MAX_SCRIPT_EVENTS: u64 = MAX_EVENTS / 2;
+
+/// Time between the warmup and a script with clients, in which those connect.
+const CONNECT_TIME: Span = Span::from_millis(100);
+
+/// Time for which a repetition goes on after the failure, which may wait for the disk of its host.
+const DISK_TIME: Span = Span::from_secs(10);
+
+/// Real time of a run from which its failure is announced, because the report repeats the run many times.
+const SLOW_RUN: Duration = Duration::from_millis(500);
+/// The same from which it gets no diagram.
+const MAX_DRAWN_RUN: Duration = Duration::from_secs(10);
+
+/// Number of events between two looks at the real clock.
+const EVENTS_PER_LOOK: u64 = 1_000;
+
+/// Maximum number of groups of tasks that a report lists for each host.
+const MAX_WAITING_GROUPS: usize = 4;
+
+/// Runs a script once, and returns the notes of its pass.
+///
+/// # Errors
+/// The message with which it fails.
+#[track_caller]
+pub fn check_script(
+    test: Test,
+    script: impl AsyncFn(Script) -> Result + Send + Sync + 'static,
+) -> Result<Vec<String>, String> {
+    check_plan(test, ScriptPlan::new(script))
+}
+
+fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, String> {
+    let sim = test.to_sim();
+    let has_checks = sim.roles.iter().any(|role| !role.checks.is_empty());
+    let has_promises = sim.channels.values().any(|promises| !promises.is_empty());
+    let mut notes = Vec::new();
+    if has_checks || has_promises {
+        notes.push(format!("`{}` is a script, so it has checked no `eventually` and no channel", test.name));
+    }
+    notes.extend(describe_counter_clock());
+    drop(sim);
+
+    test.script = Some(plan);
+    let session = Session::open(test);
+    let result = run_uncaptured(|| run_quietly(|| run_and_report(&session)));
+    result.map(|()| notes).map_err(add_clock_note)
+}
+
+fn run_and_report(session: &Session) -> Result<(), String> {
+    let started_at = Instant::now();
+    let scenario = to_script(session);
+    let mut driver = None;
+    let outcome = catch_node_panic(|| {
+        let cluster = Cluster::from_scenario(&scenario.to_concise_json()).once().start();
+        driver.insert(Driver::new(cluster)).run_script()
+    });
+
+    if let Some(refusal) = session.refusal.get() {
+        return Err(refusal.clone());
+    }
+    let panic_text = match outcome {
+        Ok(End::Pass) => return Ok(()),
+        Ok(End::TooManyEvents) => return Err(describe_event_limit()),
+        Ok(End::Failure) => None,
+        Err(panic) => Some(to_text(&*panic)),
+    };
+
+    let first_failure = lock(&session.first_failure).take();
+    let text = first_failure.clone().or(panic_text).unwrap_or_default();
+    let waiting_rows = driver.as_ref().map(Driver::describe_hang).unwrap_or_default();
+    if started_at.elapsed() >= MAX_DRAWN_RUN {
+        return Err(add_hints(session, describe_undrawn(&text) + &waiting_rows));
+    }
+    if started_at.elapsed() >= SLOW_RUN {
+        print_note(&format!("`{}` is drawing a failure: {}", session.test.name, printable(&text)));
+    }
+
+    // A host may panic while the cluster starts. Then the script has changed nothing.
+    let scenario = driver.map_or(scenario, Driver::into_scenario);
+    let summary = of::<Machine>().run_for(&scenario, &[]);
+    let message = if summary.verdict == Verdict::Fail && *lock(&session.first_failure) == first_failure {
+        explain(of::<Machine>(), &scenario, &summary) + &waiting_rows
+    } else {
+        describe_unrepeated(&text)
+            + "  or      for state that was created outside the closure of `Test::new`\n"
+    };
+    Err(add_hints(session, message))
+}
+
+fn to_text(panic: &dyn Any) -> String {
+    let text = panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref().copied());
+    text.unwrap_or("A host has panicked").to_owned()
+}
+
+fn describe_undrawn(failure: &str) -> String {
+    format!(
+        "FAIL  {}.\n\nThe run took too long to be repeated, so it has no diagram.\n\n  cure    end it sooner \
+         with `set_time_limit`, or use `cargo test --release`\n",
+        printable(failure)
+    )
+}
+
+fn describe_event_limit() -> String {
+    format!(
+        "UNKNOWN  A run has reached a limit of the simulator: the script has not returned after {} packets \
+         and timers.\n\n  cure    look for a loop without a pause, choose longer timers, or let the script \
+         wait less\n",
+        format_thousands(MAX_SCRIPT_EVENTS)
+    )
+}
+
+/// How a run has ended, unless by a panic.
+enum End {
+    Pass,
+    Failure,
+    TooManyEvents,
+}
+
+struct Driver {
+    cluster: Cluster<Machine>,
+    run: Rc<Run>,
+    state: Rc<ScriptState>,
+    /// The calls of whose end the script has not been told, each with its request.
+    open_calls: Vec<(Rc<HostCall>, Sent)>,
+}
+
+impl Driver {
+    fn new(cluster: Cluster<Machine>) -> Driver {
+        let run = Rc::clone(&cluster.node(0).run);
+        let state = run.sim.script.clone().expect("the test has a script");
+        Driver { cluster, run, state, open_calls: Vec::new() }
+    }
+
+    fn run_script(&mut self) -> End {
+        self.cluster.run_for(self.run.sim.warmup.into());
+        if self.run.sim.roles.iter().any(|role| role.kind == RoleKind::Clients) {
+            self.cluster.run_for(CONNECT_TIME);
+        }
+        self.cluster.send(self.state.own_host(), START);
+
+        let mut noted_at = Instant::now();
+        for count in 0..MAX_SCRIPT_EVENTS {
+            if count.is_multiple_of(EVENTS_PER_LOOK) && noted_at.elapsed() >= PROGRESS_INTERVAL {
+                noted_at = Instant::now();
+                self.report_progress();
+            }
+            if self.run.has_failed.get() {
+                return End::Failure;
+            }
+            if self.end_a_call() {
+                continue;
+            }
+
+            let command = self.state.commands.borrow_mut().pop_front();
+            match command {
+                Some(command) => self.apply(command),
+                None if self.state.has_returned.get() => return End::Pass,
+                None => assert!(self.cluster.step(), "the timer of the time limit is pending"),
+            }
+        }
+        End::TooManyEvents
+    }
+
+    fn report_progress(&self) {
+        print_note(&format!(
+            "the script of `{}` is still running, at {} of virtual time. It fails after {}",
+            self.run.session.test.name,
+            format_time(self.cluster.now()),
+            format_span(self.state.time_limit.get().into())
+        ));
+    }
+
+    fn apply(&mut self, command: Command) {
+        let cluster = &mut self.cluster;
+        match command {
+            Command::Partition(group, others) => cluster.partition([&group[..], &others[..]]),
+            Command::Heal => cluster.heal(),
+            Command::Hold { from, to } => cluster.hold(from, to),
+            Command::Release { from, to } => cluster.release(from, to),
+            Command::Kill(host) => cluster.kill(host),
+            Command::Crash(host) => cluster.crash(host),
+            Command::Restart(host) => cluster.restart(host),
+            Command::Pause(host) => cluster.pause(host),
+            Command::Resume(host) => cluster.resume(host),
+            Command::Call(call) if cluster.is_up(call.host) => {
+                let sent = cluster.send(call.host, Request { step: CALL, id: call.id });
+                self.open_calls.push((call, sent));
+            }
+            Command::Call(call) => self.tell_script(ABORT, &call),
+            Command::Cancel(call) => {
+                if let Some(position) = self.open_calls.iter().position(|(open, _)| open.id == call.id) {
+                    self.open_calls.remove(position);
+                    cluster.send(call.host, Request { step: CANCEL, id: call.id });
+                }
+            }
+        }
+    }
+
+    /// Tells the script of the first call that has ended. Returns whether there was one.
+    fn end_a_call(&mut self) -> bool {
+        for (position, (call, sent)) in self.open_calls.iter().enumerate() {
+            let step = if matches!(self.cluster.outcome(sent), Some(Ok(_))) {
+                RETURN
+            } else if call.is_abandoned.get() || !self.cluster.is_up(call.host) {
+                ABORT
+            } else {
+                continue;
+            };
+
+            let (call, _) = self.open_calls.remove(position);
+            self.tell_script(step, &call);
+            return true;
+        }
+        false
+    }
+
+    fn tell_script(&mut self, step: &'static str, call: &HostCall) {
+        self.cluster.send(self.state.own_host(), Request { step, id: call.id });
+    }
+
+    /// Returns the rows with the open calls and the waiting tasks, if the script has reached its time limit.
+    fn describe_hang(&self) -> String {
+        let mut rows = String::new();
+        if !self.state.has_timed_out.get() {
+            return rows;
+        }
+
+        for (call, _) in &self.open_calls {
+            rows += &format!(
+                "  waiting  the call on {} at {}. It begins only when the `main` or `connect` of that host, \
+                 and earlier calls, have returned\n",
+                self.state.hosts[call.host as usize], call.action.place
+            );
+        }
+        for (host, machine) in self.cluster.view().nodes() {
+            let mut groups = machine.explain_silence();
+            groups.truncate(MAX_WAITING_GROUPS);
+            if !groups.is_empty() {
+                rows += &format!("  waiting  {host}: {}\n", groups.join("; "));
+            }
+        }
+        rows
+    }
+
+    /// Returns the scenario that repeats the run. Its faults do not end unless the script has ended them.
+    fn into_scenario(self) -> Scenario {
+        let mut scenario = self.cluster.scenario();
+        // After a panic, the cluster's own time is that of the event before.
+        scenario.settle = self.cluster.view().now().since(self.cluster.now()) + DISK_TIME;
+        for fault in &mut scenario.faults {
+            fault.lasts.get_or_insert(Span::FOREVER);
+        }
+        scenario
+    }
+}

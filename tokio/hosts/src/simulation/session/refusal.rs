@@ -1,0 +1,212 @@
+//! The words for what cannot be simulated, and for mistakes in a test that look like failures of its code.
+
+use std::backtrace::Backtrace;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::panic::Location;
+use std::path::PathBuf;
+
+use rumormill_core::text::printable;
+
+/// Maximum number of functions that a refusal names.
+const MAX_CALLERS: usize = 10;
+/// The same for each crate, so that the innermost libraries leave room for the one that the user has chosen.
+const MAX_CALLERS_PER_CRATE: usize = 2;
+
+/// The crates with threads of their own for timers or sockets, to which libraries usually offer tokio as an
+/// alternative.
+const OTHER_RUNTIMES: [&str; 3] = ["async_io", "async_std", "futures_timer"];
+
+const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
+const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` \
+    to the rustflags";
+
+/// Something that ends a test without a verdict.
+pub(crate) enum Refusal {
+    Thread,
+    Runtime,
+    BlockInPlace,
+    Process,
+    /// The status that the host has given.
+    Exit(i32),
+    Sleep,
+    ClockLoop,
+    Quanta,
+    /// The function that would change it, and its path.
+    RealFile(&'static str, PathBuf),
+    /// What the simulated disk lacks.
+    RareFileCall(&'static str),
+    WaitForLock,
+    ForeignFile,
+    /// A function would have to wait.
+    Blocking(&'static str),
+    RealDescriptor,
+    ForeignSocket,
+    ForeignTask,
+    Missing(&'static str),
+}
+
+impl Refusal {
+    fn describe_deed(&self) -> String {
+        match self {
+            Refusal::Thread => "starts a thread".to_owned(),
+            Refusal::Runtime => "builds a second runtime or event loop".to_owned(),
+            Refusal::BlockInPlace => "calls `block_in_place`".to_owned(),
+            Refusal::Process => "starts a process".to_owned(),
+            Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
+            Refusal::Sleep => "puts its thread to sleep".to_owned(),
+            Refusal::ClockLoop => crate::simulation::os::clocks::describe_loop(),
+            Refusal::Quanta => "starts the clock of the crate quanta".to_owned(),
+            Refusal::RealFile(call, path) => format!("changes the real file {path:?} (`{call}`)"),
+            Refusal::WaitForLock => "waits for a lock on a file".to_owned(),
+            Refusal::ForeignFile => "uses a file of another host, or of an earlier start or run".to_owned(),
+            Refusal::Blocking(call) => format!("waits in `{call}` on a blocking socket"),
+            Refusal::RealDescriptor => "uses a real socket, pipe or device".to_owned(),
+            Refusal::ForeignSocket => {
+                "uses a socket of another host, or of an earlier start or run".to_owned()
+            }
+            Refusal::ForeignTask => "wakes a task of another host".to_owned(),
+            Refusal::Missing(what) | Refusal::RareFileCall(what) => format!("uses {what}"),
+        }
+    }
+
+    fn describe_remedy(&self) -> String {
+        let remedy = match self {
+            Refusal::Thread | Refusal::BlockInPlace => {
+                "use `tokio::spawn`, or `spawn_blocking` for work that ends by itself"
+            }
+            Refusal::Runtime => {
+                "call the async function that this runtime would run, because a host has its own"
+            }
+            Refusal::Process => "make that program a host",
+            Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
+            Refusal::Sleep => "use `tokio::time::sleep`",
+            Refusal::ClockLoop => crate::simulation::os::clocks::LOOP_REMEDY,
+            Refusal::Quanta => crate::simulation::os::clocks::QUANTA_REMEDY,
+            Refusal::RealFile(..) => {
+                "a path is on the host's own disk only if it does not exist on the real one. If this one is \
+                 left from a real run, move it away. Otherwise give the host a path that does not exist"
+            }
+            Refusal::RareFileCall(_) => "configure the code to use only plain files, with reads and writes",
+            Refusal::WaitForLock => "open the file only once on each host, or use `try_lock`",
+            Refusal::ForeignFile => "open files inside their host, and keep none in a static. Log to stderr",
+            Refusal::Blocking(_) => "use `tokio::net`, or call `set_nonblocking(true)` first",
+            Refusal::RealDescriptor => {
+                return format!("open sockets inside the host that uses them. {RUSTIX}");
+            }
+            Refusal::ForeignSocket => "create clients and pools inside their host, and keep none in a static",
+            Refusal::ForeignTask => {
+                "let hosts share only plain data, such as an `Rc<Cell<_>>`, and no channel, async lock or \
+                 client, not even in a static"
+            }
+            Refusal::Missing(_) => {
+                "configure the code to use only plain TCP and UDP between single addresses"
+            }
+        };
+        remedy.to_owned()
+    }
+
+    /// Returns the message of the test, with the functions that have led to the present call.
+    pub(crate) fn to_message(&self, host: &str) -> String {
+        let mut text = format!("REFUSED  {host} {}, which cannot be simulated.\n\n", self.describe_deed());
+        let callers = list_callers();
+        for caller in &callers {
+            text += &format!("  in      {caller}\n");
+        }
+
+        let is_in = |name: &&str| callers.iter().any(|caller| caller.contains(&format!("{name}::")));
+        let remedy = match OTHER_RUNTIMES.into_iter().find(is_in) {
+            Some(name) => format!("a library uses {name} in place of tokio. Turn on its feature for tokio"),
+            None => self.describe_remedy(),
+        };
+        text + &format!("  cure    {remedy}\n  or      {TRACER}\n")
+    }
+}
+
+/// Returns the innermost functions on the stack that belong to the user or to a library, with their lines if
+/// the build has any. The standard library offers the frames only as text.
+pub(crate) fn list_callers() -> Vec<String> {
+    const PLUMBING: [&str; 8] =
+        ["std::", "core::", "alloc::", "tokio::", "mio::", "socket2::", "rumormill_", "__rust"];
+
+    let stack = Backtrace::force_capture().to_string();
+    let mut lines = stack.lines().map(str::trim).peekable();
+    let mut callers = Vec::new();
+    while let Some(line) = lines.next() {
+        let place = lines.next_if(|next| next.starts_with("at "));
+        let function = line.split_once(": ").map_or(line, |(_, function)| function);
+        let mut paths = function.split(['<', '&', ' ']).filter(|part| part.contains("::"));
+        if paths.next().is_some_and(|path| !PLUMBING.iter().any(|prefix| path.starts_with(prefix))) {
+            let function = function.trim_end_matches("::{{closure}}");
+            callers.push(place.map_or(function.to_owned(), |place| format!("{function} {place}")));
+        }
+    }
+
+    callers.dedup();
+    let mut counts = BTreeMap::new();
+    callers.retain(|caller| {
+        let crate_name = caller.trim_start_matches(['<', '&']).split("::").next().map(str::to_owned);
+        let count = counts.entry(crate_name).or_insert(0);
+        *count += 1;
+        *count <= MAX_CALLERS_PER_CRATE
+    });
+    callers.truncate(MAX_CALLERS);
+    callers
+}
+
+/// Something that correct code may do, but that often explains a failure.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Hint {
+    UnknownName(String),
+    UnknownAddress(SocketAddr),
+    /// A host, and its address that others cannot reach.
+    LocalListener(&'static str, SocketAddr),
+    /// A host, and a port of its own `localhost` on which nothing listens.
+    ClosedLocalPort(&'static str, u16),
+    /// A host, and a real file that it has read in a folder where it keeps files of its own.
+    LeftoverFile(&'static str, PathBuf),
+    /// A run has failed without any fault.
+    SharedState,
+    LeakedSocket(&'static str),
+    BadDescriptor,
+    /// A step that reads registers in a run which is not linearizable.
+    Reader(&'static str, &'static Location<'static>),
+}
+
+impl Hint {
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            Hint::UnknownName(name) => {
+                format!("a host has looked up `{}`, but no host has that name", printable(name))
+            }
+            Hint::UnknownAddress(address) => {
+                format!("a host has used {address}, but no host has that address")
+            }
+            Hint::LocalListener(host, address) => {
+                format!(
+                    "{host} listens on {address}, which other hosts cannot reach; bind to 0.0.0.0, or give it \
+                     that port with `local_port`"
+                )
+            }
+            Hint::ClosedLocalPort(host, port) => format!(
+                "{host} has used the port {port} of its own localhost, where nothing listens. If it means \
+                 another host, give that one the port with `local_port`"
+            ),
+            Hint::LeftoverFile(host, path) => format!(
+                "{host} keeps files in a real folder, and has read the real file {path:?} there. If that is \
+                 left from a real run, move it away"
+            ),
+            Hint::SharedState => "this needs no fault. If the code works as separate processes, look for a \
+                static or a thread-local, because all hosts share those"
+                .to_owned(),
+            Hint::LeakedSocket(host) => format!(
+                "a socket has outlived {host}. A client or a pool in a static cannot be simulated, because \
+                 all hosts and runs would share it"
+            ),
+            Hint::Reader(step, place) => format!("the step `{step}` is at {place}"),
+            Hint::BadDescriptor => {
+                format!("a call on a socket or a file was not simulated. {RUSTIX}. Or {TRACER}")
+            }
+        }
+    }
+}

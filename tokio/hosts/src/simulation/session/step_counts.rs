@@ -1,0 +1,89 @@
+//! Counts what the steps of a test have achieved, and says whether that is enough for a pass.
+
+use std::collections::BTreeMap;
+
+use rumormill_core::text::format_count;
+
+/// A step must succeed in one of this many runs that try it. Runs count instead of steps, because a single
+/// outage may fail hundreds of those.
+const RUNS_PER_SUCCESS: u64 = 10;
+/// Minimum number of runs from which that rule applies, so that bad luck fails no test.
+const MIN_RUNS: u64 = 50;
+
+/// The counts of one run, or of many. The steps after the faults are not included.
+#[derive(Default)]
+pub(crate) struct StepCounts {
+    /// By the names of the role and the step.
+    steps: BTreeMap<(&'static str, &'static str), Outcomes>,
+    pub(crate) write_count: u64,
+    pub(crate) read_count: u64,
+    /// The reads that have found a value.
+    pub(crate) hit_count: u64,
+    /// How often a `main` has failed, and was started again.
+    pub(crate) restart_count: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct Outcomes {
+    pub(crate) successes: u64,
+    pub(crate) unknowns: u64,
+    runs: u64,
+    runs_with_success: u64,
+}
+
+impl StepCounts {
+    pub(crate) fn counts_of(&mut self, role: &'static str, step: &'static str) -> &mut Outcomes {
+        self.steps.entry((role, step)).or_default()
+    }
+
+    pub(crate) fn add_run(&mut self, run: &StepCounts) {
+        self.write_count += run.write_count;
+        self.read_count += run.read_count;
+        self.hit_count += run.hit_count;
+        self.restart_count += run.restart_count;
+
+        for (&(role, step), counts) in &run.steps {
+            let total = self.counts_of(role, step);
+            total.successes += counts.successes;
+            total.unknowns += counts.unknowns;
+            total.runs += 1;
+            total.runs_with_success += u64::from(counts.successes > 0);
+        }
+    }
+
+    /// Returns why these runs prove nothing, if so.
+    pub(crate) fn find_lack(&self) -> Option<String> {
+        for ((role, step), &Outcomes { runs, runs_with_success, .. }) in &self.steps {
+            if runs >= MIN_RUNS && runs_with_success * RUNS_PER_SUCCESS < runs {
+                return Some(format!(
+                    "the step `{step}` of `{role}` succeeded in only {runs_with_success} of the {runs} runs \
+                     with faults that tried it. Make it shorter, let it retry, or allow fewer faults"
+                ));
+            }
+        }
+        None
+    }
+
+    /// Returns whether steps have recorded calls on registers, but no read has seen any write.
+    pub(crate) fn has_unchecked_registers(&self) -> bool {
+        self.write_count + self.read_count > 0 && self.hit_count == 0
+    }
+
+    /// Forgets the runs so far, except for their calls on registers.
+    pub(crate) fn forget_steps(&mut self) {
+        self.restart_count = 0;
+        self.steps.clear();
+    }
+
+    /// Returns a text such as "; `get` of `app`: 950 ok, 41 unknown".
+    pub(crate) fn describe(&self) -> String {
+        let mut text = String::new();
+        for ((role, step), counts) in &self.steps {
+            text += &format!("; `{step}` of `{role}`: {} ok, {} unknown", counts.successes, counts.unknowns);
+        }
+        if self.restart_count > 0 {
+            text += &format!("; `main` failed {}", format_count(self.restart_count, "time"));
+        }
+        text
+    }
+}
