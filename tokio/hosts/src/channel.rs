@@ -67,7 +67,7 @@ impl Channel {
     #[track_caller]
     fn record(self, stage: Stage, message: u64) {
         #[cfg(can_simulate)]
-        crate::simulation::judge::delivery::push_record(Record { stage, channel: self.name, message });
+        crate::simulation::os::current::push_record(Record { stage, channel: self.name, message });
     }
 }
 

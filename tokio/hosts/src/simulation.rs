@@ -3,7 +3,7 @@
 //! ARCHITECTURE.md has the layers of these parts.
 
 mod host;
-pub(crate) mod judge;
+mod judge;
 pub(crate) mod os;
 pub(crate) mod search;
 mod session;

@@ -20,11 +20,11 @@ use rumormill_core::workload::Verdict;
 use rumormill_node::rng::Key;
 
 use crate::simulation::host::machine::Machine;
-use crate::simulation::judge::delivery::{ChannelPromise, find_unchecked_channel};
+use crate::simulation::judge::delivery::find_unchecked_channel;
 use crate::simulation::os::clocks::{add_clock_note, describe_counter_clock};
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
-use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
+use crate::simulation::session::{ChannelPromise, Session};
 use crate::{Budget, Fault, NetworkFault, Test};
 
 mod endurance;

@@ -15,10 +15,9 @@ use rumormill_core::scenario::Date;
 use rumormill_node::NodeId;
 
 use crate::sim::HostPlan;
-use crate::simulation::judge::delivery::Findings;
-use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
 
+pub(crate) mod limit;
 pub(crate) mod refusal;
 pub(crate) mod step_counts;
 
@@ -48,6 +47,18 @@ pub(crate) struct Session {
     pub(crate) deliveries: Mutex<Findings>,
     /// Whether a closure of `spawn_blocking` has synced a file, other than one of `tokio::fs`.
     pub(crate) has_synced_in_closure: AtomicBool,
+}
+
+/// A promise with the name of its channel.
+pub(crate) type ChannelPromise = (&'static str, Promise);
+
+/// What the judge of delivery has learned from the runs of a test.
+#[derive(Default)]
+pub(crate) struct Findings {
+    /// The promise that the latest run has broken. After a failure, that is the run of the report.
+    pub(crate) last_broken: Option<ChannelPromise>,
+    /// The channels on which some run has had something to check.
+    pub(crate) checked: BTreeSet<&'static str>,
 }
 
 /// A [`Sim`] without its closures.
@@ -129,10 +140,6 @@ fn list_port_owners(sim: &Sim) -> BTreeMap<u16, NodeId> {
 impl Session {
     /// Begins a session. If a test with the same name is running, this waits for its end.
     pub(crate) fn open(test: Test) -> OpenSession {
-        rumormill_ambient::internal::report_clock_loops_with(
-            crate::simulation::os::clocks::refuse_clock_loop,
-        );
-        rumormill_ambient::internal::route_system_calls_with(route_system_call);
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         let session = Arc::new(Session {
             outline: Outline::of(&test.to_sim()),

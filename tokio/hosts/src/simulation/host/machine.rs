@@ -30,9 +30,11 @@ use crate::simulation::judge::workload::{Request, Response, Steps, Success};
 use crate::simulation::os::current::{
     HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel,
 };
-use crate::simulation::os::kernel::{Kernel, Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
+use crate::simulation::os::kernel::{Inheritance, Kernel};
 use crate::simulation::os::output;
+use crate::simulation::os::variables::Variables;
 use crate::simulation::session::Session;
+use crate::simulation::session::limit::{Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
 use crate::simulation::session::refusal::Refusal;
 use crate::{Error, Fault, NetworkFault, Promise};
 
@@ -80,7 +82,8 @@ struct Program {
 
 impl Program {
     fn boot(machine: &Machine, ctx: &mut Context<'_, Machine>) -> Program {
-        let kernel = Kernel::new(ctx.me(), &machine.run, machine.stack.clone(), ctx.rng().next_word());
+        let session = Arc::clone(&machine.run.session);
+        let kernel = Kernel::new(ctx.me(), session, machine.to_inheritance(ctx.me()), ctx.rng().next_word());
         let kernel = Arc::new(Mutex::new(kernel));
         let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me(), ctx.host_time()));
 
@@ -167,6 +170,17 @@ impl Program {
 }
 
 impl Machine {
+    fn to_inheritance(&self, me: NodeId) -> Inheritance {
+        let host = self.run.sim.hosts[me.index()];
+        let mut variables = Variables::default();
+        for variable in &self.run.sim.roles[host.role].variables {
+            variables.set(variable.name.as_bytes(), Some(&variable.values[host.index]));
+        }
+
+        let file_attributes = Arc::clone(&self.run.file_attributes[me.index()]);
+        Inheritance { stack: self.stack.clone(), file_attributes, variables }
+    }
+
     fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
         assert!(self.run.session.refusal.get().is_none(), "the test was refused");
         self.program = Some(Program::boot(self, ctx));

@@ -7,6 +7,7 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
+use rumormill_ambient::internal::{report_clock_loops_with, route_system_calls_with};
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::{has_abandoned_run, spare_work};
 use rumormill_core::workload::HistoryIndex;
@@ -19,7 +20,9 @@ use super::idle_meter::IdleMeter;
 use crate::Sim;
 use crate::simulation::judge::causes::{Causes, Latency};
 use crate::simulation::judge::delivery::Awaited;
+use crate::simulation::os::clocks::refuse_clock_loop;
 use crate::simulation::os::file_system::Attributes;
+use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::simulation::os::output::Muted;
 use crate::simulation::session::refusal::Hint;
 use crate::simulation::session::step_counts::StepCounts;
@@ -125,6 +128,9 @@ pub(crate) struct Run {
 
 impl Run {
     fn new(config: &Config) -> Run {
+        report_clock_loops_with(refuse_clock_loop);
+        route_system_calls_with(route_system_call);
+
         let session = Session::find(&config.test);
         let _muted = Muted::begin();
         let sim = session.test.to_sim();

@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 use super::workload::{Event, Events, History};
 use crate::Promise;
 use crate::channel::{Record, Stage};
-use crate::simulation::os::current::with_kernel;
 use crate::simulation::session::Session;
 
 /// A message in an event.
@@ -21,28 +20,6 @@ pub(crate) struct Message {
     id: u64,
     #[serde(rename = "on")]
     channel: String,
-}
-
-/// A promise with the name of its channel.
-pub(crate) type ChannelPromise = (&'static str, Promise);
-
-/// What the judge has learned from the runs of a test.
-#[derive(Default)]
-pub(crate) struct Findings {
-    /// The promise that the latest run has broken. After a failure, that is the run of the report.
-    pub(crate) last_broken: Option<ChannelPromise>,
-    /// The channels on which some run has had something to check.
-    checked: BTreeSet<&'static str>,
-}
-
-#[track_caller]
-pub(crate) fn push_record(record: Record) {
-    let is_recorded = with_kernel(|kernel| kernel.push_record(record)).is_some();
-    assert!(
-        is_recorded,
-        "the channel `{}` is used outside a host; use it in a step or a task",
-        record.channel
-    );
 }
 
 pub(crate) fn to_event(record: Record) -> Event {

@@ -7,21 +7,11 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::sync::LazyLock;
 
-use rumormill_ambient::internal::MAX_CLOCK_READINGS;
-use rumormill_core::text::format_thousands;
-
 use super::current::with_kernel;
 use crate::simulation::session::refusal::{Refusal, list_callers};
 
 /// The crates whose clocks read the counter.
 const COUNTER_CRATES: [&str; 3] = ["quanta", "minstant", "fastant"];
-
-pub(crate) const LOOP_REMEDY: &str = "wait with `tokio::time::sleep`, because clocks stand still between two \
-    `await`s. If the work does end, let it sleep for a millisecond now and then";
-
-pub(crate) const QUANTA_REMEDY: &str = "if only metrics need it, call `quanta::Instant::now()` before the \
-    test, and it shows real time. Otherwise use the clock of `std` or tokio, as governor does without its \
-    feature `quanta`";
 
 /// The first of those crates that the test program contains.
 static LINKED_CRATE: LazyLock<Option<&str>> = LazyLock::new(|| {
@@ -41,10 +31,6 @@ pub(crate) fn refuse_clock_loop() -> bool {
         kernel.refuse(if is_quanta { Refusal::Quanta } else { Refusal::ClockLoop });
     })
     .is_some()
-}
-
-pub(crate) fn describe_loop() -> String {
-    format!("reads the clock {} times while no time passes", format_thousands(MAX_CLOCK_READINGS))
 }
 
 /// Returns a sentence about a crate of the test program whose clock is real in a host, if there is one.

@@ -8,7 +8,9 @@ use std::sync::{Arc, Mutex};
 
 use rumormill_core::base::thread_pool::lock;
 
-use super::kernel::{Kernel, Limit};
+use super::kernel::Kernel;
+use crate::channel::Record;
+use crate::simulation::session::limit::Limit;
 
 pub(crate) type SharedKernel = Arc<Mutex<Kernel>>;
 
@@ -76,6 +78,17 @@ pub(crate) fn with_kernel<T>(call: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
     });
     IS_IN_HOST.set(true);
     result
+}
+
+/// Passes what a task has recorded on a channel to its host.
+#[track_caller]
+pub(crate) fn push_record(record: Record) {
+    let is_recorded = with_kernel(|kernel| kernel.push_record(record)).is_some();
+    assert!(
+        is_recorded,
+        "the channel `{}` is used outside a host; use it in a step or a task",
+        record.channel
+    );
 }
 
 /// Ends the test of the present host, whose tasks have been ready for too many polls.

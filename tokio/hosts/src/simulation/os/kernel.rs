@@ -9,8 +9,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::os::fd::RawFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use libc::{EAGAIN, EBADF, ENOTCONN, ENOTSOCK, EPERM};
@@ -23,12 +23,11 @@ use rumormill_node::node::AmbientValues;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Time;
 
-use super::file_system::{FileError, FileResult, FileSystem};
+use super::file_system::{Attributes, FileError, FileResult, FileSystem};
 use super::output::Output;
 use super::variables::Variables;
 use crate::channel::Record;
 use crate::sim::HostPlan;
-use crate::simulation::host::run::Run;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::{Hint, Refusal, list_callers};
 
@@ -43,7 +42,6 @@ mod udp;
 use addresses::Family;
 pub(crate) use events::note_foreign_removal;
 use events::{Events, Watch};
-pub(crate) use limits::{Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
 use options::Options;
 use ports::Ports;
 
@@ -119,6 +117,13 @@ pub(crate) struct Received {
     pub(crate) control: Vec<u8>,
 }
 
+/// What a new process gets from its host.
+pub(crate) struct Inheritance {
+    pub(crate) stack: SharedStack,
+    pub(crate) file_attributes: Arc<Mutex<Attributes>>,
+    pub(crate) variables: Variables,
+}
+
 pub(crate) struct Kernel {
     me: NodeId,
     pub(crate) session: Arc<Session>,
@@ -161,23 +166,18 @@ pub(crate) fn is_of_runtime(fd: RawFd) -> bool {
 }
 
 impl Kernel {
-    pub(crate) fn new(me: NodeId, run: &Run, stack: SharedStack, seed: u64) -> Kernel {
-        let host = run.sim.hosts[me.index()];
-        let mut variables = Variables::default();
-        for variable in &run.sim.roles[host.role].variables {
-            variables.set(variable.name.as_bytes(), Some(&variable.values[host.index]));
-        }
-
+    pub(crate) fn new(me: NodeId, session: Arc<Session>, inherited: Inheritance, seed: u64) -> Kernel {
+        let Inheritance { stack, file_attributes, variables } = inherited;
         stack.lock().expect_datagrams();
         Kernel {
             me,
-            session: Arc::clone(&run.session),
+            session,
             stack,
             phase: Phase::Booting,
             now: Time::ZERO,
             wall_time: Time::ZERO,
             rng: Key::new(seed, "kernel").stream(),
-            files: FileSystem::new(Arc::clone(&run.file_attributes[me.index()])),
+            files: FileSystem::new(file_attributes),
             variables,
             descriptors: BTreeMap::new(),
             sockets: BTreeMap::new(),

@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use rumormill_core::base::thread_pool::lock;
 
 #[derive(Default)]
-pub(super) struct Variables(BTreeMap<Vec<u8>, Option<&'static CStr>>);
+pub(crate) struct Variables(BTreeMap<Vec<u8>, Option<&'static CStr>>);
 
 impl Variables {
     /// Returns `None` if the real variable applies, and `Some(None)` if it was removed.
@@ -15,7 +15,7 @@ impl Variables {
         self.0.get(name).copied()
     }
 
-    pub(super) fn set(&mut self, name: &[u8], value: Option<&CStr>) {
+    pub(crate) fn set(&mut self, name: &[u8], value: Option<&CStr>) {
         self.0.insert(name.to_owned(), value.map(intern));
     }
 }

@@ -6,7 +6,8 @@ use std::net::SocketAddr;
 use std::panic::Location;
 use std::path::PathBuf;
 
-use rumormill_core::text::printable;
+use rumormill_ambient::internal::MAX_CLOCK_READINGS;
+use rumormill_core::text::{format_thousands, printable};
 
 /// Maximum number of functions that a refusal names.
 const MAX_CALLERS: usize = 10;
@@ -55,7 +56,9 @@ impl Refusal {
             Refusal::Process => "starts a process".to_owned(),
             Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
             Refusal::Sleep => "puts its thread to sleep".to_owned(),
-            Refusal::ClockLoop => crate::simulation::os::clocks::describe_loop(),
+            Refusal::ClockLoop => {
+                format!("reads the clock {} times while no time passes", format_thousands(MAX_CLOCK_READINGS))
+            }
             Refusal::Quanta => "starts the clock of the crate quanta".to_owned(),
             Refusal::RealFile(call, path) => format!("changes the real file {path:?} (`{call}`)"),
             Refusal::WaitForLock => "waits for a lock on a file".to_owned(),
@@ -81,8 +84,14 @@ impl Refusal {
             Refusal::Process => "make that program a host",
             Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
             Refusal::Sleep => "use `tokio::time::sleep`",
-            Refusal::ClockLoop => crate::simulation::os::clocks::LOOP_REMEDY,
-            Refusal::Quanta => crate::simulation::os::clocks::QUANTA_REMEDY,
+            Refusal::ClockLoop => {
+                "wait with `tokio::time::sleep`, because clocks stand still between two `await`s. If the work \
+                 does end, let it sleep for a millisecond now and then"
+            }
+            Refusal::Quanta => {
+                "if only metrics need it, call `quanta::Instant::now()` before the test, and it shows real \
+                 time. Otherwise use the clock of `std` or tokio, as governor does without its feature `quanta`"
+            }
             Refusal::RealFile(..) => {
                 "a path is on the host's own disk only if it does not exist on the real one. If this one is \
                  left from a real run, move it away. Otherwise give the host a path that does not exist"

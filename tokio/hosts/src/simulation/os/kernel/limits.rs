@@ -1,77 +1,9 @@
-//! The limits of the simulator. Correct code may reach one, so each ends the test without a verdict.
+//! Ends a test whose host has reached a limit of the simulator.
 
-use rumormill_core::text::format_thousands;
-use rumormill_node::ByteSize;
 use rumormill_node::internal::files::is_over_limit;
 
 use super::{Kernel, Phase};
-
-/// Maximum size of the files of a host. They are kept in memory, several times for each run.
-pub(crate) const MAX_FILE_SIZE: ByteSize = ByteSize::MAX;
-
-/// Maximum number of packets that a host sends to itself at one instant.
-pub(crate) const MAX_INSTANT_PACKETS: u64 = 50_000;
-
-pub(crate) enum Limit {
-    /// Tasks have been ready for so many polls without a break, and this one was polled last.
-    Polls {
-        count: u64,
-        task: String,
-    },
-    InstantPackets,
-    FileSize,
-    /// The test program cannot open a real file that a host wants to read.
-    OpenFiles,
-    /// The test program cannot start the thread of a host's `spawn_blocking`.
-    Threads,
-}
-
-impl Limit {
-    fn describe_deed(&self) -> String {
-        match self {
-            Limit::Polls { count, task } => {
-                format!("has not been idle for {} polls, and {task} keeps running", format_thousands(*count))
-            }
-            Limit::InstantPackets => {
-                format!("has sent itself {} packets at one instant", format_thousands(MAX_INSTANT_PACKETS))
-            }
-            Limit::FileSize => format!("has more than {MAX_FILE_SIZE} of files"),
-            Limit::OpenFiles => "reads a real file, but the test program has too many open files".to_owned(),
-            Limit::Threads => "calls `spawn_blocking`, but the test program cannot start a thread".to_owned(),
-        }
-    }
-
-    fn describe_remedy(&self) -> &'static str {
-        match self {
-            Limit::Polls { .. } => {
-                "look for a loop whose `await` is always ready, such as `recv` on a closed channel. If the \
-                 work does end, give the test less of it, or let it sleep for a millisecond now and then"
-            }
-            Limit::InstantPackets => {
-                "look for a loop without a pause that connects or writes to the host's own address. If the \
-                 work does end, give the test less of it, or let it sleep for a millisecond now and then"
-            }
-            Limit::FileSize => {
-                "look for a file that is never cut or removed, or configure smaller files. The holes that \
-                 `set_len` leaves do not count"
-            }
-            Limit::OpenFiles => {
-                "close real files after reading them, raise `ulimit -n`, or run fewer tests at once with \
-                 `--test-threads`"
-            }
-            Limit::Threads => {
-                "raise `ulimit -u` or the container's limit on processes, or run fewer tests at once with \
-                 `--test-threads`"
-            }
-        }
-    }
-
-    fn to_message(&self, host: &str) -> String {
-        let deed = self.describe_deed();
-        let remedy = self.describe_remedy();
-        format!("UNKNOWN  A run has reached a limit of the simulator: {host} {deed}.\n\n  cure    {remedy}\n")
-    }
-}
+use crate::simulation::session::limit::Limit;
 
 impl Kernel {
     /// Ends the test after the present handler.

@@ -14,7 +14,8 @@ use super::memory::{read_path, scatter, to_parts};
 use super::{DONE, Nullable, Path, on_files, to_errno};
 use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::file_system::{OwnPath, Place};
-use crate::simulation::os::kernel::{Errno, Limit};
+use crate::simulation::os::kernel::Errno;
+use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal;
 
 /// The real paths that a host may open for writing.

@@ -10,7 +10,8 @@ use rumormill_core::internal::write_without_lock;
 use super::{Nullable, Opaque, Path, is_ours, on_files, refuse};
 use crate::simulation::os::current::{is_in_host, take_thread_announcement, with_kernel};
 use crate::simulation::os::file_system::is_file;
-use crate::simulation::os::kernel::{Errno, Limit};
+use crate::simulation::os::kernel::Errno;
+use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal::{self, Missing, RareFileCall};
 
 /// The exit status of a test program with a failed test.
