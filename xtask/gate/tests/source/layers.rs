@@ -48,16 +48,24 @@ fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
     nearest.unwrap_or_else(|| panic!("{file} is in no layer: add it to the table of ARCHITECTURE.md")).1
 }
 
+/// Returns whether a path is one of the two in `tokio/` that we cannot follow, and that stay clear of its
+/// layers: the prelude of the core, and a path that a macro writes into the modules below its own.
+fn is_beyond_resolver(file: &str, path: &[String]) -> bool {
+    let is_prelude = file.starts_with("tokio/") && path == ["rumormill_core", "prelude", "*"];
+    is_prelude || (file.ends_with("/os/libc_functions.rs") && path[0] == "super")
+}
+
 /// Returns a line for each path that breaks the rule, or cannot be resolved.
 /// Each `lib.rs` only re-exports, and is in no layer. Only paths between files in `folder` count.
 fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
-    // The package for async nodes is in no layer. Its manifest lets it use only the interface of a node.
-    for mention in library.mentions.iter().filter(|it| !it.file.starts_with("tokio/")) {
+    // The packages in `tokio/` are not in the main table, because their manifests limit what they use.
+    let is_checked = |file: &str| file.starts_with("tokio/") == folder.starts_with("tokio/");
+    for mention in library.mentions.iter().filter(|it| is_checked(&it.file) && it.file.starts_with(folder)) {
         let file = &mention.file;
         let path = mention.path.join("::");
         let targets = library.resolve(&mention.module, &mention.path);
-        if targets.is_empty() {
+        if targets.is_empty() && !is_beyond_resolver(file, &mention.path) {
             lines.insert(format!("{file}: cannot resolve {path}"));
         }
 
@@ -110,6 +118,17 @@ fn the_parts_of_a_diagram_import_only_from_lower_layers() {
 fn the_modules_of_a_campaign_import_only_from_lower_layers() {
     let violations = violations(&LIBRARY, &parts_below("## Many runs"), "src/campaign/");
     assert!(violations.is_empty(), "{violations:#?}");
+}
+
+#[test]
+fn the_parts_of_simulated_hosts_import_only_from_lower_layers() {
+    const FOLDER: &str = "tokio/hosts/src/simulation/";
+    let mut parts = parts_below("## Simulated hosts");
+    assert_eq!(violations(&LIBRARY, &parts, FOLDER), BTreeSet::new());
+
+    // The rule sees the imports of this folder.
+    parts[0].layer = 0;
+    assert_ne!(violations(&LIBRARY, &parts, FOLDER), BTreeSet::new());
 }
 
 #[test]
