@@ -33,7 +33,10 @@ impl<E: Display + Debug> From<E> for Error {
     #[track_caller]
     fn from(error: E) -> Error {
         let text = format!("{error:#}");
-        Error { details: Details::find(&error, &text), text, place: Location::caller(), is_unknown: false }
+        let details = Details::find(&error, &text);
+        #[cfg(can_simulate)]
+        crate::simulation::os::current::note_error(&text, &details);
+        Error { details, text, place: Location::caller(), is_unknown: false }
     }
 }
 

@@ -102,7 +102,7 @@ impl Test {
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
             Ok(note) => rumormill_core::internal::hosts::print_note(&note),
-            Err(message) => panic!("{message}"),
+            Err(report) => panic!("{report}"),
         }
     }
 
@@ -146,7 +146,7 @@ impl Test {
                     rumormill_core::internal::hosts::print_note(&note);
                 }
             }
-            Err(message) => panic!("{message}"),
+            Err(report) => panic!("{report}"),
         }
     }
 

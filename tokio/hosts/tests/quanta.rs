@@ -26,7 +26,7 @@ fn the_first_use_is_refused_by_name() {
         })
         .eventually(async |()| Ok(()));
     });
-    let message = check(test, Budget::Cases(1)).unwrap_err();
+    let message = check(test, Budget::Cases(1)).unwrap_err().to_string();
     assert!(message.starts_with("REFUSED  db starts the clock of the crate quanta"), "{message}");
     assert!(message.contains("call `quanta::Instant::now()` before the test"), "{message}");
 }

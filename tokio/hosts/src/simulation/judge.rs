@@ -116,7 +116,7 @@ fn find_unfinished_host(history: &History, context: &RunContext<'_>) -> Option<P
         Outcome::Ok(Response::NotYet(failure)) => {
             (to_problem(entry.node, failure), cite_step(history, failure))
         }
-        _ => (Problem::new("no end", "The run does not end, because a `main` keeps failing"), None),
+        _ => (to_problem(entry.node, &Failure { kind: FailureKind::NoEnd, ..Failure::default() }), None),
     };
     Some(context.cite(context.mark_eventual(problem), || step.unwrap_or(Citation::of(entry.invoked))))
 }
@@ -169,6 +169,7 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
             "{subject} keeps failing at {place}: {error}. If this client is not meant to recover by itself, add \
              `.reconnect()`"
         ),
+        FailureKind::NoEnd => "The run does not end, because a `main` keeps failing".to_owned(),
         FailureKind::Script => format!("the script failed at {place}: {error}"),
         FailureKind::ScriptHang => {
             format!("the script ({place}) {error}. If it needs more time, call `set_time_limit`")

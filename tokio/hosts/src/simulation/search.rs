@@ -11,30 +11,31 @@ use rumormill_core::internal::hosts::{
     run_quietly,
 };
 use rumormill_core::internal::plan::IdleCost;
-use rumormill_core::internal::{IS_OPTIMISED, find_differing_event, show_role_names};
+use rumormill_core::internal::{IS_OPTIMISED, ProblemKind, find_differing_event, show_role_names};
 use rumormill_core::run::of;
 use rumormill_core::scenario::Scenario;
 use rumormill_core::strategy::storms;
 use rumormill_core::text::{format_count, printable};
-use rumormill_core::workload::Verdict;
+use rumormill_core::workload::{Problem, Verdict};
 use rumormill_node::rng::Key;
 
 use crate::simulation::host::machine::Machine;
 use crate::simulation::judge::delivery::find_unchecked_channel;
-use crate::simulation::os::clocks::{add_clock_note, describe_counter_clock};
+use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
-use crate::simulation::session::refusal::Hint;
 use crate::simulation::session::{ChannelPromise, Session};
 use crate::{Budget, Fault, NetworkFault, Test};
 
 mod endurance;
 pub(crate) mod probes;
+mod report;
 mod saved;
 mod scenarios;
 pub(crate) mod script_driver;
 mod shrinking;
 
 use endurance::{Endurance, try_outages};
+use report::{Lack, NoVerdict, Report, TestError};
 
 const CALM_RUN_COUNT: u64 = 4;
 const COLLIDING_RUN_COUNT: u64 = 2;
@@ -49,22 +50,19 @@ const ENOUGH_RUNS: u64 = 2_000;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
-const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
-    with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), the name of a temporary file, or a \
-    memory address\n";
-
 /// Runs a test, and returns the note of its pass.
 ///
 /// # Errors
-/// The message with which it fails.
-pub fn check(mut test: Test, budget: Budget) -> Result<String, String> {
+/// If it does not pass.
+pub fn check(mut test: Test, budget: Budget) -> Result<String, Report> {
     let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
     let (result, mut broken) = check_once(test.clone(), budget, seed);
-    let mut message = match (result, describe_counter_clock()) {
+    let mut report = match (result, describe_counter_clock()) {
         (Ok(note), Some(warning)) => return Ok(format!("{note}\nwarning: {warning}")),
         (Ok(note), None) => return Ok(note),
-        (Err(message), _) => add_clock_note(message),
+        (Err(report), _) => report,
     };
+    report.seed = Some(seed);
 
     // One broken promise of a channel must not hide another, so the search goes on without it.
     while let Some(promise) = broken.filter(|promise| !test.waived.contains(promise)) {
@@ -77,14 +75,14 @@ pub fn check(mut test: Test, budget: Budget) -> Result<String, String> {
         let result;
         (result, broken) = check_once(test.clone(), budget, seed);
         if let (Err(further), Some(_)) = (result, broken) {
-            message += &format!("\n{further}");
+            report.further.push(further);
         }
     }
-    Err(format!("{message}  search  `.seed({seed})` makes the same runs\n"))
+    Err(report)
 }
 
 /// Like [`check`], but ends at the first failure. Also returns the promise that this has broken, if any.
-fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, String>, Option<ChannelPromise>) {
+fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>, Option<ChannelPromise>) {
     let allowance = Allowance::start(budget);
     let session = Session::open(test.seed(seed));
     let search = new_search(&session);
@@ -93,12 +91,9 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, String>,
         scope.spawn(|| report_progress(&session, &search, seed, ended));
         run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
     });
-    if let Some(refusal) = session.refusal.get() {
-        return (Err(refusal.clone()), None);
-    }
 
-    let broken = lock(&session.deliveries).last_broken;
-    (result.map_err(|message| add_hints(&session, message)), broken)
+    let broken = lock(&session.deliveries).last_broken.filter(|_| session.stop.get().is_none());
+    (Report::conclude(&session, result), broken)
 }
 
 /// Prints a line now and then, from which a test that is stopped can be repeated.
@@ -113,19 +108,19 @@ fn report_progress(session: &Session, search: &HostSearch, seed: u64, ended: mps
     }
 }
 
-/// Returns the note of a pass, or the message of a failure.
+/// Returns the note of a pass.
 fn check_stages(
     session: &Session,
     search: &HostSearch,
     budget: Budget,
     allowance: Allowance,
-) -> Result<String, String> {
+) -> Result<String, TestError> {
     if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
-        return Err(describe_lack("it has no budget. Write one such as `Budget::Seconds(10)`"));
+        return Err(TestError::Lack(Lack::Budget));
     }
     let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
     if !has_checks && session.outline.channels.is_empty() {
-        return Err(describe_lack("it checks nothing. Give some hosts a `step` or an `eventually`"));
+        return Err(TestError::Lack(Lack::Checks));
     }
 
     // Once the test has failed, its saved runs are only a quick way to further broken promises.
@@ -139,23 +134,23 @@ fn check_stages(
     let seed = session.seed();
     match search_runs(session, search, allowance) {
         SearchEnd::Pass => {}
-        SearchEnd::Fail(run) => return Err(describe_failure(session, &run)),
-        SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, search, &scenario)),
+        SearchEnd::Fail(run) => return Err(examine_failure(session, &run)),
+        SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
     }
 
     if let Some(lack) = find_lack(session) {
-        return Err(describe_lack(&lack));
+        return Err(TestError::Lack(lack));
     }
 
     let mut note = describe_pass(session, search, seed, fixed_count);
-    let endurance = try_outages(session, budget).map_err(|run| describe_failure(session, &run))?;
+    let endurance = try_outages(session, budget).map_err(|run| examine_failure(session, &run))?;
     if endurance == Endurance::TooCostly {
         note += "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)";
     }
 
     let mut warnings = Vec::from_iter(check_repetition(session, &scenarios::to_stormy(session, seed))?);
     if lock(&session.first_failure).is_some() {
-        return Err(describe_lost_failure(session));
+        return Err(to_lost_failure(session));
     }
 
     warnings.extend(warn_of_low_coverage(search));
@@ -214,22 +209,24 @@ fn try_calm_runs(
 }
 
 /// Returns why the steps so far prove nothing, if so.
-fn find_lack(session: &Session) -> Option<String> {
-    const NO_READS: &str = "no read of a register has found a value. Let one step call `begin_write`, and \
-        another `record_read` with the same key";
-
+fn find_lack(session: &Session) -> Option<Lack> {
     let counts = lock(&session.counts);
-    let lack = counts.find_lack().or_else(|| counts.has_unchecked_registers().then(|| NO_READS.to_owned()));
-    lack.or_else(|| find_unchecked_channel(session))
+    if let Some(step) = counts.find_rare_step() {
+        return Some(Lack::Successes(step));
+    }
+    if counts.has_unchecked_registers() {
+        return Some(Lack::Reads);
+    }
+    find_unchecked_channel(session).map(Lack::Messages)
 }
 
 /// Fails unless a run passes or has no verdict, and has the same events when it is repeated.
 /// Returns a warning if it has other bytes.
-fn check_repetition(session: &Session, scenario: &Scenario) -> Result<Option<String>, String> {
+fn check_repetition(session: &Session, scenario: &Scenario) -> Result<Option<String>, TestError> {
     let protocol = of::<Machine>();
     let (first, repetition) = repeat_run(protocol, scenario);
     if first.verdict == Verdict::Fail {
-        return Err(describe_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
+        return Err(examine_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
     }
     match repetition {
         _ if session.test.allows_unrepeatable_runs => return Ok(None),
@@ -240,25 +237,19 @@ fn check_repetition(session: &Session, scenario: &Scenario) -> Result<Option<Str
 
     let _names = show_role_names(protocol, scenario);
     let difference = find_differing_event(&|observer| _ = protocol.run(scenario, None, Some(observer)));
-    Err(format!(
-        "REFUSED  No run has failed, but two runs with one seed differ. {}\n\n{UNREPEATABLE_CAUSES}  \
-         or      accept that with `Test::allow_unrepeatable_runs`\n",
-        difference.unwrap_or_else(|| "Further repetitions have shown no row that differs.".to_owned())
-    ))
+    Err(TestError::Unrepeatable(difference))
 }
 
-fn describe_failure(session: &Session, run: &FailingRun) -> String {
-    if let Some(refusal) = session.refusal.get() {
-        return refusal.clone();
+/// Shrinks and saves a run that has failed.
+fn examine_failure(session: &Session, run: &FailingRun) -> TestError {
+    if let Some(stop) = session.stop.get() {
+        return TestError::Stop(stop.clone());
     }
 
     // A right system may be that busy, too.
     let problems = of::<Machine>().run_for(&run.scenario, &[]).problems;
-    if problems.iter().any(|it| it.kind == "max_events") {
-        return describe_lack(
-            "a run was stopped after millions of packets and timers. Look for a loop without a pause, choose \
-             longer timers, or rule out `NetworkFault::LongOutage`",
-        );
+    if has_reached_event_limit(&problems) {
+        return TestError::Lack(Lack::Events);
     }
 
     // The test may be stopped before its report.
@@ -269,33 +260,23 @@ fn describe_failure(session: &Session, run: &FailingRun) -> String {
         UnreportedFailure::keep(&run.scenario, &problem.text)
     });
 
-    shrinking::report_failure(session, run).unwrap_or_else(|| describe_lost_failure(session))
+    shrinking::report_failure(session, run).map_or_else(|| to_lost_failure(session), TestError::Failure)
 }
 
-fn describe_lost_failure(session: &Session) -> String {
-    describe_unrepeated(lock(&session.first_failure).as_deref().unwrap_or("A run has not ended"))
+fn has_reached_event_limit(problems: &[Problem]) -> bool {
+    problems.iter().any(|problem| ProblemKind::of(problem) == Some(ProblemKind::MaxEvents))
 }
 
-fn describe_unrepeated(failure: &str) -> String {
-    format!(
-        "FAIL  {}.\n\nThis did not happen again when the run was repeated, so it has no diagram.\n\n\
-         {UNREPEATABLE_CAUSES}",
-        printable(failure)
-    )
+fn to_lost_failure(session: &Session) -> TestError {
+    let problem = lock(&session.first_failure).clone();
+    TestError::UnrepeatedFailure(problem.unwrap_or_else(|| "A run has not ended".to_owned()))
 }
 
-fn describe_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) -> String {
+/// Returns the error of a search in which too many runs are like this one, which has no verdict.
+fn examine_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) -> TestError {
     let problems = of::<Machine>().run_for(scenario, &[]).problems;
-    let reason = if problems.is_empty() {
-        "in too many runs no step has succeeded. Make the steps shorter, or allow fewer faults"
-    } else {
-        "in too many runs the judge of registers has given up. Use fewer clients, or more keys"
-    };
-    describe_lack(reason) + &format!("  tried   {}\n", describe_runs(session, search))
-}
-
-fn describe_lack(reason: &str) -> String {
-    format!("UNKNOWN  This test proves nothing: {reason}.\n")
+    let cause = if problems.is_empty() { NoVerdict::NoSuccess } else { NoVerdict::UndecidedRegisters };
+    TestError::TooFewVerdicts { cause, tried: describe_runs(session, search) }
 }
 
 /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
@@ -353,15 +334,4 @@ warning: {text}
   cause   look for a lost wake-up, or a broken connection that stays in a pool. A \
          long timeout for a request that a fault has lost is harmless"
     ))
-}
-
-fn add_hints(session: &Session, mut message: String) -> String {
-    // No function of ours sees such a call, and its error reaches us only as text.
-    if message.contains("Bad file descriptor") {
-        lock(&session.hints).insert(Hint::BadDescriptor);
-    }
-    for hint in lock(&session.hints).iter() {
-        message += &format!("  note    {}\n", hint.describe());
-    }
-    message
 }

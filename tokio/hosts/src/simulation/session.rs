@@ -1,6 +1,6 @@
 //! What all runs of a test share. A scenario can hold no closure, so its runs find the session by name.
 //!
-//! Runs write what they observe here. Only a refusal flows back, and ends all further runs.
+//! Runs write what they observe here. Only a [`Stop`] flows back, and ends all further runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -20,9 +20,11 @@ use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
 pub(crate) mod limit;
 pub(crate) mod refusal;
 pub(crate) mod step_counts;
+pub(crate) mod stop;
 
 use refusal::Hint;
 use step_counts::StepCounts;
+use stop::Stop;
 
 /// Maximum number of hints in a report.
 const MAX_HINTS: usize = 4;
@@ -35,8 +37,8 @@ pub(crate) struct Session {
     pub(crate) outline: Outline,
     pub(crate) start_date: Date,
     pub(crate) counts: Mutex<StepCounts>,
-    /// The message for the first thing that could not be simulated.
-    pub(crate) refusal: OnceLock<String>,
+    /// The first thing that could not be simulated.
+    pub(crate) stop: OnceLock<Stop>,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
     pub(crate) first_failure: Mutex<Option<String>>,
     pub(crate) hints: Mutex<BTreeSet<Hint>>,
@@ -146,7 +148,7 @@ impl Session {
             start_date: test.start_date.unwrap_or(today),
             test,
             counts: Mutex::default(),
-            refusal: OnceLock::new(),
+            stop: OnceLock::new(),
             first_failure: Mutex::default(),
             hints: Mutex::default(),
             measured_idle_cost: Mutex::default(),
@@ -171,6 +173,14 @@ impl Session {
 
     pub(crate) fn find(name: &str) -> Arc<Session> {
         lock(&SESSIONS).get(name).cloned().expect("only its own test runs a scenario")
+    }
+
+    /// Adds the hint for an error, a panic or a line of a host that tells of a bad descriptor. No function of
+    /// ours sees such a call, so its error reaches us only in the words of the C library.
+    pub(crate) fn note_host_text(&self, text: &str) {
+        if text.contains("Bad file descriptor") {
+            lock(&self.hints).insert(Hint::BadDescriptor);
+        }
     }
 
     pub(crate) fn add_hint(&self, hint: Hint) {

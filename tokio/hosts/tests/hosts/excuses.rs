@@ -27,7 +27,7 @@ const ANSWERS: [&str; 3] = ["ok", "not now", "another value"];
 
 /// Returns the note of a pass, or the message of a failure.
 fn report(test: Test, case_count: u32) -> String {
-    internal::check(test.seed(1), crate::to_budget(case_count)).unwrap_or_else(|message| message)
+    internal::check(test.seed(1), crate::to_budget(case_count)).unwrap_or_else(|report| report.to_string())
 }
 
 fn list_warnings(report: &str) -> Vec<&str> {

@@ -33,7 +33,7 @@ async fn count(counter: &mut u64) -> Result<u64> {
 
 /// Returns the message of a script that fails.
 fn find_failure(test: Test, script: impl AsyncFn(Script) -> Result + Send + Sync + 'static) -> String {
-    check_script(test, script).expect_err("the script passes")
+    check_script(test, script).expect_err("the script passes").to_string()
 }
 
 #[test]

@@ -41,13 +41,11 @@ pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
     list_files(folder).into_iter().map(|file| (file.clone(), crate::read(&file).unwrap())).collect()
 }
 
-/// Returns the sources of the library: those of the package for users, and those of `core`, `linux` and
-/// `node`.
+/// Returns the sources of the library: those of the package for users, and those of `core`, `linux`, `node`
+/// and the two packages in `tokio`.
 pub(crate) fn library() -> BTreeMap<String, String> {
-    [sources("src"), sources("core/src"), sources("linux/src"), sources("node/src")]
-        .into_iter()
-        .flatten()
-        .collect()
+    let folders = ["src", "core/src", "linux/src", "node/src", "tokio/src", "tokio/hosts/src"];
+    folders.into_iter().flat_map(sources).collect()
 }
 
 /// Returns the path of a file of the library within its package.

@@ -30,6 +30,15 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
         &["error:", "panicked at ", "most recent call first", "goroutine "],
     ),
     ("layout of a text that is only shown", &["large"]),
+    ("the types of packets of byte streams", &["stream:"]),
+    (
+        "functions on a stack, and the field of an error that has one",
+        &["quanta::", "tokio::runtime::task::", "backtrace"],
+    ),
+    (
+        "panics of tokio and errors of the C library, which reach us only as text",
+        &["IO is disabled", "no signal driver", "Bad file descriptor"],
+    ),
     ("words of SQL and of Redis' protocol", &["select ", " from ", " join ", "subscribe", "message"]),
 ];
 

@@ -108,7 +108,9 @@ impl Program {
     /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
     fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
         let now = ctx.monotonic_now();
-        let output = log_queue(ctx).map(|log| output::Output::new(log, ctx.me(), ctx.host_time()));
+        let session = &self.process.run.session;
+        let output = log_queue(ctx)
+            .map(|log| output::Output::new(log, ctx.me(), ctx.host_time(), Arc::clone(session)));
         lock(&self.kernel).begin_handler(now, ctx.now(), output);
 
         let mut spawn = Some(spawn);
@@ -126,9 +128,10 @@ impl Program {
 
         let run = &self.process.run;
         run.causes.borrow_mut().note_lag(lags.begun, ctx.host_time());
-        assert!(run.session.refusal.get().is_none(), "the test was refused");
+        assert!(run.session.stop.get().is_none(), "the test was refused");
         let delay = result.unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
+            run.session.note_host_text(text);
             // This panic of tokio has only its text.
             if text.starts_with("cannot call `block_in_place`") {
                 lock(&self.kernel).refuse(Refusal::BlockInPlace);
@@ -182,7 +185,7 @@ impl Machine {
     }
 
     fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
-        assert!(self.run.session.refusal.get().is_none(), "the test was refused");
+        assert!(self.run.session.stop.get().is_none(), "the test was refused");
         self.program = Some(Program::boot(self, ctx));
         let uptime = ctx.host_time().since(Time::ZERO);
         self.run_tasks(ctx, |process| process.start(uptime.into()));

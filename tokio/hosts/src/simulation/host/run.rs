@@ -26,10 +26,8 @@ use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::simulation::os::output::Muted;
 use crate::simulation::session::refusal::Hint;
 use crate::simulation::session::step_counts::StepCounts;
+use crate::simulation::session::stop::Stop;
 use crate::simulation::session::{Outline, Session};
-
-const CHANGING_TEST: &str =
-    "The closure of `Test::new` must add the same hosts, steps and faults in each run.";
 
 /// The settings of the protocol in a scenario.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -135,7 +133,7 @@ impl Run {
         let _muted = Muted::begin();
         let sim = session.test.to_sim();
         if Outline::of(&sim) != session.outline {
-            panic!("{}", session.refusal.get_or_init(|| format!("REFUSED  {CHANGING_TEST}\n")));
+            panic!("{}", session.stop.get_or_init(|| Stop::ChangingTest));
         }
 
         let duties = Duty::list_whole(&sim).map(Cell::new).collect();

@@ -215,12 +215,8 @@ pub(crate) fn judge_delivery(
     Some(context.cite(problem, || Citation::at(time, node).with_all(steps.map(|entry| entry.invoked))))
 }
 
-/// Returns why the runs of a test prove nothing about one of its channels, if so.
-pub(crate) fn find_unchecked_channel(session: &Session) -> Option<String> {
+/// Returns a channel about which the runs of a test prove nothing.
+pub(crate) fn find_unchecked_channel(session: &Session) -> Option<&'static str> {
     let findings = lock(&session.deliveries);
-    let channel = session.outline.channels.keys().find(|channel| !findings.checked.contains(*channel))?;
-    Some(format!(
-        "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, `record_ack` and \
-         `record_receipt`"
-    ))
+    session.outline.channels.keys().copied().find(|channel| !findings.checked.contains(channel))
 }

@@ -177,7 +177,7 @@ pub(crate) struct Execution {
 }
 
 /// What has gone wrong in a closure of the test. Diagrams show only its name and its error.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Failure {
     /// The name of the closure, such as "main".
     #[serde(rename = "in")]
@@ -222,6 +222,8 @@ pub(crate) enum FailureKind {
     /// A script has returned an error.
     Script,
     ScriptHang,
+    /// All hosts that have not ended their run wait for others.
+    NoEnd,
 }
 
 impl Failure {

@@ -43,14 +43,6 @@ pub(crate) fn describe_counter_clock() -> Option<String> {
     })
 }
 
-/// Adds that sentence to the message of a test that has not passed.
-pub(crate) fn add_clock_note(message: String) -> String {
-    match describe_counter_clock() {
-        Some(note) => format!("{message}  note    {note}\n"),
-        None => message,
-    }
-}
-
 /// Returns the names in the symbol table of the test program, as in elf(5). A stripped one has none.
 fn read_symbol_names() -> Option<Vec<u8>> {
     const SECTION_BYTES: u64 = 64;

@@ -10,6 +10,7 @@ use rumormill_core::base::thread_pool::lock;
 
 use super::kernel::Kernel;
 use crate::channel::Record;
+use crate::error::Details;
 use crate::simulation::session::limit::Limit;
 
 pub(crate) type SharedKernel = Arc<Mutex<Kernel>>;
@@ -89,6 +90,16 @@ pub(crate) fn push_record(record: Record) {
         "the channel `{}` is used outside a host; use it in a step or a task",
         record.channel
     );
+}
+
+/// Shows the session an error that the code of the present host has returned.
+pub(crate) fn note_error(text: &str, details: &Details) {
+    with_kernel(|kernel| {
+        kernel.session.note_host_text(text);
+        if let Details::Cause(cause) = details {
+            kernel.session.note_host_text(cause);
+        }
+    });
 }
 
 /// Ends the test of the present host, whose tasks have been ready for too many polls.

@@ -30,6 +30,7 @@ use crate::channel::Record;
 use crate::sim::HostPlan;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::{Hint, Refusal, list_callers};
+use crate::simulation::session::stop::Stop;
 
 mod addresses;
 mod events;
@@ -294,10 +295,10 @@ impl Kernel {
     /// Ends the test after the present handler, and returns the error for the call.
     pub(crate) fn refuse(&mut self, refusal: Refusal) -> i32 {
         if self.phase != Phase::Ended {
-            let message = self.session.refusal.get_or_init(|| refusal.to_message(self.host().name));
+            let stop = self.session.stop.get_or_init(|| Stop::refuse_call(self.host().name, refusal));
             self.refusal_count += 1;
             if self.refusal_count == ENDLESS_REFUSALS {
-                write_without_lock(std::io::stderr(), message);
+                write_without_lock(std::io::stderr(), &stop.to_string());
             }
         }
         EPERM

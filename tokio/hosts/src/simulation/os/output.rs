@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::os::fd::RawFd;
+use std::sync::Arc;
 
 use rumormill_core::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
 use rumormill_node::NodeId;
@@ -9,6 +10,7 @@ use rumormill_node::time::Time;
 use rumormill_tokio::internal::is_aborting;
 
 use super::current::is_in_host;
+use crate::simulation::session::Session;
 
 thread_local! {
     static IS_MUTED: Cell<bool> = const { Cell::new(false) };
@@ -42,13 +44,14 @@ pub(crate) struct Output {
     log: LogQueue,
     node: NodeId,
     at: Time,
+    session: Arc<Session>,
     /// The bytes since the last line break, as far as a log keeps them.
     line: Vec<u8>,
 }
 
 impl Output {
-    pub(crate) fn new(log: LogQueue, node: NodeId, at: Time) -> Output {
-        Output { log, node, at, line: Vec::new() }
+    pub(crate) fn new(log: LogQueue, node: NodeId, at: Time, session: Arc<Session>) -> Output {
+        Output { log, node, at, session, line: Vec::new() }
     }
 
     pub(crate) fn write(&mut self, bytes: &[u8]) {
@@ -62,7 +65,9 @@ impl Output {
     }
 
     fn end_line(&mut self) {
-        self.log.push(self.at, self.node, &decode_log_line(&self.line));
+        let line = decode_log_line(&self.line);
+        self.session.note_host_text(&line);
+        self.log.push(self.at, self.node, &line);
         self.line.clear();
     }
 }

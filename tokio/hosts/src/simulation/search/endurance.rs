@@ -10,6 +10,7 @@ use rumormill_core::scenario::Scenario;
 use rumormill_core::workload::Verdict;
 use rumormill_node::time::Span;
 
+use super::has_reached_event_limit;
 use super::scenarios::{to_idle, to_very_long_outage};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
@@ -89,7 +90,7 @@ fn try_run(
 ) -> Result<Option<u64>, Box<FailingRun>> {
     let limited = Scenario { max_events, ..scenario.clone() };
     let Some(summary) = allowance.spend(|| of::<Machine>().run_for(&limited, &[])) else { return Ok(None) };
-    if summary.problems.iter().any(|problem| problem.kind == "max_events") {
+    if has_reached_event_limit(&summary.problems) {
         return Ok(None);
     }
     if summary.verdict == Verdict::Fail {

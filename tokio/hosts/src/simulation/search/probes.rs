@@ -7,8 +7,9 @@ use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
 use rumormill_core::run::of;
 
 use super::endurance::try_outages;
+use super::report::{Report, TestError};
 use super::scenarios;
-use super::{add_hints, new_search, search_runs};
+use super::{new_search, search_runs};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::{Budget, Test};
@@ -46,8 +47,8 @@ pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
 pub fn run_calmly(test: Test) -> Option<String> {
     let session = Session::open(test);
     let summary = run_quietly(|| of::<Machine>().run_for(&scenarios::to_calm(&session, 0), &[]));
-    let problem = summary.problems.first().map(|problem| add_hints(&session, problem.text.clone()));
-    session.refusal.get().cloned().or(problem)
+    let result = summary.problems.first().map_or(Ok(()), |it| Err(TestError::Failure(it.text.clone())));
+    Report::conclude(&session, result).err().map(|report| report.to_string())
 }
 
 /// Returns a test that shrinks a failure for so many batches of runs, however long they take.

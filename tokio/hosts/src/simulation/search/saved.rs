@@ -1,14 +1,16 @@
 //! Retests the saved failures of a test, as far as they still describe its hosts and faults.
 
+use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
-use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
+use rumormill_core::internal::retest::list_saved_failures;
 use rumormill_core::run::of;
 use rumormill_node::time::Span;
 use serde_json::{Value, json};
 
+use super::report::TestError;
 use super::scenarios::PROTOCOL;
 use super::shrinking::report_unfinished;
 use crate::role::END_OF_RUN;
@@ -26,8 +28,8 @@ const MIN_TIMED_RUNS: u64 = 3;
 /// Maximum length of a fault that is no long outage.
 const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 
-/// Returns the number of failures that are fixed. The error is the message for the first one that is not.
-pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, String> {
+/// Returns the number of failures that are fixed. The error is for the first one that is not.
+pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestError> {
     let started_at = Instant::now();
     let keep_going = |run_count| match budget {
         Budget::Cases(count) => run_count < MIN_RUNS.max(RUNS_PER_CASE * u64::from(count)),
@@ -42,24 +44,26 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, Strin
 
     let mut fixed_count = 0;
     for entry in entries {
-        let path =
-            entry.map_err(|UnreadableFolder { path, error }| format!("{}: {error}\n", path.display()))?;
-        let name = path.display();
+        let path = entry.map_err(TestError::UnreadableFolder)?;
         match retest_file(session, &path, &keep_going) {
             Ok(Retest::Fixed) => fixed_count += 1,
-            Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
-            Ok(Retest::Fails(text)) => return Err(text),
-            Err(error) => {
-                return Err(format!("{name} is no saved failure of this test; remove it.\n{error}\n"));
+            Ok(Retest::Untested(reason)) => {
+                print_note(&format!("{} proves nothing: {reason}", path.display()))
             }
+            Ok(Retest::Fails(text)) => return Err(TestError::Failure(text)),
+            Err(error) => return Err(TestError::InvalidFile { path, error: error.to_string() }),
         }
     }
     Ok(fixed_count)
 }
 
-fn retest_file(session: &Session, path: &Path, keep_going: &dyn Fn(u64) -> bool) -> Result<Retest, String> {
-    let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
-    let mut file: Value = serde_json::from_str(&text).map_err(|error| error.to_string())?;
+fn retest_file(
+    session: &Session,
+    path: &Path,
+    keep_going: &dyn Fn(u64) -> bool,
+) -> Result<Retest, Box<dyn Error>> {
+    let text = std::fs::read_to_string(path)?;
+    let mut file: Value = serde_json::from_str(&text)?;
 
     // The test may have been renamed, and its certificates may be newer than the file.
     for pointer in [format!("/protocol/{PROTOCOL}/test"), format!("/workload/{HOST_WORKLOAD}/test")] {

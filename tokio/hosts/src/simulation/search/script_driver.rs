@@ -11,20 +11,21 @@ use rumormill_core::cluster::{Cluster, Sent};
 use rumormill_core::internal::hosts::{explain, print_note, run_quietly};
 use rumormill_core::run::{catch_node_panic, of};
 use rumormill_core::scenario::Scenario;
-use rumormill_core::text::{format_thousands, printable};
+use rumormill_core::text::printable;
 use rumormill_core::workload::Verdict;
 use rumormill_node::node::Node as _;
 use rumormill_node::time::Span;
 
+use super::PROGRESS_INTERVAL;
+use super::report::{Report, TestError};
 use super::scenarios::{MAX_EVENTS, to_script};
-use super::{PROGRESS_INTERVAL, add_hints, describe_unrepeated};
 use crate::role::RoleKind;
 use crate::script::{Command, HostCall, ScriptPlan, ScriptState};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::Run;
 use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, START};
 use crate::simulation::judge::workload::Request;
-use crate::simulation::os::clocks::{add_clock_note, describe_counter_clock};
+use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::Session;
 use crate::{Result, Script, Test};
@@ -52,16 +53,16 @@ const MAX_WAITING_GROUPS: usize = 4;
 /// Runs a script once, and returns the notes of its pass.
 ///
 /// # Errors
-/// The message with which it fails.
+/// If it does not pass.
 #[track_caller]
 pub fn check_script(
     test: Test,
     script: impl AsyncFn(Script) -> Result + Send + Sync + 'static,
-) -> Result<Vec<String>, String> {
+) -> Result<Vec<String>, Report> {
     check_plan(test, ScriptPlan::new(script))
 }
 
-fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, String> {
+fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
     let sim = test.to_sim();
     let has_checks = sim.roles.iter().any(|role| !role.checks.is_empty());
     let has_promises = sim.channels.values().any(|promises| !promises.is_empty());
@@ -75,10 +76,10 @@ fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, String> {
     test.script = Some(plan);
     let session = Session::open(test);
     let result = run_uncaptured(|| run_quietly(|| run_and_report(&session)));
-    result.map(|()| notes).map_err(add_clock_note)
+    Report::conclude(&session, result.map(|()| notes))
 }
 
-fn run_and_report(session: &Session) -> Result<(), String> {
+fn run_and_report(session: &Session) -> Result<(), TestError> {
     let started_at = Instant::now();
     let scenario = to_script(session);
     let mut driver = None;
@@ -87,12 +88,12 @@ fn run_and_report(session: &Session) -> Result<(), String> {
         driver.insert(Driver::new(cluster)).run_script()
     });
 
-    if let Some(refusal) = session.refusal.get() {
-        return Err(refusal.clone());
+    if let Some(stop) = session.stop.get() {
+        return Err(TestError::Stop(stop.clone()));
     }
     let panic_text = match outcome {
         Ok(End::Pass) => return Ok(()),
-        Ok(End::TooManyEvents) => return Err(describe_event_limit()),
+        Ok(End::TooManyEvents) => return Err(TestError::EndlessScript(MAX_SCRIPT_EVENTS)),
         Ok(End::Failure) => None,
         Err(panic) => Some(to_text(&*panic)),
     };
@@ -101,7 +102,7 @@ fn run_and_report(session: &Session) -> Result<(), String> {
     let text = first_failure.clone().or(panic_text).unwrap_or_default();
     let waiting_rows = driver.as_ref().map(Driver::describe_hang).unwrap_or_default();
     if started_at.elapsed() >= MAX_DRAWN_RUN {
-        return Err(add_hints(session, describe_undrawn(&text) + &waiting_rows));
+        return Err(TestError::UndrawnScript { problem: text, waiting_rows });
     }
     if started_at.elapsed() >= SLOW_RUN {
         print_note(&format!("`{}` is drawing a failure: {}", session.test.name, printable(&text)));
@@ -110,35 +111,16 @@ fn run_and_report(session: &Session) -> Result<(), String> {
     // A host may panic while the cluster starts. Then the script has changed nothing.
     let scenario = driver.map_or(scenario, Driver::into_scenario);
     let summary = of::<Machine>().run_for(&scenario, &[]);
-    let message = if summary.verdict == Verdict::Fail && *lock(&session.first_failure) == first_failure {
-        explain(of::<Machine>(), &scenario, &summary) + &waiting_rows
+    if summary.verdict == Verdict::Fail && *lock(&session.first_failure) == first_failure {
+        Err(TestError::Failure(explain(of::<Machine>(), &scenario, &summary) + &waiting_rows))
     } else {
-        describe_unrepeated(&text)
-            + "  or      for state that was created outside the closure of `Test::new`\n"
-    };
-    Err(add_hints(session, message))
+        Err(TestError::UnrepeatedScript(text))
+    }
 }
 
 fn to_text(panic: &dyn Any) -> String {
     let text = panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref().copied());
     text.unwrap_or("A host has panicked").to_owned()
-}
-
-fn describe_undrawn(failure: &str) -> String {
-    format!(
-        "FAIL  {}.\n\nThe run took too long to be repeated, so it has no diagram.\n\n  cure    end it sooner \
-         with `set_time_limit`, or use `cargo test --release`\n",
-        printable(failure)
-    )
-}
-
-fn describe_event_limit() -> String {
-    format!(
-        "UNKNOWN  A run has reached a limit of the simulator: the script has not returned after {} packets \
-         and timers.\n\n  cure    look for a loop without a pause, choose longer timers, or let the script \
-         wait less\n",
-        format_thousands(MAX_SCRIPT_EVENTS)
-    )
 }
 
 /// How a run has ended, unless by a panic.

@@ -9,6 +9,7 @@ pub(crate) const MAX_FILE_SIZE: ByteSize = ByteSize::MAX;
 /// Maximum number of packets that a host sends to itself at one instant.
 pub(crate) const MAX_INSTANT_PACKETS: u64 = 50_000;
 
+#[derive(Clone)]
 pub(crate) enum Limit {
     /// Tasks have been ready for so many polls without a break, and this one was polled last.
     Polls {
@@ -63,7 +64,7 @@ impl Limit {
         }
     }
 
-    pub(crate) fn to_message(&self, host: &str) -> String {
+    pub(super) fn to_message(&self, host: &str) -> String {
         let deed = self.describe_deed();
         let remedy = self.describe_remedy();
         format!("UNKNOWN  A run has reached a limit of the simulator: {host} {deed}.\n\n  cure    {remedy}\n")

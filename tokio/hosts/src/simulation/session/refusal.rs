@@ -23,6 +23,7 @@ const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library,
     to the rustflags";
 
 /// Something that ends a test without a verdict.
+#[derive(Clone)]
 pub(crate) enum Refusal {
     Thread,
     Runtime,
@@ -115,11 +116,10 @@ impl Refusal {
         remedy.to_owned()
     }
 
-    /// Returns the message of the test, with the functions that have led to the present call.
-    pub(crate) fn to_message(&self, host: &str) -> String {
+    /// Returns the message of the test, with the functions that have led to the call.
+    pub(super) fn to_message(&self, host: &str, callers: &[String]) -> String {
         let mut text = format!("REFUSED  {host} {}, which cannot be simulated.\n\n", self.describe_deed());
-        let callers = list_callers();
-        for caller in &callers {
+        for caller in callers {
             text += &format!("  in      {caller}\n");
         }
 

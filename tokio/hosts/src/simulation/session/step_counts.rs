@@ -31,6 +31,14 @@ pub(crate) struct Outcomes {
     runs_with_success: u64,
 }
 
+/// A step that has succeeded in too few of the runs that have tried it.
+pub(crate) struct RareStep {
+    pub(crate) role: &'static str,
+    pub(crate) step: &'static str,
+    pub(crate) runs: u64,
+    pub(crate) runs_with_success: u64,
+}
+
 impl StepCounts {
     pub(crate) fn counts_of(&mut self, role: &'static str, step: &'static str) -> &mut Outcomes {
         self.steps.entry((role, step)).or_default()
@@ -51,14 +59,11 @@ impl StepCounts {
         }
     }
 
-    /// Returns why these runs prove nothing, if so.
-    pub(crate) fn find_lack(&self) -> Option<String> {
-        for ((role, step), &Outcomes { runs, runs_with_success, .. }) in &self.steps {
+    /// Returns a step that has succeeded too rarely for these runs to prove anything.
+    pub(crate) fn find_rare_step(&self) -> Option<RareStep> {
+        for (&(role, step), &Outcomes { runs, runs_with_success, .. }) in &self.steps {
             if runs >= MIN_RUNS && runs_with_success * RUNS_PER_SUCCESS < runs {
-                return Some(format!(
-                    "the step `{step}` of `{role}` succeeded in only {runs_with_success} of the {runs} runs \
-                     with faults that tried it. Make it shorter, let it retry, or allow fewer faults"
-                ));
+                return Some(RareStep { role, step, runs, runs_with_success });
             }
         }
         None

@@ -13,6 +13,7 @@ use crate::simulation::os::file_system::is_file;
 use crate::simulation::os::kernel::Errno;
 use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal::{self, Missing, RareFileCall};
+use crate::simulation::session::stop::Stop;
 
 /// The exit status of a test program with a failed test.
 const FAILURE_STATUS: c_int = 101;
@@ -162,7 +163,8 @@ fn refuse_copy(from: c_int, to: c_int, name: &'static str, error: c_int) -> Errn
 /// for the success of all tests.
 fn refuse_exit(status: c_int) -> ! {
     with_kernel(|kernel| {
-        write_without_lock(std::io::stderr(), &Refusal::Exit(status).to_message(kernel.host().name));
+        let stop = Stop::refuse_call(kernel.host().name, Refusal::Exit(status));
+        write_without_lock(std::io::stderr(), &stop.to_string());
     });
     // SAFETY: any thread may call this at any time.
     unsafe { real::_exit(FAILURE_STATUS) }

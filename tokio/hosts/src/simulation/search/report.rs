@@ -1,0 +1,214 @@
+//! The ways in which a test does not pass, and the message that is made of them last.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::PathBuf;
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::retest::UnreadableFolder;
+use rumormill_core::text::{format_thousands, printable};
+
+use crate::simulation::os::clocks::describe_counter_clock;
+use crate::simulation::session::Session;
+use crate::simulation::session::refusal::Hint;
+use crate::simulation::session::step_counts::RareStep;
+use crate::simulation::session::stop::Stop;
+
+const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
+    with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), the name of a temporary file, or a \
+    memory address\n";
+
+/// Why a test has not passed.
+pub(super) enum TestError {
+    /// A run has failed. The core has written its problem, its diagram and its files.
+    Failure(String),
+    /// A run has had this problem, but not when it was repeated.
+    UnrepeatedFailure(String),
+    /// The same for the run of a script.
+    UnrepeatedScript(String),
+    /// A script has had this problem, and took too long to be repeated. The rows name what it waits for.
+    UndrawnScript {
+        problem: String,
+        waiting_rows: String,
+    },
+    /// A script has not returned after this number of events.
+    EndlessScript(u64),
+    /// Two runs with one seed have other events. This is the first difference, if it was found again.
+    Unrepeatable(Option<String>),
+    Stop(Stop),
+    Lack(Lack),
+    /// Too many runs have no verdict. `tried` describes the runs so far.
+    TooFewVerdicts {
+        cause: NoVerdict,
+        tried: String,
+    },
+    UnreadableFolder(UnreadableFolder),
+    /// A file among the saved failures cannot be read as one.
+    InvalidFile {
+        path: PathBuf,
+        error: String,
+    },
+}
+
+/// Why a test proves nothing, although no run has failed.
+pub(super) enum Lack {
+    Budget,
+    Checks,
+    Successes(RareStep),
+    Reads,
+    /// Nothing was checked on the channel with this name.
+    Messages(&'static str),
+    /// A run was stopped at its limit of events.
+    Events,
+}
+
+/// Why a run has no verdict.
+#[derive(Clone, Copy)]
+pub(super) enum NoVerdict {
+    NoSuccess,
+    UndecidedRegisters,
+}
+
+impl fmt::Display for TestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            TestError::Failure(text) => f.write_str(text),
+            TestError::UnrepeatedFailure(problem) => write_unrepeated(f, problem),
+            TestError::UnrepeatedScript(problem) => {
+                write_unrepeated(f, problem)?;
+                writeln!(f, "  or      for state that was created outside the closure of `Test::new`")
+            }
+            TestError::UndrawnScript { problem, waiting_rows } => write!(
+                f,
+                "FAIL  {}.\n\nThe run took too long to be repeated, so it has no diagram.\n\n  cure    end it \
+                 sooner with `set_time_limit`, or use `cargo test --release`\n{waiting_rows}",
+                printable(problem)
+            ),
+            TestError::EndlessScript(event_count) => writeln!(
+                f,
+                "UNKNOWN  A run has reached a limit of the simulator: the script has not returned after {} \
+                 packets and timers.\n\n  cure    look for a loop without a pause, choose longer timers, or \
+                 let the script wait less",
+                format_thousands(*event_count)
+            ),
+            TestError::Unrepeatable(difference) => writeln!(
+                f,
+                "REFUSED  No run has failed, but two runs with one seed differ. {}\n\n{UNREPEATABLE_CAUSES}  \
+                 or      accept that with `Test::allow_unrepeatable_runs`",
+                difference.as_deref().unwrap_or("Further repetitions have shown no row that differs.")
+            ),
+            TestError::Stop(stop) => stop.fmt(f),
+            TestError::Lack(lack) => writeln!(f, "UNKNOWN  This test proves nothing: {lack}."),
+            TestError::TooFewVerdicts { cause, tried } => {
+                writeln!(f, "UNKNOWN  This test proves nothing: in too many runs {cause}.\n  tried   {tried}")
+            }
+            TestError::UnreadableFolder(UnreadableFolder { path, error }) => {
+                writeln!(f, "{}: {error}", path.display())
+            }
+            TestError::InvalidFile { path, error } => {
+                writeln!(f, "{} is no saved failure of this test; remove it.\n{error}", path.display())
+            }
+        }
+    }
+}
+
+fn write_unrepeated(f: &mut fmt::Formatter<'_>, problem: &str) -> fmt::Result {
+    write!(
+        f,
+        "FAIL  {}.\n\nThis did not happen again when the run was repeated, so it has no diagram.\n\n\
+         {UNREPEATABLE_CAUSES}",
+        printable(problem)
+    )
+}
+
+impl fmt::Display for Lack {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Lack::Budget => f.write_str("it has no budget. Write one such as `Budget::Seconds(10)`"),
+            Lack::Checks => f.write_str("it checks nothing. Give some hosts a `step` or an `eventually`"),
+            Lack::Successes(RareStep { role, step, runs, runs_with_success }) => write!(
+                f,
+                "the step `{step}` of `{role}` succeeded in only {runs_with_success} of the {runs} runs with \
+                 faults that tried it. Make it shorter, let it retry, or allow fewer faults"
+            ),
+            Lack::Reads => f.write_str(
+                "no read of a register has found a value. Let one step call `begin_write`, and another \
+                 `record_read` with the same key",
+            ),
+            Lack::Messages(channel) => write!(
+                f,
+                "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, \
+                 `record_ack` and `record_receipt`"
+            ),
+            Lack::Events => f.write_str(
+                "a run was stopped after millions of packets and timers. Look for a loop without a pause, \
+                 choose longer timers, or rule out `NetworkFault::LongOutage`",
+            ),
+        }
+    }
+}
+
+impl fmt::Display for NoVerdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            NoVerdict::NoSuccess => "no step has succeeded. Make the steps shorter, or allow fewer faults",
+            NoVerdict::UndecidedRegisters => {
+                "the judge of registers has given up. Use fewer clients, or more keys"
+            }
+        })
+    }
+}
+
+/// The error of a test, with what its runs have noticed. It displays as the message of the test.
+pub struct Report {
+    error: Box<TestError>,
+    hints: BTreeSet<Hint>,
+    /// The reports on further broken promises of channels.
+    pub(super) further: Vec<Report>,
+    /// The seed of the search. Only the first report has it.
+    pub(super) seed: Option<u64>,
+}
+
+impl Report {
+    /// Returns the report of a session, unless it has passed. A stop replaces any other result, because the
+    /// runs after it have only failed for its sake.
+    pub(super) fn conclude<T>(session: &Session, result: Result<T, TestError>) -> Result<T, Report> {
+        let (error, hints) = match (session.stop.get(), result) {
+            (Some(stop), _) => (TestError::Stop(stop.clone()), BTreeSet::new()),
+            (None, Err(error)) => (error, std::mem::take(&mut *lock(&session.hints))),
+            (None, Ok(pass)) => return Ok(pass),
+        };
+        Err(Report { error: Box::new(error), hints, further: Vec::new(), seed: None })
+    }
+
+    fn write_error(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.error)?;
+        for hint in &self.hints {
+            writeln!(f, "  note    {}", hint.describe())?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write_error(f)?;
+        if let Some(note) = describe_counter_clock() {
+            writeln!(f, "  note    {note}")?;
+        }
+        for report in &self.further {
+            writeln!(f)?;
+            report.write_error(f)?;
+        }
+        if let Some(seed) = self.seed {
+            writeln!(f, "  search  `.seed({seed})` makes the same runs")?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
