@@ -142,17 +142,21 @@ fn check_stages(
         return Err(TestError::Lack(lack));
     }
 
-    let mut note = describe_pass(session, search, seed, fixed_count);
-    let endurance = try_outages(session, budget).map_err(|run| examine_failure(session, &run))?;
-    if endurance == Endurance::TooCostly {
-        note += "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)";
-    }
-
-    let mut warnings = Vec::from_iter(check_repetition(session, &scenarios::to_stormy(session, seed))?);
+    let endurance = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
+    let mut warnings =
+        Vec::from_iter(check_repetition(session, search, &scenarios::to_stormy(session, seed))?);
     if lock(&session.first_failure).is_some() {
         return Err(to_lost_failure(session));
     }
 
+    let mut note = describe_pass(session, search, seed, fixed_count);
+    note += match endurance {
+        Endurance::RuledOut | Endurance::Survived => "",
+        Endurance::TooCostly => {
+            "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)"
+        }
+        Endurance::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
+    };
     warnings.extend(warn_of_low_coverage(search));
     Ok(note + &search.describe_caveats(&warnings) + &warn_of_late_error(session, search).unwrap_or_default())
 }
@@ -222,9 +226,14 @@ fn find_lack(session: &Session) -> Option<Lack> {
 
 /// Fails unless a run passes or has no verdict, and has the same events when it is repeated.
 /// Returns a warning if it has other bytes.
-fn check_repetition(session: &Session, scenario: &Scenario) -> Result<Option<String>, TestError> {
+fn check_repetition(
+    session: &Session,
+    search: &HostSearch,
+    scenario: &Scenario,
+) -> Result<Option<String>, TestError> {
     let protocol = of::<Machine>();
     let (first, repetition) = repeat_run(protocol, scenario);
+    search.add_run(scenario, &first);
     if first.verdict == Verdict::Fail {
         return Err(examine_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
     }

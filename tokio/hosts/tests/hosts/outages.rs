@@ -60,6 +60,22 @@ fn a_pass_says_if_its_hosts_are_too_busy_for_such_an_outage() {
     }
 }
 
+#[test]
+fn an_outage_without_a_verdict_does_not_count_as_survived() {
+    // Such a run has hardly any step in its first second, and no request waits for the slower ones.
+    let test = new_test("no-verdict", |sim| {
+        sim.host("db", async || Ok(()));
+        sim.host("app", async || Ok(Instant::now())).concurrent().step("wait", async |started_at, _| {
+            if started_at.elapsed() > SECOND {
+                sleep(31 * SECOND).await;
+            }
+            Ok(())
+        });
+    });
+    let note = internal::check(test.seed(1), Budget::Cases(1)).unwrap();
+    assert_says(Some(&note), &["no run with an outage that outlasts TCP's 925 s had a verdict"]);
+}
+
 /// Adds a subscriber that only reads, and reconnects when its connection ends. It has no heartbeat.
 fn add_subscriber(sim: &mut Sim, of_publisher: &[Fault]) {
     let publisher = sim.host::<()>("feed", async || {

@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::UNIX_EPOCH;
 
-use rumormill_hosts::internal::{digest_runs, run_calmly};
-use rumormill_hosts::{Fault, NetworkFault, Test};
+use rumormill_hosts::internal::{self, digest_runs, run_calmly};
+use rumormill_hosts::{Budget, Fault, NetworkFault, Test};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::store::{Bug, add_store};
@@ -72,6 +72,16 @@ fn runs_that_differ_are_refused_unless_the_test_allows_them() {
     });
     assert_says(check(test.clone(), 1).as_deref(), &["REFUSED", "differ", "a static"]);
     assert_eq!(check(test.allow_unrepeatable_runs(), 1), None);
+}
+
+#[test]
+fn a_pass_counts_the_runs_of_all_stages() {
+    // The one case has two runs, because there is no fault to try. Six runs precede it, and one is repeated.
+    let test = new_test("counted", |sim| {
+        sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("idle", async |(), _| Ok(()));
+    });
+    let note = internal::check(test.seed(1), Budget::Cases(1)).unwrap();
+    assert_says(Some(&note), &["passed 9 runs"]);
 }
 
 #[test]

@@ -2,10 +2,12 @@
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
 pub use super::allowance::Allowance;
-use super::verdicts::StormVerdict;
+use super::verdicts::{JudgedCase, StormVerdict};
 use super::{DrawCalm, Storms};
 use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::walks::FailingWalk;
@@ -67,10 +69,20 @@ impl HostSearch {
         self.0.plan.get_or_init(|| Plan::from_scenarios(self.0.template.protocol, scenarios));
     }
 
-    /// Makes one run before the search, and returns it if it fails.
+    /// Makes and counts one run before the search, and returns it if it fails.
     pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
         let case = self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_once(scenario)))?;
+        lock(&self.0.cases).add_to_tally(&case);
         case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
+    }
+
+    /// Counts a run that the test has made itself, with its warnings and what it was forgiven.
+    pub fn add_run(&self, scenario: &Scenario, summary: &Summary) {
+        lock(&self.0.cases).add_to_tally(&JudgedCase::from_summary(
+            scenario.clone(),
+            summary,
+            Addition::Walk,
+        ));
     }
 
     /// Searches on all cores, from the first seed of a cycle on.

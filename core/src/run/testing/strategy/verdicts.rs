@@ -106,24 +106,33 @@ impl JudgedCase {
     /// Returns the case that consists of one run.
     pub(super) fn new(
         protocol: &dyn Protocol,
-        mut scenario: Scenario,
+        scenario: Scenario,
         summary: &Summary,
         addition: Addition,
     ) -> JudgedCase {
         let _quiet = QuietThread::begin();
-        let mut warnings = list_counted_in_search(&scenario, summary, addition);
-        reword_for_test(&mut warnings);
-
+        let mut case = JudgedCase::from_summary(scenario, summary, addition);
         if summary.verdict == Verdict::Fail {
             spare_work();
         }
         if summary.verdict != Verdict::Pass {
-            scenario = explicit_schedule(protocol, &scenario);
+            case.scenario = explicit_schedule(protocol, &case.scenario);
         }
+        if summary.verdict == Verdict::Unknown {
+            case.verdict = StormVerdict::Unknown(UnknownCause::find(protocol, &case.scenario, summary));
+        }
+        case
+    }
+
+    /// Like [`new`](JudgedCase::new), but makes no further run. So it does not write out the faults, and does
+    /// not look for the cause of a missing verdict.
+    pub(super) fn from_summary(scenario: Scenario, summary: &Summary, addition: Addition) -> JudgedCase {
+        let mut warnings = list_counted_in_search(&scenario, summary, addition);
+        reword_for_test(&mut warnings);
         let verdict = match summary.verdict {
             Verdict::Pass => StormVerdict::Passes,
             Verdict::Fail => StormVerdict::Fails,
-            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::find(protocol, &scenario, summary)),
+            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::Other),
         };
 
         let forgiven = count_forgiven(summary);
@@ -166,6 +175,8 @@ impl JudgedCase {
 #[derive(Debug, Default)]
 pub(super) struct Cases {
     pub(super) tally: Tally,
+    /// The part of the tally that the search has drawn. The rule for verdicts applies to it.
+    drawn: UnknownCount,
     pub(super) walk_count: u64,
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
@@ -180,8 +191,34 @@ pub(super) struct Cases {
 }
 
 impl Cases {
-    /// Counts a case. If it shows that too few have a verdict, its verdict then says so.
+    /// Counts a case of the search. If it shows that too few have a verdict, its verdict then says so.
     pub(super) fn add(&mut self, case: &mut JudgedCase) {
+        self.add_to_tally(case);
+        self.drawn.runs += 1;
+        let (StormVerdict::Unknown(cause) | StormVerdict::TooFewVerdicts(_, cause)) = case.verdict else {
+            return;
+        };
+
+        let is_conclusive = match cause {
+            UnknownCause::Faults => {
+                self.drawn.by_faults += 1;
+                self.drawn.runs >= MIN_STORMS
+            }
+            UnknownCause::Other => {
+                self.drawn.others += 1;
+                self.drawn.others >= MIN_OTHER_UNKNOWNS
+            }
+        };
+        if is_conclusive && self.drawn.has_too_many(cause) {
+            // A property that accepts this storm goes on, and must get storms with verdicts again.
+            case.verdict = StormVerdict::TooFewVerdicts(std::mem::take(&mut self.drawn), cause);
+            self.tally = Tally::default();
+        }
+    }
+
+    /// Counts a case, but not for the rule for verdicts. Runs before or after the search need that, because
+    /// passes without faults would make up for storms that prove nothing.
+    pub(super) fn add_to_tally(&mut self, case: &JudgedCase) {
         let (verdict, unknown_cause) = match case.verdict {
             StormVerdict::Passes => (Verdict::Pass, UnknownCause::Other),
             StormVerdict::Fails => (Verdict::Fail, UnknownCause::Other),
@@ -196,21 +233,10 @@ impl Cases {
         if case.has_late_error {
             self.late_error.get_or_insert_with(|| case.scenario.clone());
         }
-
-        let count = self.tally.count_unknown();
-        let is_conclusive = match unknown_cause {
-            UnknownCause::Faults => count.runs >= MIN_STORMS,
-            UnknownCause::Other => count.others >= MIN_OTHER_UNKNOWNS,
-        };
-        if verdict == Verdict::Unknown && is_conclusive && count.has_too_many(unknown_cause) {
-            // A property that accepts this storm goes on, and must get storms with verdicts again.
-            case.verdict = StormVerdict::TooFewVerdicts(count, unknown_cause);
-            self.tally = Tally::default();
-        }
     }
 
     pub(super) fn may_pass(&self) -> bool {
-        self.tally.runs > 0 && self.tally.count_unknown().find_excess().is_none()
+        self.drawn.runs > 0 && self.drawn.find_excess().is_none()
     }
 
     /// Returns the lines with its warnings and the `others`, and with what was forgiven.

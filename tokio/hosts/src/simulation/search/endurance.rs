@@ -4,8 +4,8 @@
 //! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
 //! runs are limited by their events, and a test that cannot afford one says so.
 
-use rumormill_core::internal::hosts::{Allowance, FailingRun};
-use rumormill_core::run::of;
+use rumormill_core::internal::hosts::{Allowance, FailingRun, HostSearch};
+use rumormill_core::run::{Summary, of};
 use rumormill_core::scenario::Scenario;
 use rumormill_core::workload::Verdict;
 use rumormill_node::time::Span;
@@ -41,11 +41,17 @@ const IDLE_SECONDS: u64 = 20;
 pub(super) enum Endurance {
     RuledOut,
     TooCostly,
+    /// Some runs have ended, but none with a verdict.
+    Unproven,
     Survived,
 }
 
 /// Makes runs until their share of the budget is used up. The error is the first one that fails.
-pub(super) fn try_outages(session: &Session, budget: Budget) -> Result<Endurance, Box<FailingRun>> {
+pub(super) fn try_outages(
+    session: &Session,
+    search: &HostSearch,
+    budget: Budget,
+) -> Result<Endurance, Box<FailingRun>> {
     if !session.outline.faults.contains(&NetworkFault::LongOutage) {
         return Ok(Endurance::RuledOut);
     }
@@ -61,9 +67,10 @@ pub(super) fn try_outages(session: &Session, budget: Budget) -> Result<Endurance
     let max_events = total_events.max(MIN_EVENT_LIMIT);
 
     let idle = to_idle(session, Span::from_secs(IDLE_SECONDS));
-    let Some(idle_events) = try_run(idle, max_events * IDLE_SECONDS / LENGTHS[0], allowance)? else {
+    let Some(idle) = try_run(search, idle, max_events * IDLE_SECONDS / LENGTHS[0], allowance)? else {
         return Ok(Endurance::TooCostly);
     };
+    let idle_events = idle.counters.events;
     let lengths = LENGTHS.into_iter().filter(|seconds| idle_events * seconds <= max_events * IDLE_SECONDS);
 
     let mut endurance = Endurance::TooCostly;
@@ -71,10 +78,14 @@ pub(super) fn try_outages(session: &Session, budget: Budget) -> Result<Endurance
     for (number, seconds) in (0..).zip(lengths.cycle()) {
         let seed = session.seed().wrapping_add(number);
         let scenario = to_very_long_outage(session, Span::from_secs(seconds), seed);
-        let Some(events) = try_run(scenario, max_events, allowance)? else { break };
-        endurance = Endurance::Survived;
+        let Some(summary) = try_run(search, scenario, max_events, allowance)? else { break };
+        if summary.verdict == Verdict::Pass {
+            endurance = Endurance::Survived;
+        } else if endurance == Endurance::TooCostly {
+            endurance = Endurance::Unproven;
+        }
 
-        event_count += events.max(MIN_RUN_COST);
+        event_count += summary.counters.events.max(MIN_RUN_COST);
         if event_count >= total_events {
             break;
         }
@@ -82,19 +93,22 @@ pub(super) fn try_outages(session: &Session, budget: Budget) -> Result<Endurance
     Ok(endurance)
 }
 
-/// Makes a run, and returns its number of events, or `None` if those or the time were used up first.
+/// Makes and counts a run. Returns `None` if its events or the time were used up first.
 fn try_run(
+    search: &HostSearch,
     scenario: Scenario,
     max_events: u64,
     allowance: Allowance,
-) -> Result<Option<u64>, Box<FailingRun>> {
+) -> Result<Option<Summary>, Box<FailingRun>> {
     let limited = Scenario { max_events, ..scenario.clone() };
     let Some(summary) = allowance.spend(|| of::<Machine>().run_for(&limited, &[])) else { return Ok(None) };
     if has_reached_event_limit(&summary.problems) {
         return Ok(None);
     }
+
+    search.add_run(&scenario, &summary);
     if summary.verdict == Verdict::Fail {
         return Err(Box::new(FailingRun { scenario, walk: None }));
     }
-    Ok(Some(summary.counters.events))
+    Ok(Some(summary))
 }

@@ -34,9 +34,10 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
 pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
     let session = Session::open(test);
     run_quietly(|| {
-        let run = match search_runs(&session, &new_search(&session), Allowance::start(budget)) {
+        let search = new_search(&session);
+        let run = match search_runs(&session, &search, Allowance::start(budget)) {
             SearchEnd::Fail(run) => run,
-            SearchEnd::Pass => try_outages(&session, budget).err()?,
+            SearchEnd::Pass => try_outages(&session, &search, budget).err()?,
             SearchEnd::TooFewVerdicts(_) => return None,
         };
         Some(of::<Machine>().run_for(&run.scenario, &[]).problems.first()?.text.clone())
