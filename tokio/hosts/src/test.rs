@@ -48,8 +48,8 @@ impl Test {
         }
     }
 
-    /// Makes the search try the same runs each time. By default it tries new ones.
-    /// A script has the seed 0 by default.
+    /// Makes the search try the same runs each time. By default it tries new ones, unless the variable
+    /// `PROPTEST_RNG_SEED` has a seed. A script has the seed 0 by default.
     pub fn seed(self, seed: u64) -> Test {
         Test { seed: Some(seed), ..self }
     }

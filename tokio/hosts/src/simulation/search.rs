@@ -55,7 +55,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 /// # Errors
 /// If it does not pass.
 pub fn check(mut test: Test, budget: Budget) -> Result<String, Report> {
-    let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
+    let seed = test.seed.or_else(read_seed_variable).unwrap_or_else(|| RandomState::new().hash_one(0));
     let (result, mut broken) = check_once(test.clone(), budget, seed);
     let mut report = match (result, describe_counter_clock()) {
         (Ok(note), Some(warning)) => return Ok(format!("{note}\nwarning: {warning}")),
@@ -79,6 +79,16 @@ pub fn check(mut test: Test, budget: Budget) -> Result<String, Report> {
         }
     }
     Err(report)
+}
+
+/// Returns the seed that `PROPTEST_RNG_SEED` fixes. As in proptest, an invalid value only gets a note.
+fn read_seed_variable() -> Option<u64> {
+    let value = std::env::var_os("PROPTEST_RNG_SEED")?;
+    let seed = value.to_str().and_then(|text| text.parse().ok());
+    if seed.is_none() {
+        print_note(&format!("PROPTEST_RNG_SEED is ignored, because {value:?} is no whole number of 64 bits"));
+    }
+    seed
 }
 
 /// Like [`check`], but ends at the first failure. Also returns the promise that this has broken, if any.

@@ -1,11 +1,9 @@
 //! The advice for a build without the flags, for a real server without files, and before an abort.
 
-use std::process::Command;
-
 use rumormill_hosts::{Result, Test};
 use tokio::sync::oneshot;
 
-use crate::{SECOND, assert_says, check, new_test};
+use crate::{SECOND, assert_says, check, is_in_own_process, new_test, run_in_own_process};
 
 #[expect(dead_code, reason = "only Cargo calls its `main`")]
 #[path = "../../build.rs"]
@@ -56,14 +54,13 @@ fn to_panicking_test(name: &str, allowed: &'static [&'static str]) -> Test {
 
 #[test]
 fn an_abort_after_the_panic_of_a_task_names_a_remedy_that_works() {
-    if std::env::var_os("OWN_PROCESS").is_some() {
+    if is_in_own_process() {
         check(to_panicking_test("linked-abort", &[]), 1);
         return;
     }
 
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "advice::an_abort_after_the_panic_of_a_task_names_a_remedy_that_works"]);
-    let output = command.env("OWN_PROCESS", "1").output().unwrap();
+    let output =
+        run_in_own_process("advice::an_abort_after_the_panic_of_a_task_names_a_remedy_that_works", &[]);
     assert!(!output.status.success());
     assert_says(str::from_utf8(&output.stderr).ok(), &["the cause", r#"`.allow_panics(&["none"])`"#]);
 

@@ -29,6 +29,7 @@ mod store;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
 use std::time::Duration;
 
 use rumormill_hosts::internal::run_calmly;
@@ -77,6 +78,18 @@ fn check(test: Test, case_count: u32) -> Option<String> {
 fn new_test(name: &str, describe: impl Fn(&mut Sim) + Send + Sync + 'static) -> Test {
     _ = std::fs::remove_dir_all(format!("host-failures/{name}"));
     Test::new(name, describe)
+}
+
+/// Returns whether this program was started by [`run_in_own_process`].
+fn is_in_own_process() -> bool {
+    std::env::var_os("OWN_PROCESS").is_some()
+}
+
+/// Runs the test with this full name in a further process, which has these variables.
+fn run_in_own_process(name: &str, variables: &[(&str, &str)]) -> Output {
+    let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
+    command.args(["--exact", name, "--nocapture"]).env("OWN_PROCESS", "1").envs(variables.iter().copied());
+    command.output().expect("the program can start itself")
 }
 
 /// Returns the canonical path of an empty folder on the real disk.

@@ -8,7 +8,7 @@ use rumormill_hosts::{Budget, Fault, NetworkFault, Test};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::store::{Bug, add_store};
-use crate::{SECOND, assert_says, check, echo, new_test, run_on_host};
+use crate::{SECOND, assert_says, check, echo, is_in_own_process, new_test, run_in_own_process, run_on_host};
 
 #[test]
 fn a_failure_is_drawn_and_saved_and_fails_the_test_until_it_is_fixed() {
@@ -72,6 +72,23 @@ fn runs_that_differ_are_refused_unless_the_test_allows_them() {
     });
     assert_says(check(test.clone(), 1).as_deref(), &["REFUSED", "differ", "a static"]);
     assert_eq!(check(test.allow_unrepeatable_runs(), 1), None);
+}
+
+#[test]
+fn the_variable_of_proptest_seeds_a_test_that_has_no_seed() {
+    if is_in_own_process() {
+        let test =
+            new_test("seeded", |sim| _ = sim.host("app", async || Ok(())).eventually(async |()| Ok(())));
+        test.clone().assert_pass_within(Budget::Cases(1));
+        test.seed(5).assert_pass_within(Budget::Cases(1));
+        return;
+    }
+
+    let name = "reports::the_variable_of_proptest_seeds_a_test_that_has_no_seed";
+    let output = run_in_own_process(name, &[("PROPTEST_RNG_SEED", "77")]);
+    assert_says(str::from_utf8(&output.stderr).ok(), &["the seed 77 passed", "the seed 5 passed"]);
+    let output = run_in_own_process(name, &[("PROPTEST_RNG_SEED", "many")]);
+    assert_says(str::from_utf8(&output.stderr).ok(), &["PROPTEST_RNG_SEED is ignored", "the seed 5 passed"]);
 }
 
 #[test]
