@@ -173,3 +173,13 @@ fn a_channel_without_messages_proves_nothing() {
     });
     assert_says(check(test, 1).as_deref(), &["UNKNOWN", "no message on the channel `jobs`"]);
 }
+
+#[test]
+#[should_panic(expected = "UNKNOWN")]
+fn a_search_that_proves_nothing_is_not_taken_for_one_without_a_problem() {
+    let test = Test::new("unproven", |sim| {
+        sim.channel("jobs", ALL);
+        sim.host("app", async || Ok(())).step("idle", async |(), _| Ok(()));
+    });
+    find_problem(test, Budget::Cases(1));
+}

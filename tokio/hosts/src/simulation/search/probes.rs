@@ -9,7 +9,7 @@ use rumormill_core::run::of;
 use super::endurance::try_outages;
 use super::report::{Report, TestError};
 use super::scenarios;
-use super::{new_search, search_runs};
+use super::{examine_unknown, find_lack, new_search, search_runs, to_lost_failure};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::{Budget, Test};
@@ -31,17 +31,28 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
 }
 
 /// Searches as a test does, and returns the text of the first failure without shrinking it.
+///
+/// # Panics
+/// If the search proves nothing, or its failure does not repeat. So `None` stands for a pass.
 pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
     let session = Session::open(test);
-    run_quietly(|| {
+    let result = run_quietly(|| {
         let search = new_search(&session);
         let run = match search_runs(&session, &search, Allowance::start(budget)) {
             SearchEnd::Fail(run) => run,
-            SearchEnd::Pass => try_outages(&session, &search, budget).err()?,
-            SearchEnd::TooFewVerdicts(_) => return None,
+            SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(&session, &search, &scenario)),
+            SearchEnd::Pass => match (find_lack(&session), try_outages(&session, &search, budget)) {
+                (_, Err(run)) => run,
+                (Some(lack), Ok(_)) => return Err(TestError::Lack(lack)),
+                (None, Ok(_)) => return Ok(None),
+            },
         };
-        Some(of::<Machine>().run_for(&run.scenario, &[]).problems.first()?.text.clone())
-    })
+
+        let summary = of::<Machine>().run_for(&run.scenario, &[]);
+        let problem = summary.problems.first().ok_or_else(|| to_lost_failure(&session))?;
+        Ok(Some(problem.text.clone()))
+    });
+    result.unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Makes one run without faults, and returns its refusal or its problem, if any.
