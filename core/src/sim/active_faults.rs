@@ -104,7 +104,7 @@ impl FaultSchedule {
 
 /// Returns whether the role of a node allows a fault of that node. Searches need not know that rule, and
 /// the shrinker removes the faults that hit nothing.
-pub(crate) fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
+fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,
@@ -115,6 +115,19 @@ pub(crate) fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bo
         FaultKind::FullDisk(_) => allowed.full_disk,
         _ => false,
     })
+}
+
+/// Returns whether a fault is meant for nodes, and the roles of all these nodes rule it out.
+#[cfg(any(test, feature = "proptest"))]
+pub(crate) fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
+    let nodes = match &fault.fault {
+        FaultKind::Skew(skew) => Some(&skew.nodes),
+        FaultKind::ClockStep(step) => Some(&step.nodes),
+        FaultKind::Disk(disks) => Some(&disks.nodes),
+        FaultKind::FullDisk(full) => Some(&full.nodes),
+        _ => fault.hosts(),
+    };
+    nodes.is_some_and(|nodes| !nodes.iter().any(|node| may_hit(&fault.fault, roles, node)))
 }
 
 /// Returns a fault of clocks or disks without the nodes whose roles rule it out. Others stay as they are.

@@ -141,7 +141,7 @@ fn note_untested(name: &str, reason: &str) {
 pub(super) struct SavedFailure<'a> {
     protocol: &'a dyn Protocol,
     document: Document,
-    file: ScenarioFile,
+    pub(super) file: ScenarioFile,
 }
 
 /// The result of a retest.
@@ -191,11 +191,8 @@ impl<'a> SavedFailure<'a> {
             return Outcome::Fails(format!("{verdict} Further requests after all faults did not help.\n\n"));
         }
 
-        match neighbours.explain_untested() {
-            // The usual text advises an option of `regress`, which a test does not have.
-            Some(_) if *verdict == TrialVerdict::Pass => {
-                Outcome::Untested("its requests have too many steps to try its faults at each".to_owned())
-            }
+        // A pass has tested the bug, even if the limit on runs has left some steps untried.
+        match neighbours.explain_untested().filter(|_| *verdict != TrialVerdict::Pass) {
             Some(reason) => Outcome::Untested(reason.to_owned()),
             None => to_pass(protocol, document, scenario, summary),
         }

@@ -21,6 +21,7 @@ mod races;
 mod real_files;
 mod refusals;
 mod reports;
+mod retests;
 mod sabotage;
 mod scripts;
 mod sockets;

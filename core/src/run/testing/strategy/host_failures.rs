@@ -24,8 +24,7 @@ use crate::scenario::document::Document;
 use crate::scenario::failure_text::write_at_once;
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::scenario::hosts::to_host_folder;
-use crate::sim::active_faults::may_hit;
-use crate::sim::fault::Fault;
+use crate::sim::active_faults::is_ruled_out;
 use crate::watch::selection::Focus;
 use crate::workload::Verdict;
 
@@ -124,10 +123,7 @@ impl<'a> ShrunkRun<'a> {
         let mut scenario = self.smallest.clone();
         scenario.faults.retain(|_| effects.next().is_none_or(|effect| effect == FaultEffect::TookEffect));
         if let Some(roles) = self.protocol.role_layout(&scenario.protocol) {
-            let hits_a_host = |fault: &Fault| {
-                fault.hosts().is_none_or(|hosts| hosts.iter().any(|host| may_hit(&fault.fault, &roles, host)))
-            };
-            scenario.faults.retain(hits_a_host);
+            scenario.faults.retain(|fault| !is_ruled_out(fault, &roles));
         }
         if scenario.faults.len() < self.smallest.faults.len() {
             self.try_simpler(scenario);

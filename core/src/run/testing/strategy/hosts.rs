@@ -14,6 +14,8 @@ use crate::run::search::walks::FailingWalk;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
+use crate::sim::active_faults::is_ruled_out;
+use crate::sim::fault::Fault;
 
 /// How a search has ended.
 #[derive(Debug)]
@@ -123,7 +125,18 @@ pub fn retest(
     keep_going: &dyn Fn(u64) -> bool,
 ) -> Result<Retest, String> {
     let saved = SavedFailure::read(protocol, name, text).map_err(|error| error.to_string())?;
-    Ok(match saved.retest(keep_going) {
+    let outcome = saved.retest(keep_going);
+
+    // Such a fault does nothing, so only a failure of the file still means something.
+    if let (Outcome::Fixed | Outcome::Untested(_), Some(fault)) =
+        (&outcome, find_ruled_out_fault(protocol, &saved.file.scenario))
+    {
+        let name = fault.fault.name();
+        let reason = format!("the test no longer allows its fault `{name}` on its hosts, so remove the file");
+        return Ok(Retest::Untested(reason));
+    }
+
+    Ok(match outcome {
         Outcome::Fixed => Retest::Fixed,
         Outcome::Untested(reason) => Retest::Untested(reason),
         Outcome::Fails(text) => Retest::Fails(text),
@@ -131,4 +144,11 @@ pub fn retest(
             Retest::Fails(text + &to_text(&file).save_for_hosts(&file.scenario.name))
         }
     })
+}
+
+/// Returns a fault of a scenario that none of its hosts allows.
+fn find_ruled_out_fault(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Fault> {
+    let roles = protocol.role_layout(&scenario.protocol)?;
+    let of_deviations = scenario.deviations.iter().filter_map(|deviation| Some(deviation.to_node_fault()?.1));
+    scenario.faults.iter().cloned().chain(of_deviations).find(|fault| is_ruled_out(fault, &roles))
 }

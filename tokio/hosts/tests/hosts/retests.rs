@@ -1,0 +1,62 @@
+//! Which saved failures count as retested.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::UNIX_EPOCH;
+
+use rumormill_core::internal::hosts::{Retest, retest};
+use rumormill_core::protocol::echo::Echoer;
+use rumormill_core::run::of;
+use rumormill_hosts::internal::{self, limit_shrinking};
+use rumormill_hosts::{Budget, Fault, Sim, Test};
+
+use crate::{SECOND, assert_says, check, new_test};
+
+const RETESTED: &str = "it retested 1 saved failure";
+
+/// Adds a host that notices a restart and a wrong clock. With its bug, either fails it.
+fn add_fragile_host(sim: &mut Sim, faults: &[Fault], has_bug: bool) {
+    let has_started = Rc::new(Cell::new(false));
+    let main = async move || {
+        assert!(!(has_started.replace(true) && has_bug), "it has restarted");
+        Ok((UNIX_EPOCH.elapsed()?, tokio::time::Instant::now()))
+    };
+    let host = sim.host("db", main).without_faults([Fault::Pause]).with_faults(faults.to_vec());
+    host.step("compare", async move |(wall_time, instant), _| {
+        let error = UNIX_EPOCH.elapsed()?.abs_diff(*wall_time + instant.elapsed());
+        assert!(error < SECOND / 10 || !has_bug, "its clocks differ");
+        Ok(())
+    });
+}
+
+fn to_note(test: Test) -> String {
+    internal::check(test.seed(1), Budget::Cases(1)).expect("the test passes")
+}
+
+#[test]
+fn a_file_whose_fault_was_turned_off_does_not_count() {
+    for fault in [Fault::Crash, Fault::ClockSkew] {
+        let broken = new_test("turned-off", move |sim| add_fragile_host(sim, &[fault], true));
+        assert_says(check(limit_shrinking(broken, 20), 10).as_deref(), &["saved   "]);
+
+        let fixed = to_note(Test::new("turned-off", move |sim| add_fragile_host(sim, &[fault], false)));
+        assert_says(Some(&fixed), &[RETESTED]);
+        let hidden = to_note(Test::new("turned-off", |sim| add_fragile_host(sim, &[], true)));
+        assert!(!hidden.contains(RETESTED), "{fault:?}: {hidden}");
+    }
+}
+
+#[test]
+fn a_file_counts_although_the_budget_leaves_steps_untried() {
+    const FILE: &str = r#"{
+        "name": "x", "nodes": 1, "protocol": { "echo": {} },
+        "workload": { "echo": { "rate": 20.0, "time_limit": "1s" } },
+        "faults": [{ "at": "500ms", "for": "200ms", "fault": { "pause": ["n0"] } }],
+        "anchors": [{
+            "fault": "500ms", "task": "echo", "repetition": 1, "step": "node has answered", "number": 1,
+            "node": "n0", "delay": "1ns"
+        }]
+    }"#;
+    let outcome = retest(of::<Echoer>(), "the file", FILE, &|_| false);
+    assert!(matches!(outcome, Ok(Retest::Fixed)), "{outcome:?}");
+}
