@@ -93,12 +93,9 @@ impl FaultSchedule {
         insert_transition(&mut self.transitions, FaultTransition { at, kind, fault });
     }
 
-    /// Returns what the crash with this index loses. Only a deviation chooses that.
-    fn loss_of_crash(&self, index: usize) -> DataLoss {
-        match self.from_deviations.iter().find(|(fault, _)| *fault == index) {
-            Some((_, loss)) => *loss,
-            None => DataLoss::SomeUnsynced,
-        }
+    /// Returns what the crash with this index loses, if a deviation has chosen that.
+    fn find_chosen_loss(&self, index: usize) -> Option<DataLoss> {
+        self.from_deviations.iter().find(|(fault, _)| *fault == index).map(|(_, loss)| *loss)
     }
 }
 
@@ -108,7 +105,7 @@ fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,
-        FaultKind::Crash(_) => allowed.crash,
+        FaultKind::Crash(_) => allowed.crash.is_some(),
         FaultKind::Skew(_) => allowed.skew,
         FaultKind::ClockStep(_) => allowed.clock_step,
         FaultKind::Disk(_) => allowed.disk,
@@ -268,7 +265,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
-                sim.take_down(id, sim.faults.loss_of_crash(index));
+                sim.take_down(id, sim.choose_loss(index, id));
                 sim.notify_kernel(id, KernelEvent::Crash);
             }
             FaultKind::Wipe(_) => {
@@ -314,6 +311,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             _ => unreachable!("other faults have no hosts"),
         });
+    }
+
+    /// Returns what a node loses in the crash with this index.
+    fn choose_loss(&self, index: usize, id: NodeId) -> DataLoss {
+        let of_host = || find_host_faults(&RoleLayout::of::<N>(&self.config)?, id)?.crash;
+        self.faults.find_chosen_loss(index).or_else(of_host).unwrap_or(DataLoss::SomeUnsynced)
     }
 
     /// Calls `action` for each member that the fault with this index takes down, pauses or slows.

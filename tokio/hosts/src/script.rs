@@ -217,8 +217,8 @@ impl Script {
         self.push(Command::Kill(host));
     }
 
-    /// Cuts the power of a host, until [`restart`](Script::restart). Its peers are not told, and unsynced
-    /// data may be lost.
+    /// Cuts the power of a host, until [`restart`](Script::restart). Its peers are not told, and it loses
+    /// all that it has not synced.
     #[track_caller]
     pub fn crash(&self, host: &str) {
         let host = self.find_other_host(host);

@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::Role;
 use crate::base::id::labels::NodeLabels;
 use crate::base::id::{Members, NodeId, NodeSet};
+use crate::node::program_disks::DataLoss;
 use crate::node::{Files, Node};
 
 /// A function from the settings of a protocol to its roles.
@@ -35,8 +36,8 @@ pub struct HostFaults {
     pub pause: bool,
     /// Whether its process may be killed.
     pub kill: bool,
-    /// Whether it may lose power.
-    pub crash: bool,
+    /// What it loses with its power, or `None` if it may not lose power.
+    pub crash: Option<DataLoss>,
     /// Whether its clocks may have an offset and another rate.
     pub skew: bool,
     /// Whether its wall clock may step.

@@ -171,6 +171,19 @@ fn add_store(sim: &mut Sim) {
 }
 
 #[test]
+fn a_crash_loses_an_unsynced_write_with_any_seed() {
+    for seed in 0..40 {
+        Test::new("lost-write", add_store).seed(seed).assert_script(async |script| {
+            script.on("db", async |file: &mut fs::File| Ok(file.write_all(b"record")?)).await?;
+            script.crash("db");
+            script.restart("db");
+            assert_eq!(script.on("db", async |_: &mut fs::File| Ok(fs::read("log")?)).await?, b"");
+            Ok(())
+        });
+    }
+}
+
+#[test]
 fn a_crash_after_a_call_loses_only_what_it_has_not_synced() {
     let append_and_crash = async |script: Script, syncs: bool| {
         for length in 1..=20 {

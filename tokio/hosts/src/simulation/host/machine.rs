@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::DataLoss;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{
     end_process, has_waiting_writers, may_stop, offer_sync_timer, pin_calls, wake_tasks,
@@ -369,10 +370,13 @@ impl Machine {
 }
 
 fn list_roles(config: &Config) -> RoleLayout {
-    let outline = &Session::find(&config.test).outline;
+    let Session { test, outline, .. } = &*Session::find(&config.test);
+    // A script has one seed, so a random loss could spare an unsynced write for good.
+    let loss = if test.script.is_some() { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
     let hosts = outline.hosts.iter().map(|host| {
         let [pause, kill, crash, skew, clock_step, disk, full_disk] =
             Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
+        let crash = crash.then_some(loss);
         (host.name, HostFaults { pause, kill, crash, skew, clock_step, disk, full_disk })
     });
     to_host_layout(hosts, outline.files.max_size(MAX_FILE_SIZE))
