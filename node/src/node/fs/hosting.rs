@@ -51,11 +51,19 @@ pub fn may_stop() -> bool {
     with_view(|view| view.excuses_panic()).unwrap_or(false)
 }
 
-/// Releases all locks on files, even of handles that the process has leaked. Its errors then excuse
+/// Ends a process, whose destructors `drop_process` runs. They work on a copy of the files, so they succeed,
+/// and change nothing.
+///
+/// That releases all locks on files, even of handles that the process has leaked. Its errors then excuse
 /// nothing more.
-pub fn end_process() {
+pub fn end_process(drop_process: impl FnOnce()) {
+    let original = with_view(|view| std::mem::replace(view, view.to_scratch()));
+    drop_process();
+
+    let Some(original) = original else { return };
     with_view(|view| {
-        view.release_locks();
+        let scratch = std::mem::replace(view, original);
+        view.close_like(&scratch);
         view.has_met_fault = false;
     });
 }

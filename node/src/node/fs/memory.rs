@@ -63,7 +63,7 @@ pub(super) struct View {
 }
 
 /// What the view knows of a file or a folder besides its content.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Usage {
     /// Its present path, as reports write it.
     path: Arc<str>,
@@ -115,9 +115,44 @@ impl View {
         SharedView(Arc::new(Mutex::new(self)))
     }
 
-    pub(super) fn release_locks(&mut self) {
-        for usage in self.usages.values_mut() {
+    /// Returns a copy for the destructors of a process that has ended. Its handles are valid, and it has
+    /// no faults and no failed syncs.
+    pub(super) fn to_scratch(&self) -> View {
+        let mut usages = self.usages.clone();
+        for usage in usages.values_mut() {
+            usage.failure_count = 0;
+        }
+
+        View {
+            tree: self.tree.clone(),
+            usages,
+            last_number: self.last_number,
+            used_pages: self.used_pages,
+            has_disk: true,
+            ..View::without_disk(self.settings)
+        }
+    }
+
+    /// Closes the handles that were closed in a [scratch copy](View::to_scratch), and releases all locks.
+    /// It goes by the numbers of the files, so the order of the destructors has no effect.
+    pub(super) fn close_like(&mut self, scratch: &View) {
+        let closed: BTreeSet<Inode> = scratch
+            .calls
+            .iter()
+            .filter_map(|call| if let Work::Close(inode) = call.work { Some(inode) } else { None })
+            .collect();
+
+        let inodes: Vec<Inode> = self.usages.keys().copied().collect();
+        for inode in inodes {
+            if closed.contains(&inode) && self.usage(inode).handle_count > 0 {
+                let path = self.path_of(inode);
+                self.record(Call { name: None, path, new_path: None, work: Work::Close(inode) });
+            }
+
+            let usage = self.usage(inode);
+            usage.handle_count = scratch.usages.get(&inode).map_or(0, |usage| usage.handle_count);
             usage.locks.clear();
+            self.free_if_unused(inode);
         }
     }
 

@@ -17,6 +17,7 @@ mod limits;
 mod linux;
 mod one_machine;
 mod outages;
+mod panics;
 mod races;
 mod real_files;
 mod refusals;

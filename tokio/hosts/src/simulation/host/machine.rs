@@ -167,7 +167,10 @@ impl Program {
         let scope = HostScope::enter(&self.kernel);
         self.runtime.finish_closures();
         with_kernel(Kernel::end);
-        self.runtime.crash(self.process);
+        end_process(|| {
+            self.runtime.crash(self.process);
+            with_kernel(|kernel| kernel.files.close_all());
+        });
         drop(scope);
         lock(&self.kernel).note_leaks();
     }
@@ -286,7 +289,6 @@ impl Machine {
         let orphans = self.stack.lock().take_orphans();
         self.stack = SharedStack::new(orphans);
         program.kill();
-        end_process();
         self.flush(ctx);
     }
 

@@ -171,6 +171,12 @@ impl FileSystem {
         self.open_files.remove(&fd);
     }
 
+    /// Keeps further changes of times and permissions from the host's later processes.
+    pub(crate) fn detach_attributes(&mut self) {
+        let copy = lock(&self.attributes).clone();
+        self.attributes = Arc::new(Mutex::new(copy));
+    }
+
     pub(crate) fn close_all(&mut self) {
         self.open_files.clear();
     }

@@ -73,7 +73,8 @@ pub(crate) enum Phase {
     /// tokio builds the runtime of the host.
     Booting,
     Running,
-    /// Only destructors run. They have no effect, and nothing that they try is reported.
+    /// Only destructors run, on a copy of the files. They have no effect, and nothing that they try is
+    /// reported.
     Ended,
 }
 
@@ -235,12 +236,7 @@ impl Kernel {
         values
     }
 
-    /// Calls the files. The destructors of a process that has ended do not reach them.
     pub(crate) fn call_files<T>(&mut self, call: impl FnOnce(&mut FileSystem) -> FileResult<T>) -> Errno<T> {
-        if self.phase == Phase::Ended {
-            return Err(libc::EIO);
-        }
-
         // The disk panics at its limit, and a panic must not reach C.
         match catch_unwind(AssertUnwindSafe(|| call(&mut self.files))) {
             Ok(Ok(value)) => Ok(value),
@@ -282,7 +278,7 @@ impl Kernel {
 
     pub(crate) fn end(&mut self) {
         self.phase = Phase::Ended;
-        self.files.close_all();
+        self.files.detach_attributes();
     }
 
     /// Notes the sockets that are still open after all tasks have been dropped.

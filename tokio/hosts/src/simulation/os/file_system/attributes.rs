@@ -10,7 +10,7 @@ use rumormill_node::fs::Metadata;
 use rumormill_node::internal::files::to_inode;
 
 /// What one host keeps through all its starts.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Attributes {
     by_inode: BTreeMap<u64, FileAttributes>,
     /// The real folders in which the host has created, renamed or removed an entry of its own.
