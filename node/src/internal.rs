@@ -3,9 +3,8 @@
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 pub use crate::node::adapters::{
-    BlockingThread, BlockingWait, DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, DetachedContext, HostKind,
-    PANIC_FILTER, SLOW_TASKS, Starting, UNTIL_WOKEN, forward_panic, is_note_of_own_path, locate_panic,
-    without_starting_nodes,
+    BlockingThread, BlockingWait, DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, DetachedContext, HostKind, SLOW_TASKS,
+    Starting, UNTIL_WOKEN, forward_panic, is_note_of_own_path, locate_panic, without_starting_nodes,
 };
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 pub use crate::node::exits::{ExitHandler, find_exit_handler, set_exit_handler};
@@ -21,6 +20,7 @@ use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
 pub use crate::node::missing_durable::{describe_missing_durable, detect_missing_durable};
+pub use crate::node::panic_hook::PanicFilter;
 pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
 pub use crate::node::roles::layout::{
     HostFaults, RoleLayout, find_host_faults, find_role_disk, list_diskless_nodes, list_nodes_of_role,

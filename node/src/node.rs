@@ -44,6 +44,7 @@ pub(crate) mod missing_durable;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub mod notes;
 mod owned_node;
+pub(crate) mod panic_hook;
 #[doc(hidden)]
 pub mod program_disks;
 pub(crate) mod rare_paths;

@@ -127,10 +127,6 @@ pub fn without_starting_nodes<N: Node>(invariants: Invariants<N>) -> Invariants<
     Invariants::<N>::new().with_part(invariants, |node| node.as_any_role().downcast_ref())
 }
 
-/// A function that sees each panic before the simulator's hook does, and returns whether to ignore it.
-/// A hook of the adapter could not do that, because the simulator may install its own later.
-pub static PANIC_FILTER: OnceLock<fn(&PanicHookInfo<'_>) -> bool> = OnceLock::new();
-
 thread_local! {
     /// The place of the panic that [`forward_panic`] is showing to the hooks.
     static FORWARDED_PLACE: RefCell<Option<String>> = const { RefCell::new(None) };

@@ -48,10 +48,7 @@ const MISFIT: &str = "this version of tokio schedules in a way that rumormill-to
     rumormill-tokio, or run `cargo update tokio --precise 1.55.1`";
 
 /// The number of operations after which tokio makes a task yield. `None` if tokio does not fit.
-static BUDGET: LazyLock<Option<u64>> = LazyLock::new(|| {
-    install_panic_filter();
-    probe_tokio()
-});
+static BUDGET: LazyLock<Option<u64>> = LazyLock::new(probe_tokio);
 
 thread_local! {
     /// Where the task that was polled last has been spawned.
@@ -123,6 +120,7 @@ impl Simulated {
             "a simulation cannot run inside a runtime of tokio. Use `#[test]` instead of `#[tokio::test]`, \
              and no `#[tokio::main]`"
         );
+        install_panic_filter();
         assert!(BUDGET.is_some(), "{MISFIT}");
         Simulated::new(now, seed, AllowedPanics(allowed_panics), sockets)
     }

@@ -7,9 +7,9 @@ use std::collections::VecDeque;
 use std::marker::PhantomData;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Once, Weak};
+use std::sync::{Arc, Weak};
 
-use rumormill_node::internal::{PANIC_FILTER, locate_panic};
+use rumormill_node::internal::{PanicFilter, locate_panic};
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
@@ -218,32 +218,15 @@ fn record_panic(info: &PanicHookInfo<'_>) -> bool {
     true
 }
 
-/// Wraps the panic hook of the process, once.
-/// While a guard is alive, the wrapper records where a node has panicked, and prints nothing. It is never
-/// removed, because that would race with other threads.
+/// Lets [`record_panic`] see all panics of the process from now on.
 fn install_hook() {
-    static INSTALLED: Once = Once::new();
-    // The panic hook cannot be changed by a thread that is panicking.
-    if std::thread::panicking() {
-        return;
-    }
-
-    INSTALLED.call_once(|| {
-        let previous_hook = std::panic::take_hook();
-        std::panic::set_hook(Box::new(move |info| {
-            let is_ignored = PANIC_FILTER.get().is_some_and(|is_ignored| is_ignored(info));
-            if !is_ignored && !record_panic(info) {
-                previous_hook(info);
-            }
-        }));
-    });
+    PanicFilter::Simulator.install(record_panic);
 }
 
 /// A guard that keeps panics of nodes on all threads off stderr, and saves their source locations for the
 /// report.
 ///
-/// All other panics go to the hook that was set before the first guard.
-/// A hook that is set later gets all panics.
+/// All other panics go to the program's own hook, whenever that was set.
 #[derive(Debug)]
 pub struct QuietPanics(());
 

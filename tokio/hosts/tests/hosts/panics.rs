@@ -5,10 +5,11 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::rc::Rc;
 
+use rumormill_hosts::internal::run_calmly;
 use rumormill_hosts::{Result, Test};
 use tokio::time::sleep;
 
-use crate::SECOND;
+use crate::{SECOND, assert_says, is_in_own_process, run_in_own_process};
 
 /// A file whose destructor panics unless it can add a last record.
 struct Segment(File);
@@ -64,4 +65,44 @@ fn the_destructors_of_an_ended_host_succeed_on_files_and_change_none() {
         assert_eq!(count_starts().await?, 4);
         Ok(())
     });
+}
+
+fn set_own_hook() {
+    std::panic::set_hook(Box::new(|info| eprintln!("own hook: {:?}", info.payload_as_str())));
+}
+
+/// Returns the problem of a host that calls `prepare`, and then panics in a task and in a closure.
+fn list_problems(prepare: fn()) -> [Option<String>; 2] {
+    [false, true].map(|is_blocking| {
+        run_calmly(Test::new("hooked", move |sim| {
+            let main = async move || {
+                prepare();
+                if is_blocking {
+                    tokio::task::spawn_blocking(|| panic!("the compaction is broken"));
+                } else {
+                    tokio::spawn(async { panic!("the compaction is broken") });
+                }
+                Ok(())
+            };
+            sim.host("db", main).allow_panics(&["none"]).eventually(async |()| Ok(()));
+        }))
+    })
+}
+
+#[test]
+fn a_hook_of_a_host_or_of_another_test_hides_no_panic_and_gets_the_others() {
+    if !is_in_own_process() {
+        let name = "panics::a_hook_of_a_host_or_of_another_test_hides_no_panic_and_gets_the_others";
+        let output = run_in_own_process(name, &[]);
+        assert!(output.status.success(), "{output:?}");
+        return assert_says(str::from_utf8(&output.stderr).ok(), &["own hook: Some(\"outside a host\")"]);
+    }
+
+    let with_hook_of_host = list_problems(set_own_hook);
+    let with_default_hook = list_problems(|| drop(std::panic::take_hook()));
+    set_own_hook();
+    for problem in [with_hook_of_host, with_default_hook, list_problems(|| {})].as_flattened() {
+        assert_says(problem.as_deref(), &["the compaction is broken", "panics.rs"]);
+    }
+    _ = std::panic::catch_unwind(|| panic!("outside a host"));
 }

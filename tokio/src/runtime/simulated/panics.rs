@@ -8,7 +8,7 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::pin::pin;
 use std::task::Poll;
 
-use rumormill_node::internal::PANIC_FILTER;
+use rumormill_node::internal::PanicFilter;
 use tokio::runtime::UnhandledPanic;
 
 use super::threads::{Failure, find_owner};
@@ -138,13 +138,7 @@ fn explain_panic(text: String) -> String {
 }
 
 pub(super) fn install_panic_filter() {
-    _ = PANIC_FILTER.set(filter_panic);
-    let previous_hook = std::panic::take_hook();
-    std::panic::set_hook(Box::new(move |info| {
-        if !filter_panic(info) {
-            previous_hook(info);
-        }
-    }));
+    PanicFilter::Adapter.install(filter_panic);
 }
 
 /// Keeps the text of a task's panic, and returns whether other hooks must ignore a panic.
