@@ -30,7 +30,9 @@ use budget::{MAX_LEFT, lower_budget, spend_budget};
 use closure_lag::ClosureLag;
 use order::Order;
 pub use panics::is_aborting;
-use panics::{AllowedPanics, PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
+use panics::{
+    AllowedPanics, Method, MethodTask, PHASE, Phase, end_poll, install_panic_filter, propagate_panics,
+};
 use tasks::{Origin, Tasks};
 pub use threads::ClosureOwner;
 use threads::{Failure, Shared, check_blocking_task, control_threads};
@@ -100,6 +102,8 @@ pub(crate) struct Simulated {
     metrics: RuntimeMetrics,
     shared: Arc<Shared>,
     tasks: Tasks,
+    /// The methods that were unfinished when tokio shut down. They are dropped with the node.
+    orphans: Vec<Method>,
     now: Time,
     busy_milliseconds: u32,
     lag: Option<Lag>,
@@ -157,6 +161,7 @@ impl Simulated {
             metrics,
             shared,
             tasks: Tasks::default(),
+            orphans: Vec::new(),
             now,
             busy_milliseconds: 0,
             lag: None,
@@ -328,7 +333,9 @@ impl Simulated {
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
         let (poll_count, ()) = self.tasks.record(|| {
-            propagate_panics(self.shared.allowed_panics, || self.tokio.tick_with(max_polls, begin))
+            propagate_panics(self.shared.allowed_panics, &mut self.orphans, || {
+                self.tokio.tick_with(max_polls, begin)
+            })
         });
         if self.metrics.remote_schedule_count() != remote_wakes {
             Failure::Wake.raise();
@@ -363,10 +370,14 @@ impl Simulated {
     }
 
     /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.
-    pub(crate) fn crash(self, node: impl Sized) {
+    pub(crate) fn crash(mut self, node: impl Sized) {
         let phase = PHASE.replace(Phase::Crashing);
+        let orphans = std::mem::take(&mut self.orphans);
         let context = self.enter();
         _ = catch_unwind(AssertUnwindSafe(|| drop(node)));
+        for method in orphans {
+            _ = catch_unwind(AssertUnwindSafe(|| drop(method)));
+        }
         drop(context);
         drop(self);
         PHASE.set(phase);
@@ -375,7 +386,7 @@ impl Simulated {
 
 /// Spawns the task of one of the node's methods.
 pub(crate) fn spawn(method: &'static str, task: impl Future<Output = ()> + 'static) {
-    let id = tokio::task::spawn_local(catch_panic(task)).id();
+    let id = tokio::task::spawn_local(MethodTask::new(Box::pin(task))).id();
     tasks::note_activity(id, Origin::Method(method));
 }
 

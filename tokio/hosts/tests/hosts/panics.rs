@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use rumormill_hosts::internal::run_calmly;
 use rumormill_hosts::{Result, Test};
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::{SECOND, assert_says, is_in_own_process, run_in_own_process};
@@ -65,6 +66,27 @@ fn the_destructors_of_an_ended_host_succeed_on_files_and_change_none() {
         assert_eq!(count_starts().await?, 4);
         Ok(())
     });
+}
+
+#[test]
+fn a_panic_in_a_join_set_of_main_fails_only_its_run() {
+    // The order in which tokio drops tasks depends on their ids, so each run has other ones.
+    for task_count in 8..16 {
+        let main = async move || -> Result {
+            let mut tasks = JoinSet::new();
+            for _ in 0..task_count {
+                tasks.spawn(std::future::pending());
+            }
+            tasks.spawn(async {
+                sleep(SECOND).await;
+                panic!("the cause");
+            });
+            tasks.join_next().await;
+            std::future::pending().await
+        };
+        let problem = run_calmly(Test::new("join-set", move |sim| _ = sim.host("db", main)));
+        assert_says(problem.as_deref(), &["the cause", "panics.rs"]);
+    }
 }
 
 fn set_own_hook() {
