@@ -93,28 +93,38 @@ impl FaultSchedule {
         insert_transition(&mut self.transitions, FaultTransition { at, kind, fault });
     }
 
-    /// Returns what the crash with this index loses. Only a deviation chooses that.
-    fn loss_of_crash(&self, index: usize) -> DataLoss {
-        match self.from_deviations.iter().find(|(fault, _)| *fault == index) {
-            Some((_, loss)) => *loss,
-            None => DataLoss::SomeUnsynced,
-        }
+    /// Returns what the crash with this index loses, if a deviation has chosen that.
+    fn find_chosen_loss(&self, index: usize) -> Option<DataLoss> {
+        self.from_deviations.iter().find(|(fault, _)| *fault == index).map(|(_, loss)| *loss)
     }
 }
 
 /// Returns whether the role of a node allows a fault of that node. Searches need not know that rule, and
 /// the shrinker removes the faults that hit nothing.
-pub(crate) fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
+fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,
-        FaultKind::Crash(_) => allowed.crash,
+        FaultKind::Crash(_) => allowed.crash.is_some(),
         FaultKind::Skew(_) => allowed.skew,
         FaultKind::ClockStep(_) => allowed.clock_step,
         FaultKind::Disk(_) => allowed.disk,
         FaultKind::FullDisk(_) => allowed.full_disk,
         _ => false,
     })
+}
+
+/// Returns whether a fault is meant for nodes, and the roles of all these nodes rule it out.
+#[cfg(any(test, feature = "proptest"))]
+pub(crate) fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
+    let nodes = match &fault.fault {
+        FaultKind::Skew(skew) => Some(&skew.nodes),
+        FaultKind::ClockStep(step) => Some(&step.nodes),
+        FaultKind::Disk(disks) => Some(&disks.nodes),
+        FaultKind::FullDisk(full) => Some(&full.nodes),
+        _ => fault.hosts(),
+    };
+    nodes.is_some_and(|nodes| !nodes.iter().any(|node| may_hit(&fault.fault, roles, node)))
 }
 
 /// Returns a fault of clocks or disks without the nodes whose roles rule it out. Others stay as they are.
@@ -255,7 +265,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
-                sim.take_down(id, sim.faults.loss_of_crash(index));
+                sim.take_down(id, sim.choose_loss(index, id));
                 sim.notify_kernel(id, KernelEvent::Crash);
             }
             FaultKind::Wipe(_) => {
@@ -301,6 +311,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             _ => unreachable!("other faults have no hosts"),
         });
+    }
+
+    /// Returns what a node loses in the crash with this index.
+    fn choose_loss(&self, index: usize, id: NodeId) -> DataLoss {
+        let of_host = || find_host_faults(&RoleLayout::of::<N>(&self.config)?, id)?.crash;
+        self.faults.find_chosen_loss(index).or_else(of_host).unwrap_or(DataLoss::SomeUnsynced)
     }
 
     /// Calls `action` for each member that the fault with this index takes down, pauses or slows.

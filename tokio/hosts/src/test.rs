@@ -48,8 +48,8 @@ impl Test {
         }
     }
 
-    /// Makes the search try the same runs each time. By default it tries new ones.
-    /// A script has the seed 0 by default.
+    /// Makes the search try the same runs each time. By default it tries new ones, unless the variable
+    /// `PROPTEST_RNG_SEED` has a seed. A script has the seed 0 by default.
     pub fn seed(self, seed: u64) -> Test {
         Test { seed: Some(seed), ..self }
     }
@@ -102,7 +102,7 @@ impl Test {
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
             Ok(note) => rumormill_core::internal::hosts::print_note(&note),
-            Err(message) => panic!("{message}"),
+            Err(report) => panic!("{report}"),
         }
     }
 
@@ -140,13 +140,13 @@ impl Test {
         panic!("rumormill-hosts needs {}", env!("MISSING"));
 
         #[cfg(can_simulate)]
-        match crate::simulation::script_driver::check_script(self, script) {
+        match crate::simulation::search::script_driver::check_script(self, script) {
             Ok(notes) => {
                 for note in notes {
                     rumormill_core::internal::hosts::print_note(&note);
                 }
             }
-            Err(message) => panic!("{message}"),
+            Err(report) => panic!("{report}"),
         }
     }
 

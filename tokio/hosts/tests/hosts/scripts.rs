@@ -33,7 +33,7 @@ async fn count(counter: &mut u64) -> Result<u64> {
 
 /// Returns the message of a script that fails.
 fn find_failure(test: Test, script: impl AsyncFn(Script) -> Result + Send + Sync + 'static) -> String {
-    check_script(test, script).expect_err("the script passes")
+    check_script(test, script).expect_err("the script passes").to_string()
 }
 
 #[test]
@@ -168,6 +168,19 @@ fn add_store(sim: &mut Sim) {
         fs::File::open(".")?.sync_all()?;
         Ok(file)
     });
+}
+
+#[test]
+fn a_crash_loses_an_unsynced_write_with_any_seed() {
+    for seed in 0..40 {
+        Test::new("lost-write", add_store).seed(seed).assert_script(async |script| {
+            script.on("db", async |file: &mut fs::File| Ok(file.write_all(b"record")?)).await?;
+            script.crash("db");
+            script.restart("db");
+            assert_eq!(script.on("db", async |_: &mut fs::File| Ok(fs::read("log")?)).await?, b"");
+            Ok(())
+        });
+    }
 }
 
 #[test]

@@ -2,16 +2,20 @@
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
 pub use super::allowance::Allowance;
-use super::verdicts::StormVerdict;
+use super::verdicts::{JudgedCase, StormVerdict};
 use super::{DrawCalm, Storms};
 use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::walks::FailingWalk;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
+use crate::sim::active_faults::is_ruled_out;
+use crate::sim::fault::Fault;
 
 /// How a search has ended.
 #[derive(Debug)]
@@ -67,10 +71,20 @@ impl HostSearch {
         self.0.plan.get_or_init(|| Plan::from_scenarios(self.0.template.protocol, scenarios));
     }
 
-    /// Makes one run before the search, and returns it if it fails.
+    /// Makes and counts one run before the search, and returns it if it fails.
     pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
         let case = self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_once(scenario)))?;
+        lock(&self.0.cases).add_to_tally(&case);
         case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
+    }
+
+    /// Counts a run that the test has made itself, with its warnings and what it was forgiven.
+    pub fn add_run(&self, scenario: &Scenario, summary: &Summary) {
+        lock(&self.0.cases).add_to_tally(&JudgedCase::from_summary(
+            scenario.clone(),
+            summary,
+            Addition::Walk,
+        ));
     }
 
     /// Searches on all cores, from the first seed of a cycle on.
@@ -111,7 +125,18 @@ pub fn retest(
     keep_going: &dyn Fn(u64) -> bool,
 ) -> Result<Retest, String> {
     let saved = SavedFailure::read(protocol, name, text).map_err(|error| error.to_string())?;
-    Ok(match saved.retest(keep_going) {
+    let outcome = saved.retest(keep_going);
+
+    // Such a fault does nothing, so only a failure of the file still means something.
+    if let (Outcome::Fixed | Outcome::Untested(_), Some(fault)) =
+        (&outcome, find_ruled_out_fault(protocol, &saved.file.scenario))
+    {
+        let name = fault.fault.name();
+        let reason = format!("the test no longer allows its fault `{name}` on its hosts, so remove the file");
+        return Ok(Retest::Untested(reason));
+    }
+
+    Ok(match outcome {
         Outcome::Fixed => Retest::Fixed,
         Outcome::Untested(reason) => Retest::Untested(reason),
         Outcome::Fails(text) => Retest::Fails(text),
@@ -119,4 +144,11 @@ pub fn retest(
             Retest::Fails(text + &to_text(&file).save_for_hosts(&file.scenario.name))
         }
     })
+}
+
+/// Returns a fault of a scenario that none of its hosts allows.
+fn find_ruled_out_fault(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Fault> {
+    let roles = protocol.role_layout(&scenario.protocol)?;
+    let of_deviations = scenario.deviations.iter().filter_map(|deviation| Some(deviation.to_node_fault()?.1));
+    scenario.faults.iter().cloned().chain(of_deviations).find(|fault| is_ruled_out(fault, &roles))
 }

@@ -1,0 +1,70 @@
+//! Parts of a test by themselves, for the tests and the measurements of this package.
+
+use std::ops::{ControlFlow, Range};
+
+use rumormill_core::base::thread_pool::run_in_order;
+use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
+use rumormill_core::run::of;
+
+use super::endurance::try_outages;
+use super::report::{Report, TestError};
+use super::scenarios;
+use super::{examine_unknown, find_lack, new_search, search_runs, to_lost_failure};
+use crate::simulation::host::machine::Machine;
+use crate::simulation::session::Session;
+use crate::{Budget, Test};
+
+/// Returns the digests of runs with faults and these seeds, which are made on so many threads.
+pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<String> {
+    let session = Session::open(test);
+    let mut digests = Vec::new();
+    run_in_order(
+        seeds,
+        &mut vec![(); thread_count],
+        |(), seed| Some(of::<Machine>().run(&scenarios::to_stormy(&session, seed), None, None)),
+        |summary| {
+            digests.push(format!("{} {}", summary.verdict, summary.digest));
+            ControlFlow::<()>::Continue(())
+        },
+    );
+    digests
+}
+
+/// Searches as a test does, and returns the text of the first failure without shrinking it.
+///
+/// # Panics
+/// If the search proves nothing, or its failure does not repeat. So `None` stands for a pass.
+pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
+    let session = Session::open(test);
+    let result = run_quietly(|| {
+        let search = new_search(&session);
+        let run = match search_runs(&session, &search, Allowance::start(budget)) {
+            SearchEnd::Fail(run) => run,
+            SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(&session, &search, &scenario)),
+            SearchEnd::Pass => match (find_lack(&session), try_outages(&session, &search, budget)) {
+                (_, Err(run)) => run,
+                (Some(lack), Ok(_)) => return Err(TestError::Lack(lack)),
+                (None, Ok(_)) => return Ok(None),
+            },
+        };
+
+        let summary = of::<Machine>().run_for(&run.scenario, &[]);
+        let problem = summary.problems.first().ok_or_else(|| to_lost_failure(&session))?;
+        Ok(Some(problem.text.clone()))
+    });
+    result.unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Makes one run without faults, and returns its refusal or its problem, if any.
+pub fn run_calmly(test: Test) -> Option<String> {
+    let session = Session::open(test);
+    let summary = run_quietly(|| of::<Machine>().run_for(&scenarios::to_calm(&session, 0), &[]));
+    let result = summary.problems.first().map_or(Ok(()), |it| Err(TestError::Failure(it.text.clone())));
+    Report::conclude(&session, result).err().map(|report| report.to_string())
+}
+
+/// Returns a test that shrinks a failure for so many batches of runs, however long they take.
+pub fn limit_shrinking(mut test: Test, batch_count: u64) -> Test {
+    test.max_shrink_batches = Some(batch_count);
+    test
+}
