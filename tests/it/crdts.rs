@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use expect_test::expect;
-use rumormill::replicas::{Budget, Order, Replicas};
+use rumormill::replicas::{Budget, Order, Replicas, Update};
+use rumormill::rng::Stream;
+use serde::{Deserialize, Serialize};
 use support::{CommandOutput, Workspace, assert_says, choose_size, fixed_command};
 
 mod correct;
@@ -166,9 +168,9 @@ fn a_saved_failure_is_retested_first() {
     expect![[r#"
         {
           "format": 1,
+          "breaks": "same_edits",
           "shrinking": "finished",
           "needs": [{"sync":0},{"reload":0}],
-          "needs_intention": false,
           "ending": {"sync":0},
           "steps": [
             {"at":2,"does":{"edit":{"label":480444974,"value":{"Put":{"key":0,"value":0}}}}},
@@ -352,8 +354,10 @@ fn steps_come_between_the_rounds_of_a_sync() {
                 Some(Some(merged))
             }
         });
+        let test = if variant == "with updates" { test.updates(Order::Causal, merge) } else { test };
         test.assert_pass_within(Budget::Cases(5));
     });
+    assert_says(&child.run("with updates"), FAILED, &["round 2, which ends the sync"]);
     expect![[r#"
         FAIL  `map`: the same edits (e1) give two views.
               r3  {0: 0}
@@ -459,9 +463,12 @@ fn a_failure_that_depends_on_chance_is_shrunk_and_named() {
 fn a_call_that_never_returns_is_reported_and_saved() {
     let child = Child::new("a_call_that_never_returns_is_reported_and_saved", |variant| {
         let is_endless = variant == "endless";
+        let is_idle = variant == "idle";
         let test = map().pull(move |to, from| {
             while std::hint::black_box(is_endless && from.len() > 1) {}
-            merge(to, from);
+            if !is_idle {
+                merge(to, from);
+            }
         });
         test.assert_pass_within(Budget::Cases(1));
     });
@@ -469,5 +476,48 @@ fn a_call_that_never_returns_is_reported_and_saved() {
     let parts =
         ["FAIL  `map`: the call in which r", "did not return within 300ms of CPU time", "makes e2", "saved"];
     assert_says(&child.run("endless"), FAILED, &parts);
+
+    // Another bug must not replace the file, although it is not shrunk.
+    let saved = child.list_saved();
+    assert_says(&child.rerun("idle"), FAILED, &["give two views"]);
+    assert_eq!(child.list_saved(), saved);
     assert_says(&child.rerun("fixed"), 0, &["and 1 saved failure"]);
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Link {
+    from: u64,
+    to: u64,
+}
+
+impl Update for Link {
+    fn draw(rng: &mut Stream) -> Link {
+        assert!(std::env::var("VARIANT").unwrap() != "rare panic" || rng.below(500) > 0, "no link is left");
+        let from = rng.below(4);
+        Link { from, to: (from + 1 + rng.below(3)) % 4 }
+    }
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Patch(Option<Option<u8>>);
+impl Update for Patch {}
+
+#[test]
+fn replicas_get_only_the_edits_that_their_generator_draws() {
+    fn count<E: Update>() -> Replicas<u64, E, (), u64> {
+        Replicas::new("map", |_| 0, |count, _| *count += 1, |count| *count)
+    }
+    let child =
+        Child::new("replicas_get_only_the_edits_that_their_generator_draws", |variant| match variant {
+            "patch" => count::<Patch>().pull(|_, _| {}).assert_pass_within(Budget::Cases(1)),
+            "link" => count::<Link>().pull(|_, _| {}).assert_pass_within(Budget::Cases(1)),
+            _ => count::<Link>()
+                .updates(Order::Any, |count, ()| *count += 1)
+                .assert_pass_within(Budget::Cases(50)),
+        });
+
+    assert_says(&child.run("link"), FAILED, &["makes e1: Link { from: 0, to: 1 }"]);
+    assert_says(&child.run("patch"), FAILED, &["Patch(Some(None)) is written as null, which is not parsed"]);
+    assert_says(&child.run("rare panic"), FAILED, &["`map` cannot draw an edit: no link is left"]);
+    assert!(!child.workspace.path("replica-failures").exists());
 }

@@ -140,7 +140,8 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
     /// Also delivers [updates](Replicas::updates) that a replica already has.
     ///
     /// Without this, a test with updates must know exactly what each replica has. So a replica then syncs and
-    /// reloads only while it has the past of all its updates, and no step comes between the rounds of a sync.
+    /// reloads only while it has the past of all its updates, and steps come between the rounds of a sync only
+    /// in runs that deliver no update.
     pub fn duplicates(mut self) -> Self {
         self.subject.allows_duplicates = true;
         self
@@ -245,7 +246,7 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
         self
     }
 
-    /// Uses the whole budget to look for different failures after the first, even if that is a saved one.
+    /// Uses the whole budget to look for up to eight different failures, even if a saved one still fails.
     /// By default, the search ends when a tenth of the budget has brought no new failure.
     pub fn keep_going(mut self) -> Self {
         self.subject.keeps_going = true;

@@ -126,7 +126,7 @@ impl<'a> StepDiagram<'a> {
                     Direction::BothWays => "exchanges with",
                 };
                 let method = name_method("sync", peer.method, self.subject.syncs.len());
-                format!("{verb} {}{method}{}", peer.with, describe_rounds(detail))
+                format!("{verb} {}{method}{}", peer.with, describe_rounds(&row.step.does, detail))
             }
             (Action::Reload { method, id }, _) => {
                 format!(
@@ -162,9 +162,10 @@ fn name_method(noun: &str, method: usize, count: usize) -> String {
     if count > 1 { format!(" (by {noun} {} of the test)", method + 1) } else { String::new() }
 }
 
-fn describe_rounds(detail: &Detail) -> String {
+fn describe_rounds(action: &Action, detail: &Detail) -> String {
     match *detail {
         Detail::Rounds { first: 1, has_ended: true, .. } => String::new(),
+        Detail::Rounds { last: 1, .. } if matches!(action, Action::Sync(_)) => String::new(),
         Detail::Rounds { first, last, has_ended } => {
             let rounds =
                 if first == last { format!("round {first}") } else { format!("rounds {first} to {last}") };

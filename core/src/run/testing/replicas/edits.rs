@@ -25,6 +25,7 @@ pub(super) struct EditType {
     serialize: fn(&dyn Any) -> serde_json::Result<Json>,
     pub(super) parse: fn(&Json) -> serde_json::Result<Box<dyn Any>>,
     format: fn(&dyn Any) -> String,
+    hash: fn(&dyn Any) -> u64,
     hash_variant: fn(&dyn Any) -> u64,
     /// The name of each kind, by the hash of its variant.
     kind_names: IndexMap<u64, String>,
@@ -37,35 +38,45 @@ impl EditType {
             serialize: |edit| serde_json::to_value(cast::<E>(edit)),
             parse: |json| Ok(Box::new(E::deserialize(json)?)),
             format: |edit| format!("{:?}", cast::<E>(edit)),
+            hash: |edit| hash_of(cast::<E>(edit)),
             hash_variant: |edit| hash_of(&discriminant(cast::<E>(edit))),
             kind_names: IndexMap::default(),
         };
-        edits.learn_kinds();
+        for edit in edits.draw_sample(8) {
+            edits.assert_survives_json(&*edit);
+            edits.learn_kind(&*edit);
+        }
         edits
     }
 
-    fn learn_kinds(&mut self) {
-        for edit in self.draw_sample(8) {
-            let variant = (self.hash_variant)(&*edit);
-            if self.kind_names.contains_key(&variant) {
-                continue;
-            }
+    fn assert_survives_json(&self, edit: &dyn Any) {
+        let json = self.to_json(edit);
+        assert!(
+            (self.parse)(&json).is_ok_and(|parsed| (self.hash)(&*parsed) == (self.hash)(edit)),
+            "the edit {} is written as {json}, which is not parsed as the same edit. Avoid fields that serde \
+             skips, and an `Option` of an `Option` or of `()`",
+            (self.format)(edit)
+        );
+    }
 
-            let json = self.to_json(&*edit);
-            if let Err(error) = (self.parse)(&json) {
-                panic!(
-                    "the edit {json} cannot be parsed again ({error}); derive both of serde's traits for it"
-                );
-            }
-            let name =
-                (self.format)(&*edit).chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
-            self.kind_names.insert(variant, name);
-        }
+    fn learn_kind(&mut self, edit: &dyn Any) {
+        let to_name =
+            || (self.format)(edit).chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
+        self.kind_names.entry((self.hash_variant)(edit)).or_insert_with(to_name);
+    }
+
+    /// Returns whether the parts of edits are drawn from their types, and so independently of each other.
+    /// That shows in the effect of the number of keys, which the user's own `Update::draw` ignores.
+    pub(super) fn has_independent_parts(&self) -> bool {
+        let to_hashes =
+            |key_count| self.draw_sample(key_count).iter().map(|edit| (self.hash)(&**edit)).collect();
+        let [few, many]: [Vec<u64>; 2] = [2, 8].map(to_hashes);
+        few != many
     }
 
     /// Returns edits that are the same in each test.
     pub(super) fn draw_sample(&self, key_count: u32) -> Vec<Box<dyn Any>> {
-        let mut rng = Key::new(key_count.into(), "edits").stream();
+        let mut rng = Key::new(8, "edits").stream();
         (0..SAMPLE_SIZE).map(|_| self.draw(key_count, &mut rng)).collect()
     }
 

@@ -40,7 +40,29 @@ pub(super) enum BrokenRule {
     NoPanic(SeenPanic),
 }
 
+/// A [`BrokenRule`] without its details, or the rule that only the watchdog checks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum RuleKind {
+    SameEdits,
+    SteadyView,
+    Intention,
+    SyncEnds,
+    NoPanic,
+    CallsReturn,
+}
+
 impl BrokenRule {
+    pub(super) fn kind(&self) -> RuleKind {
+        match self {
+            BrokenRule::SameEdits { .. } => RuleKind::SameEdits,
+            BrokenRule::SteadyView { .. } => RuleKind::SteadyView,
+            BrokenRule::Intention { .. } => RuleKind::Intention,
+            BrokenRule::SyncEnds { .. } => RuleKind::SyncEnds,
+            BrokenRule::NoPanic(_) => RuleKind::NoPanic,
+        }
+    }
+
     pub(super) fn views(&self) -> &[CitedView] {
         match self {
             BrokenRule::SameEdits { views, .. }
@@ -55,7 +77,7 @@ impl BrokenRule {
         if let (BrokenRule::NoPanic(first), BrokenRule::NoPanic(second)) = (self, other) {
             return first.location == second.location;
         }
-        std::mem::discriminant(self) == std::mem::discriminant(other)
+        self.kind() == other.kind()
     }
 }
 

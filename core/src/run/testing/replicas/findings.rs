@@ -59,23 +59,21 @@ impl<'a> StepFindings<'a> {
         self.reports.push(report);
     }
 
-    /// Adds a saved failure that still fails. Its file is replaced only if its shrinking is unfinished.
+    /// Adds a saved failure that still fails. It goes on shrinking a draft that no other failure may explain.
     pub(super) fn add_saved(
         &mut self,
         failure: FailedSteps,
         path: &Path,
-        shrinking: Shrinking,
+        saved: &SavedSteps,
         allowance: Allowance,
     ) {
-        let (failure, text) = match shrinking {
-            Shrinking::Finished => {
-                let text = explain(&self.start_runner(0), &failure) + &format_commands("file", path, &[]);
-                (failure, text)
-            }
-            Shrinking::Unfinished => {
-                let (failure, report) = self.shrink_and_save(failure, path, allowance);
-                (failure, report.text)
-            }
+        let is_explained = self.failures.iter().any(|known| known.may_explain(&failure));
+        let (failure, text) = if saved.is_draft_of(&failure) && !is_explained {
+            let (shrunk, report) = self.shrink_and_save(failure, path, allowance);
+            (shrunk, report.text)
+        } else {
+            let text = explain(&self.start_runner(0), &failure) + &format_commands("file", path, &[]);
+            (failure, text)
         };
         self.failures.push(failure);
         self.reports.push(FindingReport { text, new_file: None });

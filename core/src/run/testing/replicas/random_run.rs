@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::failure::{FailedSteps, StepKind};
+use super::failure::{BrokenRule, FailedSteps, StepKind};
 use super::knowledge::EditId;
 use super::runner::{RunResult, Runner};
 use super::step::{Action, Ending, FIRST_NEW_ID, Label, Peer, ReplicaNumber, ReplicaStep};
@@ -89,6 +89,9 @@ impl Style {
         let mut omitted = avoid_known_failures(known, rng);
         if !is_plain {
             omit_edits(subject, &mut omitted, rng);
+        }
+        if subject.needs_certainty() && subject.has_rounds {
+            omitted.insert(rng.pick_one(&[StepKind::Update, StepKind::SingleRound]));
         }
 
         let syncs = list_methods(subject.syncs.len(), StepKind::Sync, &omitted);
@@ -199,14 +202,25 @@ pub(super) fn make_random_run(
     rng: &mut Stream,
 ) -> RunResult {
     let style = Style::draw(runner.subject, length, known, rng);
-    let mut drawer = Drawer { subject: runner.subject, style: &style, rng };
-    runner.run(style.ending, ViewTexts::Omitted, &mut |world| drawer.make_steps(world, length))
+    let mut drawer = Drawer { subject: runner.subject, style: &style, rng, is_in_generator: false };
+    let result = runner.run(style.ending, ViewTexts::Omitted, &mut |world| drawer.make_steps(world, length));
+
+    // No step has failed then, so there is nothing to shrink or to save.
+    if drawer.is_in_generator
+        && let Err(failure) = &result
+        && let BrokenRule::NoPanic(panic) = &failure.rule
+    {
+        panic!("`{}` cannot draw an edit: {} (at {})", runner.subject.name, panic.message, panic.location);
+    }
+    result
 }
 
 struct Drawer<'a> {
     subject: &'a Subject,
     style: &'a Style,
     rng: &'a mut Stream,
+    /// Whether it is drawing an edit, or has panicked there.
+    is_in_generator: bool,
 }
 
 impl Drawer<'_> {
@@ -272,7 +286,11 @@ impl Drawer<'_> {
             Choice::Reload => Some(self.draw_reload()),
             Choice::Read => Some(Action::Read),
         };
-        Some(ReplicaStep { at, does: does.or_else(|| self.draw_edit())? })
+
+        self.is_in_generator = true;
+        let does = does.or_else(|| self.draw_edit());
+        self.is_in_generator = false;
+        Some(ReplicaStep { at, does: does? })
     }
 
     fn draw_edit(&mut self) -> Option<Action> {

@@ -117,7 +117,7 @@ pub(super) fn describe_rule(subject: &Subject, failure: &FailedSteps) -> String 
 }
 
 fn describe_last_step(diagram: &StepDiagram<'_>, rows: &[StepRow]) -> String {
-    let Some(row) = rows.last() else { return "the first edit is drawn".to_owned() };
+    let Some(row) = rows.last() else { return "the run begins".to_owned() };
     match row.step.does {
         Action::Edit { label, .. } => format!("{} makes {}", row.step.at, diagram.name_edit(label)),
         Action::Reload { .. } => format!("{} reloads", row.step.at),

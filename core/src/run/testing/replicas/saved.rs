@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::failure::{BrokenRule, FailedSteps, StepKind, list_step_kinds};
+use super::failure::{FailedSteps, RuleKind, StepKind, list_step_kinds};
 use super::runner::Runner;
 use super::shrink::REPETITIONS;
 use super::step::{Action, Ending, ReplicaStep, StepRow};
@@ -36,10 +36,10 @@ fn to_folder(subject: &Subject) -> String {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct SavedSteps {
     format: u32,
-    pub(super) shrinking: Shrinking,
+    breaks: RuleKind,
+    shrinking: Shrinking,
     /// The kinds of steps without which a retest proves nothing.
     needs: BTreeSet<StepKind>,
-    needs_intention: bool,
     ending: Ending,
     steps: Vec<ReplicaStep>,
 }
@@ -69,40 +69,41 @@ pub(super) enum StepsRetest {
 
 impl SavedSteps {
     pub(super) fn of_failure(failure: &FailedSteps, shrinking: Shrinking) -> SavedSteps {
-        let needs_intention = matches!(failure.rule, BrokenRule::Intention { .. });
-        SavedSteps { shrinking, needs_intention, ..SavedSteps::new(&failure.rows, failure.ending) }
+        SavedSteps { shrinking, ..SavedSteps::new(&failure.rows, failure.ending, failure.rule.kind()) }
     }
 
     pub(super) fn of_stuck_run(subject: &Subject, rows: &[StepRow]) -> SavedSteps {
-        SavedSteps::new(rows, subject.first_ending())
+        SavedSteps::new(rows, subject.first_ending(), RuleKind::CallsReturn)
     }
 
-    fn new(rows: &[StepRow], ending: Ending) -> SavedSteps {
+    fn new(rows: &[StepRow], ending: Ending, breaks: RuleKind) -> SavedSteps {
         let mut needs = list_step_kinds(rows);
         needs.retain(|kind| !matches!(kind, StepKind::Edit(_)));
         let steps = rows.iter().map(|row| row.step.clone()).collect();
-        SavedSteps {
-            format: FORMAT,
-            shrinking: Shrinking::Unfinished,
-            needs,
-            needs_intention: false,
-            ending,
-            steps,
-        }
+        SavedSteps { format: FORMAT, breaks, shrinking: Shrinking::Unfinished, needs, ending, steps }
+    }
+
+    /// Returns whether a smaller run may replace the file: its shrinking is unfinished, and its steps have
+    /// just failed as they did then. Any other failure may be that of another bug.
+    pub(super) fn is_draft_of(&self, failure: &FailedSteps) -> bool {
+        self.shrinking == Shrinking::Unfinished
+            && self.breaks == failure.rule.kind()
+            && self.steps == failure.to_steps()
     }
 
     /// Writes the file, with one step on each line.
     pub(super) fn save(&self, subject: &Subject) -> WrittenFile {
-        let SavedSteps { format, shrinking, needs, needs_intention, ending, steps } = self;
-        let steps: Vec<String> = steps.iter().map(to_json).collect();
-        let text = ScenarioText::new(format!(
-            "{{\n  \"format\": {format},\n  \"shrinking\": {},\n  \"needs\": {},\n  \
-             \"needs_intention\": {needs_intention},\n  \"ending\": {},\n  \"steps\": [\n    {}\n  ]\n}}\n",
-            to_json(shrinking),
-            to_json(needs),
-            to_json(ending),
-            steps.join(",\n    ")
-        ));
+        let lines: Vec<String> = self.steps.iter().map(to_json).collect();
+        let fields = [
+            ("format", to_json(&self.format)),
+            ("breaks", to_json(&self.breaks)),
+            ("shrinking", to_json(&self.shrinking)),
+            ("needs", to_json(&self.needs)),
+            ("ending", to_json(&self.ending)),
+            ("steps", format!("[\n    {}\n  ]", lines.join(",\n    "))),
+        ];
+        let fields = fields.map(|(key, value)| format!("  \"{key}\": {value}"));
+        let text = ScenarioText::new(format!("{{\n{}\n}}\n", fields.join(",\n")));
 
         let folder = to_folder(subject);
         WrittenFile { path: text.to_path(&folder), rows: text.save_in(&folder, &[]) }
@@ -136,7 +137,7 @@ impl SavedSteps {
         let subject = runner.subject;
         let ending = if subject.has_ending(self.ending) { self.ending } else { subject.first_ending() };
 
-        let mut is_tested = !self.needs_intention || !subject.intentions.is_empty();
+        let mut is_tested = self.breaks != RuleKind::Intention || !subject.intentions.is_empty();
         for _ in 0..REPETITIONS {
             match runner.replay(&self.steps, ending, ViewTexts::Omitted) {
                 Ok(passed) => is_tested &= self.needs.is_subset(&list_step_kinds(&passed.rows)),

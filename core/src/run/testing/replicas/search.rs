@@ -113,9 +113,7 @@ impl<'a> ReplicaSearch<'a> {
                 StepsRetest::Untested => print_note(&format!(
                     "the saved failure {name} proves nothing: the test no longer has all that it needs"
                 )),
-                StepsRetest::Fails(failure) => {
-                    self.findings.add_saved(*failure, &path, saved.shrinking, allowance)
-                }
+                StepsRetest::Fails(failure) => self.findings.add_saved(*failure, &path, &saved, allowance),
             }
         }
         Ok(())

@@ -26,6 +26,9 @@ const MAX_SMALL_LENGTH: usize = 24;
 /// Maximum number of simpler values that are tried for each part of an edit.
 const MAX_SIMPLER_VALUES: usize = 3;
 
+/// The same for whole edits, if their parts must not change.
+const MAX_SIMPLER_EDITS: usize = 16;
+
 /// A failure after shrinking.
 pub(super) struct ShrunkSteps {
     pub(super) failure: FailedSteps,
@@ -100,7 +103,7 @@ impl Size {
         let mut size = Size { replica_count: list_replicas(steps).len(), ..Size::default() };
         for step in steps {
             size.change_count += usize::from(!step.is_read());
-            size.sum_of_ids += step.at.index();
+            size.sum_of_ids += step.list_replicas().map(ReplicaNumber::index).sum::<usize>();
             match &step.does {
                 Action::Edit { value, .. } => size.edits.push(ValueSize::of(value)),
                 Action::Read => size.read_count += 1,
@@ -125,18 +128,21 @@ impl ValueSize {
 }
 
 /// The simplest values that each part of an edit has in a sample, by the JSON pointer of that part.
-/// Values that the generator never draws might break the assumptions of the user's code.
+/// Values that the generator never draws might break the assumptions of the user's code. So edits from the
+/// user's own generator, whose parts may depend on each other, have only one part.
 struct SimpleValues(BTreeMap<String, BTreeMap<ValueSize, Json>>);
 
 impl SimpleValues {
     fn learn(subject: &Subject) -> SimpleValues {
         let mut parts: BTreeMap<String, BTreeMap<ValueSize, Json>> = BTreeMap::new();
+        let has_parts = subject.edits.has_independent_parts();
+        let max_count = if has_parts { MAX_SIMPLER_VALUES } else { MAX_SIMPLER_EDITS };
         for edit in subject.edits.draw_sample(subject.max_key_count.min(3)) {
             let edit = subject.edits.to_json(&*edit);
-            for (pointer, part) in list_parts(&edit) {
+            for (pointer, part) in if has_parts { list_parts(&edit) } else { vec![(String::new(), &edit)] } {
                 let values = parts.entry(pointer).or_default();
                 values.entry(ValueSize::of(part)).or_insert_with(|| part.clone());
-                if values.len() > MAX_SIMPLER_VALUES {
+                if values.len() > max_count {
                     values.pop_last();
                 }
             }

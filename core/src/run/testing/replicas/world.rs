@@ -94,6 +94,16 @@ struct MadeEdit {
     update: Box<dyn Any>,
 }
 
+/// What a run has used so far, of two things that exclude each other if no update may arrive twice. After a
+/// single round of a sync, it is not known which updates a replica has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Commitment {
+    None,
+    Updates,
+    /// Single rounds, the first of them by the sync with this index.
+    SingleRounds(usize),
+}
+
 /// A sync that has begun.
 struct OpenSync {
     session: Option<Session>,
@@ -114,6 +124,7 @@ pub(super) struct World<'a> {
     pasts: Pasts,
     ids_of_labels: IndexMap<Label, EditId>,
     open_syncs: BTreeMap<(ReplicaNumber, Peer), OpenSync>,
+    commitment: Commitment,
     new_ids: BTreeSet<u8>,
     /// For each set of edits, the first view that it has given.
     first_readings: IndexMap<Version, Reading>,
@@ -139,6 +150,7 @@ impl<'a> World<'a> {
             pasts: Pasts::default(),
             ids_of_labels: IndexMap::default(),
             open_syncs: BTreeMap::new(),
+            commitment: Commitment::None,
             new_ids: BTreeSet::new(),
             first_readings: IndexMap::default(),
             effective_kinds: BTreeSet::new(),
@@ -176,10 +188,7 @@ impl<'a> World<'a> {
             Action::Edit { label, ref value } => self.edit(step, label, value),
             Action::Receive(label) => self.receive(step.at, label),
             Action::Sync(peer) => self.sync(step, peer),
-            Action::Round(peer) if self.subject.needs_certainty() => {
-                self.make(&ReplicaStep { at: step.at, does: Action::Sync(peer) })
-            }
-            Action::Round(peer) => self.sync(step, peer),
+            Action::Round(peer) => self.make_single_round(step, peer),
             Action::Reload { method, id } => self.reload(step, method, id),
             Action::Read => self.read(step.at).map(drop),
         }
@@ -243,7 +252,9 @@ impl<'a> World<'a> {
         let (Some(updates), Some(&edit)) = (&self.subject.updates, self.ids_of_labels.get(&label)) else {
             return Ok(());
         };
-        if self.knowledge(at).has(edit) && !self.subject.allows_duplicates {
+        let may_have_it =
+            self.knowledge(at).has(edit) || matches!(self.commitment, Commitment::SingleRounds(_));
+        if may_have_it && !self.subject.allows_duplicates {
             return Ok(());
         }
 
@@ -277,6 +288,8 @@ impl<'a> World<'a> {
         let step = ReplicaStep { at, does: Action::Receive(self.label_of(edit)) };
         self.begin(&step, self.classify_delivery(at, edit))?;
 
+        self.commit_to(Commitment::Updates);
+
         // A duplicate may go to its own author, so the replica leaves its place while it gets the update.
         let mut replica = self.members[at.index()].replica.take().expect("`begin` has created the replica");
         (updates.receive)(&mut *replica, &*self.find_edit(edit).update);
@@ -300,9 +313,24 @@ impl<'a> World<'a> {
         knowledge.list_lacking(*past).next().map_or(Detail::None, |edit| Detail::Before(self.label_of(edit)))
     }
 
+    fn commit_to(&mut self, commitment: Commitment) {
+        if self.commitment == Commitment::None && self.subject.needs_certainty() {
+            self.commitment = commitment;
+        }
+    }
+
+    /// Makes one round of a sync, or a whole sync if the run must know which updates its replicas have.
+    fn make_single_round(&mut self, step: &ReplicaStep, peer: Peer) -> Result<(), Stop> {
+        if self.commitment == Commitment::Updates {
+            return self.make(&ReplicaStep { at: step.at, does: Action::Sync(peer) });
+        }
+        self.sync(step, peer)
+    }
+
     /// Makes one round of a sync, or all that are left, as the step says.
     fn sync(&mut self, step: &ReplicaStep, peer: Peer) -> Result<(), Stop> {
-        if step.at == peer.with || peer.method >= self.subject.syncs.len() || !self.may_lose_certainty(step) {
+        let is_allowed = self.may_sync_or_reload(step.at) && self.may_sync_or_reload(peer.with);
+        if step.at == peer.with || peer.method >= self.subject.syncs.len() || !is_allowed {
             return Ok(());
         }
 
@@ -325,6 +353,7 @@ impl<'a> World<'a> {
                 return Ok(());
             }
             if matches!(step.does, Action::Round(_)) {
+                self.commit_to(Commitment::SingleRounds(peer.method));
                 self.open_syncs.insert((step.at, peer), sync);
                 return Ok(());
             }
@@ -357,7 +386,7 @@ impl<'a> World<'a> {
 
     fn reload(&mut self, step: &ReplicaStep, method: usize, id: u8) -> Result<(), Stop> {
         let Some(reload) = self.subject.reloads.get(method) else { return Ok(()) };
-        if id < FIRST_NEW_ID || !self.may_lose_certainty(step) || !self.new_ids.insert(id) {
+        if id < FIRST_NEW_ID || !self.may_sync_or_reload(step.at) || !self.new_ids.insert(id) {
             return Ok(());
         }
 
@@ -370,9 +399,10 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Returns whether a sync or a reload is allowed, although it may drop or pass on early updates.
-    fn may_lose_certainty(&self, step: &ReplicaStep) -> bool {
-        !self.subject.needs_certainty() || step.list_replicas().all(|at| self.knowledge(at).is_certain())
+    /// Returns whether a replica may sync or reload. Either may drop or pass on an update that came early, so
+    /// that it is unknown whether a later delivery is a duplicate.
+    fn may_sync_or_reload(&self, at: ReplicaNumber) -> bool {
+        self.commitment != Commitment::Updates || self.knowledge(at).is_certain()
     }
 
     /// Returns the view of a replica, and reads it only if the last one is outdated.
@@ -470,6 +500,7 @@ impl<'a> World<'a> {
     pub(super) fn compare_with_new_replica(&mut self, at: ReplicaNumber) -> Result<(), Stop> {
         let row_count = lock(self.rows).len();
         let seen = self.knowledge(at).complete;
+        // Otherwise the edits of the replica are uncertain, or its view was already compared with another.
         let is_first_reading = self.first_readings.get(&seen).is_some_and(|first| first.row + 1 == row_count);
         if !is_first_reading || self.subject.updates.is_none() {
             return Ok(());
@@ -500,10 +531,12 @@ impl<'a> World<'a> {
             self.make(&ReplicaStep { at, does: Action::Sync(peer) })?;
         }
 
-        let may_sync =
-            !self.subject.needs_certainty() || replicas.iter().all(|at| self.knowledge(*at).is_certain());
+        let ending = match self.commitment {
+            Commitment::SingleRounds(method) => Ending::Sync(method),
+            Commitment::None | Commitment::Updates => ending,
+        };
         if let Ending::Sync(method) = ending
-            && may_sync
+            && replicas.iter().all(|at| self.may_sync_or_reload(*at))
         {
             self.sync_all(replicas, method)?;
         }
