@@ -40,6 +40,7 @@ pub mod links;
 mod load_ranges;
 pub(crate) mod names;
 pub(crate) mod needs;
+pub(crate) mod order_dependence;
 pub mod regions;
 mod rest;
 pub(crate) mod roles;

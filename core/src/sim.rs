@@ -76,6 +76,7 @@ mod external;
 mod guards;
 mod invariant_checks;
 mod maelstrom;
+mod view_probe;
 
 pub use crate::node::client_hosts::PacketHost;
 pub use crate::node::file_operation::{FileCall, FileOperation};
@@ -88,6 +89,7 @@ pub use counters::Counters;
 pub use digest::Digest;
 pub use disk::{DiskConfig, DiskCounters};
 pub use event::{Cause, Envelope, TraceEvent};
+pub(crate) use guards::endless_exchanges::{EndlessExchange, IdleControl, Sign};
 pub(crate) use guards::handler_status;
 pub use guards::serialization_check::SerializationCheck;
 pub(crate) use guards::timer_storm::has_too_many_timers;
@@ -97,6 +99,7 @@ pub use results::RunOutcome;
 pub use setup::Setup;
 #[cfg(all(unix, feature = "cli"))]
 pub use setup::size_and_absent;
+pub(crate) use view_probe::ViewProbe;
 
 use active_faults::FaultSchedule;
 use active_faults::injection::FaultInjector;
@@ -109,6 +112,7 @@ use deliverer::Deliverers;
 use digest::RunningDigest;
 use disk::Disks;
 use disk::file_faults::NodeFiles;
+use guards::endless_exchanges::ExchangeCheck;
 use guards::handler_status::HandlerStatus;
 use guards::livelock::LivelockCheck;
 use handlers::NodeEnvironment;
@@ -143,6 +147,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     queue: Queue<PackedEvent>,
     bounds: RunBounds,
     livelock: LivelockCheck,
+    /// `None` unless the run follows its exchanges of messages.
+    exchange_check: Option<Box<ExchangeCheck>>,
     has_started: bool,
 
     // The nodes, and what their handlers use.
@@ -162,7 +168,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     serialization_check: SerializationCheck,
     network: Network,
     /// Whether sending takes the slow path, because there is a fault injector, a limit on bandwidth or
-    /// message size, or an observer of sends.
+    /// message size, an observer of sends, or a check of exchanges.
     adjusts_deliveries: bool,
     send_queues: Option<Box<SendQueues>>,
     in_flight: Slab<(Envelope, N::Message)>,
@@ -189,6 +195,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     counters: Counters,
     collector: W,
     observer: Option<AttachedObserver<'a>>,
+    /// `None` unless the observer gets the views of replicas.
+    view_probe: Option<Box<ViewProbe<N>>>,
     /// `None` if no invariants are checked.
     invariant_checks: Option<Box<InvariantChecks<N>>>,
     /// The nodes that `eventually` invariants do not see.
@@ -288,6 +296,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             queue: Queue::new(),
             bounds: RunBounds::new(setup.end, setup.max_events),
             livelock: LivelockCheck::new(),
+            exchange_check: None,
             has_started: false,
 
             hosts,
@@ -322,6 +331,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             counters: Counters::default(),
             collector,
             observer: None,
+            view_probe: None,
             invariant_checks: None,
             gone_nodes: NodeSet::default(),
         }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use rumormill_node::internal::AmbientScope;
 use serde_json::Value as Json;
 
-use super::wire::Payload as _;
-use super::{Effect, Node, Outbox, QueuedEffect};
+use super::wire::Payload;
+use super::{Effect, Node, Outbox, QueuedEffect, ResponseOf};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 
@@ -36,6 +36,11 @@ pub(crate) trait Inspect {
     /// Returns the durable state with its hash, unless it still has `known_hash` or cannot be had.
     fn to_changed_durable(&self, known_hash: Option<u64>) -> Option<(u64, Json)>;
 
+    /// Returns the response that a read at the node would get, if the run has asked for that.
+    fn view(&self) -> Option<&dyn Payload> {
+        None
+    }
+
     /// Returns the effects of the handler, apart from those on timers.
     fn list_outputs(&self) -> Vec<Output>;
 }
@@ -54,6 +59,7 @@ pub(crate) enum Output {
 pub(crate) struct FinishedHandler<'a, N: Node> {
     pub(crate) node: &'a N,
     pub(crate) outbox: &'a Outbox<N>,
+    pub(crate) view: Option<ResponseOf<N>>,
     /// Returns the guard during which code of the node must run.
     pub(crate) begin_ambient: &'a dyn Fn() -> AmbientScope<N>,
 }
@@ -89,6 +95,10 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
             unwrap_role_states(&mut json);
         }
         Some((hash, json))
+    }
+
+    fn view(&self) -> Option<&dyn Payload> {
+        self.view.as_ref().map(|response| response as &dyn Payload)
     }
 
     fn list_outputs(&self) -> Vec<Output> {

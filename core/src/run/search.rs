@@ -22,6 +22,7 @@ pub mod shrink;
 pub(crate) mod tally;
 pub(crate) mod unknown_runs;
 pub(crate) mod variation;
+mod views;
 pub(crate) mod walks;
 #[doc(hidden)]
 pub mod why;

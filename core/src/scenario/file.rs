@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::document::{Document, Item, ScenarioError};
-use super::{Scenario, names, rest, tolerance};
+use super::{Scenario, names, order_dependence, rest, tolerance};
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::sim::script::AnchoredFault;
@@ -20,7 +20,7 @@ const FOUND_KEY: &str = "found";
 
 /// The contents of a scenario file.
 #[derive(Clone, Debug, JsonSchema)]
-#[schemars(transform = add_tolerates)]
+#[schemars(transform = add_claims)]
 #[schemars(rename = "Scenario", description = "A seeded run and its expected results.", deny_unknown_fields)]
 pub struct ScenarioFile {
     /// What decides the run.
@@ -68,6 +68,7 @@ impl ScenarioFile {
         let anchors = take_key(&mut document, ANCHORS_KEY)?;
         let found = take_key(&mut document, FOUND_KEY)?;
         let tolerates = take_key(&mut document, tolerance::KEY)?;
+        let dependence = take_key(&mut document, order_dependence::KEY)?;
 
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
@@ -79,6 +80,10 @@ impl ScenarioFile {
 
         if let Some(count) = tolerates {
             scenario.read_tolerates(count).map_err(|error| expanded.locate_error(error))?;
+        }
+
+        if let Some(choice) = dependence {
+            scenario.read_order_dependence(choice).map_err(|error| expanded.locate_error(error))?;
         }
 
         match scenario.find_error() {
@@ -117,14 +122,43 @@ impl ScenarioFile {
     }
 }
 
-/// Adds the key `tolerates`, which is no field of [`Scenario`], to the schema of a file.
-fn add_tolerates(schema: &mut Schema) {
+impl Scenario {
+    /// Returns the scenario as a document with all its keys.
+    pub(super) fn to_document(&self) -> Document {
+        // These keys are kept among the settings of the protocol and of the workload.
+        let mut plain = Cow::Borrowed(self);
+        let mut claims = Vec::new();
+        if let Some(count) = self.tolerates() {
+            plain.to_mut().set_tolerates(None);
+            claims.push((tolerance::KEY.to_owned(), count.to_string()));
+        }
+        if let Some(choice) = self.written_order_dependence() {
+            plain.to_mut().set_order_dependence(None);
+            claims.push((order_dependence::KEY.to_owned(), choice.to_json()));
+        }
+
+        let json = serde_json::to_string(&plain).expect("a scenario can be written as JSON");
+        let document = Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
+        if claims.is_empty() { document } else { document.with_values(&claims) }
+    }
+}
+
+/// Adds the keys `tolerates` and `order_dependence`, which are no fields of [`Scenario`], to the schema of a
+/// file.
+fn add_claims(schema: &mut Schema) {
     let properties = schema.get_mut("properties").expect("a scenario is an object");
     properties[tolerance::KEY] = json!({
         "description": "How many nodes may be down or cut off forever, while the others must still serve. \
                         Hunts and property tests then take up to so many away.",
         "type": "integer",
         "minimum": 0
+    });
+    properties[order_dependence::KEY] = json!({
+        "description": "What follows in the workload `convergence` if the final state depends on the order of \
+                        messages: \"fail\" for a CRDT, \"ignore\" for a system with a sequencer, or \"warn\".",
+        "type": "string",
+        "enum": ["fail", "warn", "ignore"],
+        "default": "warn"
     });
 }
 
@@ -139,9 +173,8 @@ fn take_key<T: DeserializeOwned>(
     Ok(value)
 }
 
-/// Adds `anchors`, `found` and `tolerates` to the allowed keys of an error about an unknown key of the root
-/// object.
-/// `Scenario` does not know these keys. Other errors are returned unchanged.
+/// Adds the keys that `Scenario` does not know to the allowed keys of an error about an unknown key of the
+/// root object. Other errors are returned unchanged.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     // Only the root object has the key `$schema`.
     if error.allowed.iter().any(|key| key == "$schema") {
@@ -149,7 +182,7 @@ fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
             .allowed
             .iter()
             .map(String::as_str)
-            .chain([ANCHORS_KEY, FOUND_KEY, tolerance::KEY])
+            .chain([ANCHORS_KEY, FOUND_KEY, tolerance::KEY, order_dependence::KEY])
             .collect();
         let complete = ScenarioError::unknown_name("key", &error.path, &allowed);
         error.text = complete.text;

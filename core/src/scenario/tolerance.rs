@@ -4,7 +4,7 @@
 //! protocol, which the node never sees. Files have it at their root.
 
 use super::Scenario;
-use super::document::{Document, Item, Raw, ScenarioError};
+use super::document::{Item, Raw, ScenarioError};
 use super::variation::parse;
 
 /// The key in a file.
@@ -42,18 +42,6 @@ impl Scenario {
 
         self.set_tolerates(Some(count));
         Ok(())
-    }
-
-    /// Returns the scenario as a document with all its keys.
-    pub(super) fn to_document(&self) -> Document {
-        let Some(count) = self.tolerates() else {
-            let json = serde_json::to_string(self).expect("a scenario can be written as JSON");
-            return Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
-        };
-
-        let mut plain = self.clone();
-        plain.set_tolerates(None);
-        plain.to_document().with_values(&[(KEY.to_owned(), count.to_string())])
     }
 }
 

@@ -10,7 +10,7 @@ use rumormill_node::internal::RoleLayout;
 
 use super::document::{Document, Item, Raw, ScenarioError, nearest};
 use super::expect::Bounds;
-use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario, variation};
+use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario, order_dependence, variation};
 use crate::base::figure::Figure;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
@@ -56,6 +56,7 @@ impl Scenario {
         }
 
         scenario.workload.config = self.read_workload::<N::Workload>(document)?;
+        scenario.set_order_dependence(self.written_order_dependence());
         if let Some(error) = scenario.load_ranges_error::<N::Workload>() {
             return Err(document.locate_error(error));
         }
@@ -147,6 +148,7 @@ impl Scenario {
     fn read_workload<W: Workload>(&self, document: &Document) -> Result<Raw, ScenarioError> {
         self.check_workload_name(W::NAME, document)?;
         let path = format!("workload.{}", W::NAME);
+        let document = &*order_dependence::strip_document(document, &path);
         let config: W::Config = match document.get(&path).expect("the workload is in the document") {
             Ok(config) => config,
             // Do not suggest the key `size` for a workload that would reject it.

@@ -546,7 +546,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         match input {
             QueuedInput::Start => self.start(id),
             QueuedInput::Message { src, sent, message } => {
-                self.handle_arrival(Envelope { src, dst: id, sent }, message)
+                self.follow_queued(Envelope { src, dst: id, sent }, message)
             }
             QueuedInput::Request { operation } => self.receive_request(operation),
             QueuedInput::Timer { timer, generation } => self.fire_timer(id, timer, generation),

@@ -3,6 +3,7 @@
 //!
 //! They know no workload, and do not judge what the nodes answer.
 
+pub(super) mod endless_exchanges;
 pub(crate) mod handler_status;
 pub(super) mod livelock;
 mod quiescence;

@@ -57,7 +57,7 @@ impl NodeEnvironment {
 
     /// Returns the environment of a node's handler, and the guard during which the handler must run.
     #[inline(always)]
-    fn begin_handler<N: Node>(
+    pub(super) fn begin_handler<N: Node>(
         &mut self,
         me: NodeId,
         incarnation: u32,
@@ -150,13 +150,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     fn report_state(&mut self, id: NodeId, outbox: &Outbox<N>) {
         if const { !N::IS_EXTERNAL }
-            && let Some(attached) = &mut self.observer
-            && attached.observer.wants_states()
+            && self.observer.as_ref().is_some_and(|attached| attached.observer.wants_states())
         {
+            let view = self.read_view(id);
             let begin_ambient = &|| self.env.begin_ambient::<N>(id, self.now);
-            let handler =
-                FinishedHandler { node: self.hosts[id.index()].running_node(), outbox, begin_ambient };
-            attached.report_state(self.now, id, InspectedState(&handler));
+            let node = self.hosts[id.index()].running_node();
+            let handler = FinishedHandler { node, outbox, view, begin_ambient };
+            if let Some(attached) = &mut self.observer {
+                attached.report_state(self.now, id, InspectedState(&handler));
+            }
         }
     }
 
@@ -244,7 +246,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn apply_blocked_effects(&mut self, id: NodeId, effects: Box<Outbox<N>>) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
         self.network.begin_sends(self.now, may_repeat);
-        self.apply_effects_rare(id, effects);
+        self.follow_sync(id, |sim| sim.apply_effects_rare(id, effects));
     }
 
     /// Calls [`apply_effects`](Sim::apply_effects) without inlining it, so that callers outside the fast path

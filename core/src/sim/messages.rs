@@ -49,7 +49,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(observer) = &mut self.observer {
             observer.report_send(self.now, node, &node, &message);
         }
-        let slot = self.in_flight.insert((Envelope { src: node, dst: node, sent: self.now }, message));
+        let slot = self.store_message(Envelope { src: node, dst: node, sent: self.now }, message);
         self.schedule_slot(slot, Delivery::Once(self.now));
     }
 
@@ -131,8 +131,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             None
         } else {
-            let slot = self.in_flight.insert((envelope, message));
-            Some((slot, delivery))
+            Some((self.store_message(envelope, message), delivery))
         };
 
         if let Some(Ok((transit, _))) = queued {
@@ -141,6 +140,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         } else if let Some((slot, delivery)) = stored {
             self.schedule_slot(slot, delivery);
         }
+    }
+
+    /// Stores a message that is sent on a slow path, and returns its slot.
+    fn store_message(&mut self, envelope: Envelope, message: N::Message) -> u32 {
+        let slot = self.in_flight.insert((envelope, message));
+        if let Some(check) = &mut self.exchange_check {
+            check.record_send(slot, envelope);
+        }
+        slot
     }
 
     /// Takes the next step of a message through the bandwidth queues, and schedules the step after it.
@@ -258,10 +266,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Delivers the item that a deliverer holds, and takes the next item.
     pub(super) fn finish_delivery(&mut self, node: NodeId) {
         match self.deliverers().take_held(node) {
-            DeliveryItem::Message(slot) => {
-                let (envelope, message) = self.in_flight.remove(slot);
-                self.handle_arrival(envelope, message);
-            }
+            DeliveryItem::Message(slot) => self.take_arrival(slot),
             DeliveryItem::Request(operation) => self.receive_request(operation as usize),
             DeliveryItem::ServiceRequest(slot) => self.answer_service_request(slot),
             DeliveryItem::ServiceResponse(slot) => self.deliver_service_response(slot),
@@ -273,7 +278,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// If no fault can interfere, it is recorded in place and moved only once, from its slot to the node.
     #[inline(always)]
     pub(super) fn deliver_fast_path(&mut self, slot: u32, dst: NodeId) {
-        let is_direct = self.network.is_direct() && self.fault_injector.is_none();
+        let is_direct =
+            self.network.is_direct() && self.fault_injector.is_none() && self.exchange_check.is_none();
         if const { !Self::HAS_FILES } && is_direct && self.hosts[dst.index()].is_ready() {
             let (envelope, message) = self.in_flight.get(slot);
             let envelope = *envelope;
@@ -308,9 +314,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         } else if let Some(fault) = self.network.cutting_fault(self.envelope_of(slot).src, dst) {
             self.hold_or_drop(slot, fault);
         } else {
-            let (envelope, message) = self.in_flight.remove(slot);
-            self.handle_arrival(envelope, message);
+            self.take_arrival(slot);
         }
+    }
+
+    /// Takes a message that reaches its receiver out of its slot, and handles it.
+    fn take_arrival(&mut self, slot: u32) {
+        if self.exchange_check.is_some() {
+            return self.follow_arrival(slot);
+        }
+
+        let (envelope, message) = self.in_flight.remove(slot);
+        self.handle_arrival(envelope, message);
     }
 
     /// Handles a message on a link that the fault with index `fault` has cut: a `hold` fault keeps it for

@@ -28,6 +28,7 @@ pub(crate) mod wording;
 use choice::call_rows::{CallPlaces, CallRows};
 use choice::{candidates, rules};
 use events::Events;
+use events::requests::FEW_WRITES;
 use ranking::Ranking;
 use rows::Layout;
 pub use rows::graph::LinkedStep;
@@ -301,7 +302,8 @@ impl Timeline {
 
     /// Analyses the run once, so that `draw` can try selections of several sizes, and returns its result.
     /// `draw` gets two arguments: a function that makes a selection of a given number of rows, and the height
-    /// to aim for. That is `height`, plus the room for calls if the clients are programs.
+    /// to aim for. That is `height`, plus the room for calls if the clients are programs, or for many writes
+    /// that must be shown.
     pub(super) fn with_selector<T>(
         &self,
         focus: &Focus,
@@ -328,7 +330,10 @@ impl Timeline {
             let layout = Layout::new(&events, &CallPlaces::default(), &chosen);
             layout.to_selection(&CallRows::default(), event_rows)
         };
-        draw(&select, height)
+
+        // Writes that must be shown do not crowd out the messages.
+        let write_count = events.requests.iter().filter(|request| events.must_show(request)).count();
+        draw(&select, height.saturating_add(write_count.saturating_sub(FEW_WRITES)))
     }
 }
 

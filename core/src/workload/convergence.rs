@@ -4,6 +4,8 @@
 //! judge does not know what an update means, so it checks that the final states are equal, and not that they
 //! are right. `docs/guides/crdts.md` has a complete example.
 
+use serde_json::Value as Json;
+
 use super::load::Load;
 use super::problem_kind::ProblemKind;
 use super::recovery::RecoveryPlan;
@@ -14,18 +16,26 @@ use super::{
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::rng::Key;
-use crate::base::text::format_count;
+use crate::base::text::{format_count, printable, truncate_chars};
 use crate::node::Data;
+use crate::node::wire::Payload;
 
-mod difference;
+pub(crate) mod difference;
 
-use difference::Difference;
+use difference::{Difference, MAX_WHOLE_CHARS};
 
 pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
 /// The name of the workload, whatever its types are.
 pub(crate) const NAME: &str = "convergence";
 
+/// The label of the rows that show what clients have read in a run that fails.
+pub(crate) const VIEW_LABEL: &str = "view";
+
+/// Maximum length of a state in such a row, in characters.
+const MAX_VIEW_CHARS: usize = 400;
+/// Maximum number of different final states that get such a row.
+const MAX_VIEW_ROWS: usize = 5;
 /// Number of reads during the load of a long run.
 /// The history keeps the state of each, so a fixed share would take quadratic memory.
 const READS_PER_RUN: u64 = 16;
@@ -108,11 +118,28 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
             Judged::new(problems).with_omission(findings.omission())
         };
 
+        judged.rows.extend(findings.list_views().into_iter().map(|text| (VIEW_LABEL, text)));
         judged.rows.push(("checked", "that the final states are equal, not that they are right".to_owned()));
         judged
             .with("acknowledged", Metric::Count(findings.acknowledged.len() as u64))
             .with("final_states", Metric::Count(findings.final_states.len() as u64))
     }
+}
+
+/// Returns whether a workload is `convergence`, with any types.
+pub(crate) const fn is_convergence<W: Workload>() -> bool {
+    matches!(W::NAME.as_bytes(), b"convergence")
+}
+
+/// Returns the state in the response to a read, or `None` for another response.
+pub(crate) fn to_state(response: &dyn Payload) -> Option<Json> {
+    let mut body: Json = serde_json::from_str(&response.body()).ok()?;
+    Some(body.get_mut("state")?.take())
+}
+
+/// Returns a state as a row of a report shows it.
+pub(crate) fn describe_view(state: &Json) -> String {
+    printable(&truncate_chars(&state.to_string(), MAX_VIEW_CHARS))
 }
 
 /// What a history shows.
@@ -212,6 +239,23 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
             }
             citation.with_all(self.acknowledged.iter().map(|(_, update)| *update))
         }))
+    }
+
+    /// Returns a text for each of the different final states, unless the text of the problem has them all.
+    fn list_views(&self) -> Vec<String> {
+        if self.final_states.len() < 2 {
+            return Vec::new();
+        }
+
+        let mut texts = Vec::new();
+        let mut is_in_problem = self.final_states.len() == 2;
+        for (state, reads) in self.final_states.iter().take(MAX_VIEW_ROWS) {
+            let view = describe_view(&serde_json::to_value(state).unwrap_or_default());
+            let nodes: Vec<NodeId> = reads.iter().map(|(node, _)| *node).collect();
+            is_in_problem &= view.chars().count() <= MAX_WHOLE_CHARS;
+            texts.push(format!("{view} at {}, in the end", abbreviate_nodes(&nodes)));
+        }
+        if is_in_problem { Vec::new() } else { texts }
     }
 
     /// Returns the reason why equal final states prove nothing in this run, such as a lack of updates.

@@ -40,6 +40,7 @@ crate::identifiers! {
         NoMemberList = "no answer",
         LiveNodeMissing = "live node missing",
         GhostListed = "ghost listed",
+        OrderDependence = "order dependence",
         // The run was stopped.
         Panic = "panic",
         Invariant = "invariant",

@@ -75,6 +75,7 @@ fn title(kind: ProblemKind) -> &'static str {
         ProblemKind::NonmonotonicPoll => "poll goes back",
         ProblemKind::LiveNodeMissing => "live node not listed",
         ProblemKind::GhostListed => "dead node still listed",
+        ProblemKind::OrderDependence => "state depends on the order",
         ProblemKind::ConflictingCommit => "commits conflict",
         ProblemKind::MissingCommit => "node lacks a commit",
         ProblemKind::Undelivered => "message not delivered",

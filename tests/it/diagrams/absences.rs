@@ -226,10 +226,9 @@ fn a_cluster_without_progress_shows_its_last_change_and_one_round() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_livelock_shows_how_it_began_and_names_its_message() {
     expect![[r#"
-        livelock: at 2.00 s, events cause each other without end, so the virtual time does not advance. In the end n0 was handling a message, and the nodes were mostly sending `refused`. Look for messages or timers without delay that are repeated forever
+        livelock: the nodes answer each other without end. At 2.00 s, one exchange has had 141 messages, mostly `refused`, without a timer or a request. It repeats the same messages. Look for a reconciliation that misses that it is done. If it does end, set max_events above its default
                    n0     n1
           0.500 s  ●      │  update {key 20, value 60} → ok  ⇒ version 0 → 1
           1.000 s  │◀─────┤  poll after 0
@@ -240,7 +239,7 @@ fn a_livelock_shows_how_it_began_and_names_its_message() {
                    ├─────▶│  refused  (keeps repeating)
                    │◀─────┤  poll after 1  (keeps repeating)
                    ◦      │  livelock  ✗
-                   not shown: 1,000,213 messages
+                   not shown: 137 messages
     "#]]
         .assert_eq(&draw(of::<Table>(), &with_puts("retries_at_once", [[500, 20, 60], [1_500, 21, 61]])));
 }

@@ -27,12 +27,12 @@ fn passes(storm: Storm) -> TestCaseResult {
     Ok(())
 }
 
-fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+pub(super) fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
     text.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(text).0
 }
 
 /// Returns the scenario in the printed test. Asserts that the saved file has it, too.
-fn printed_scenario(message: &str) -> String {
+pub(super) fn printed_scenario(message: &str) -> String {
     let saved = std::fs::read_to_string(between(message, "  saved   ", "\n").trim_matches('\'')).unwrap();
     let printed = between(message, "(r#\"", "\"#)");
     assert!(printed.split_whitespace().eq(saved.split_whitespace()), "{message}");
@@ -46,18 +46,19 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     expect_test::expect![[r#"
         FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
 
-                    n1     n2
-           0.000 s  │      ●  c2: update {Add {element 6}} → ok  ⇒ added gains [6, 774364]
-                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  ⇒ added gains [6, 774364]
-           0.001 s  ●      │  c1: update {Remove {element 6}} → ok  ⇒ removed gains [6, 774364]
-                    ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}
-           2.000 s  ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x4, until 8.000 s)
-                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (x4, until 8.000 s)
-                    ┆      ┆  8 s later
-          10.000 s  ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (keeps repeating)
-                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (keeps repeating)
-          10.002 s  ●      │  c1: read → []  ✗
-                    │      ●  c2: read → [6]
+                    n1  n2
+           0.000 s  │   ●  c2: update {Add {element 6}} → ok  ⇒ view gains 6, added gains [6, 774364]
+                    │◀──┤  merge tags {added [[6, 774364]], removed []}
+                    │   │    ⇒ view gains 6, added gains [6, 774364]
+           0.001 s  ●   │  c1: update {Remove {element 6}} → ok  ⇒ view loses 6, removed gains [6, 774364]
+                    ├──▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}
+           2.000 s  ├──▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x4, until 8.000 s)
+                    │◀──┤  merge tags {added [[6, 774364]], removed []}  (x4, until 8.000 s)
+                    ┆   ┆  8 s later
+          10.000 s  ├──▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (keeps repeating)
+                    │◀──┤  merge tags {added [[6, 774364]], removed []}  (keeps repeating)
+          10.002 s  ●   │  c1: read → []  ✗
+                    │   ●  c2: read → [6]
     "#]]
     .assert_eq(explanation);
 

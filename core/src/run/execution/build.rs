@@ -1,11 +1,16 @@
 //! Builds the simulator for a scenario. This module is compiled again for each node type.
 
+use std::sync::Arc;
+
+use super::panics::catch_node_panic;
 use super::supervision::Supervision;
 use crate::node::Node;
-use crate::scenario::Scenario;
 use crate::scenario::gone_nodes::JudgedFaults;
 use crate::scenario::variation::to_rare_path_switch;
-use crate::sim::{Setup, Sim};
+use crate::scenario::{DEFAULT_SETTLE, Scenario, default_max_events};
+use crate::sim::network::RandomLoss;
+use crate::sim::{IdleControl, Setup, Sim};
+use crate::workload::convergence::is_convergence;
 use crate::workload::{EventCollector as _, RunContext, Workload};
 
 pub(crate) type ConfigOf<N> = <<N as Node>::Workload as Workload>::Config;
@@ -38,7 +43,37 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
         sim.set_gone_nodes(removed);
     }
     sim.report_handlers_to(supervision.status());
+
+    // A higher limit on events says that the nodes are meant to be that busy.
+    if const { is_convergence::<N::Workload>() } && scenario.max_events <= default_max_events() {
+        sim.check_exchanges(to_idle_control::<N>(scenario, supervision));
+    }
     sim
+}
+
+/// Returns what runs the nodes of a scenario without requests and faults, if the check of exchanges asks.
+fn to_idle_control<N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    supervision: &Supervision,
+) -> IdleControl {
+    let idle = Scenario {
+        operations: Some(Vec::new()),
+        faults: Vec::new(),
+        nemesis: None,
+        deviations: Vec::new(),
+        max_events: default_max_events(),
+        ..scenario.clone()
+    };
+    let status = Arc::clone(supervision.status());
+
+    Arc::new(move |until| {
+        let setup = Setup { operations: Vec::new(), end: until + DEFAULT_SETTLE, ..idle.setup::<N>() };
+        let collector = N::Workload::witness(&setup.members);
+        let mut sim = Sim::with_start_date(setup, collector, idle.start_date).without_digest();
+        sim.set_random_loss(RandomLoss::Off);
+        sim.report_handlers_to(&status);
+        catch_node_panic(|| sim.has_perpetual_exchange()).unwrap_or(false)
+    })
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.

@@ -13,11 +13,12 @@ use rumormill_node::internal::{PANIC_FILTER, locate_panic};
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
+use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::handler_status::{HandlerStatus, SeenPanic};
 use crate::sim::teardown::is_discarding_nodes;
-use crate::sim::{Envelope, RunOutcome};
+use crate::sim::{EndlessExchange, Envelope, RunOutcome, Sign};
 use crate::watch::descriptions::payload_type;
 use crate::workload::Problem;
 use crate::workload::problem_kind::ProblemKind;
@@ -36,6 +37,8 @@ pub(crate) struct RunEnd<'a> {
     pub(crate) invariant: Option<&'static str>,
     pub(crate) now: Time,
     pub(crate) max_events: u64,
+    /// The exchange of messages that has stopped the run, if one has.
+    pub(crate) exchange: Option<EndlessExchange>,
     /// If the run would not end, the messages that have not arrived, in the order of sending.
     pub(crate) messages: Vec<(Envelope, &'a dyn Payload)>,
 }
@@ -43,6 +46,10 @@ pub(crate) struct RunEnd<'a> {
 impl RunEnd<'_> {
     /// Returns the problem that ended the run early, if any.
     pub(crate) fn into_problem(self) -> Option<Problem> {
+        if let (Ok(RunOutcome::Livelock(time)), Some(exchange)) = (&self.outcome, self.exchange) {
+            return Some(describe_exchange(exchange, *time, &self.messages));
+        }
+
         match self.outcome {
             Ok(RunOutcome::Done) => None,
             Ok(RunOutcome::Livelock(time)) => {
@@ -75,6 +82,34 @@ impl RunEnd<'_> {
             Err(panic) => Some(describe_panic(&*panic, self.handler, self.invariant, self.now)),
         }
     }
+}
+
+/// Returns the problem for an exchange that has stopped a run at `time`, with these messages in flight.
+fn describe_exchange(
+    exchange: EndlessExchange,
+    time: Time,
+    messages: &[(Envelope, &dyn Payload)],
+) -> Problem {
+    let sign = match exchange.sign {
+        Sign::Repeats => "It repeats the same messages".to_owned(),
+        Sign::PileUp(count) => format!("{count} such exchanges are under way"),
+        Sign::Size | Sign::Lasts => "That is far more than the updates need".to_owned(),
+    };
+    let usual = find_usual_type(messages).map_or_else(String::new, |name| format!(", mostly `{name}`"));
+
+    let end = format_time(time);
+    let period = if exchange.began == time {
+        format!("At {end}")
+    } else {
+        format!("From {} to {end}", format_time(exchange.began))
+    };
+    let size = format_count(exchange.message_count, "message");
+    let text = format!(
+        "livelock: the nodes answer each other without end. {period}, one exchange has had {size}{usual}, without \
+         a timer or a request. {sign}. Look for a reconciliation that misses that it is done. If it does end, set \
+         max_events above its default"
+    );
+    Problem::new(ProblemKind::Livelock, text)
 }
 
 /// Returns the problem for the panic that this thread has caught last.

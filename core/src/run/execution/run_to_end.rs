@@ -174,8 +174,17 @@ fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
     let is_endless = matches!(outcome, Ok(RunOutcome::MaxEvents(_) | RunOutcome::Livelock(_)));
     let messages = if is_endless { sim.list_undelivered() } else { Vec::new() };
     let invariant = sim.find_panicked_invariant();
-    RunEnd { outcome, handler: sim.handler_status(), invariant, now: sim.now(), max_events, messages }
-        .into_problem()
+    let exchange = sim.endless_exchange();
+    RunEnd {
+        outcome,
+        handler: sim.handler_status(),
+        invariant,
+        now: sim.now(),
+        max_events,
+        exchange,
+        messages,
+    }
+    .into_problem()
 }
 
 /// Returns the evidence for the problem that has just stopped a run.

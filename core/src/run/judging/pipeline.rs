@@ -1,5 +1,5 @@
 //! The one path from a simulation of Rust nodes to its verdict: run, judge, wait if something is only late,
-//! check the recovery, warn.
+//! check the recovery and the order, warn.
 //!
 //! Single runs, `explore`, `why` and walks all take it, and differ only in their [`Need`]. It sees a cluster
 //! through trait objects, so it is compiled once.
@@ -7,15 +7,17 @@
 use rumormill_node::internal::AmbientKind;
 
 use super::Summary;
+use super::order::{self, Repeater};
 use super::patience::wait::{Round, Wait, WaitError};
 use super::patience::{Limit, is_only_late};
 use super::recovery::{PastFaults, Recovery};
 use super::silence::NodeWaits;
-use super::warnings::add_warnings;
+use super::warnings::{add_warnings, warn_of_long_exchange};
 use crate::base::time::Time;
 use crate::node::{SettingsReview, Violation};
 use crate::run::execution::run_to_end::Ending;
 use crate::scenario::Scenario;
+use crate::sim::EndlessExchange;
 use crate::workload::{Problem, Verdict};
 
 /// How much a caller needs to know about a run.
@@ -88,6 +90,12 @@ pub(crate) trait SettledCluster {
     /// Reads and writes once more.
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery;
 
+    /// Returns what repeats the run with other ends, if the nodes are replicas.
+    fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>>;
+
+    /// Returns a long exchange of messages that is under way, if the run follows its exchanges.
+    fn find_long_exchange(&self) -> Option<EndlessExchange>;
+
     /// Returns what the nodes that are up wait for, if they say so.
     fn list_waits(&self) -> Vec<NodeWaits>;
 
@@ -110,7 +118,7 @@ pub(crate) enum Entries {
 /// Runs a cluster and judges it, as far as the caller needs.
 ///
 /// The stages are: run until the final requests, summarize, wait if more time may remove the failure, check
-/// the recovery unless the run has failed, and add the warnings.
+/// the recovery and the order unless the run has failed, and add the warnings.
 pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> Outcome {
     run.settle();
 
@@ -118,8 +126,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         Need::Screening => return Outcome::Verdict(screen(run)),
         // Most runs pass, and then need no summary unless their figures have bounds.
         Need::Verdict if scenario.expect.bounds.is_empty() && screen(run) == Verdict::Pass => {
-            let recovery = check_recovery(run.cluster(), scenario);
-            return Outcome::Verdict(if recovery.prevents_pass() { Verdict::Fail } else { Verdict::Pass });
+            return Outcome::Verdict(confirm_pass(run.cluster(), scenario));
         }
         Need::Verdict => None,
         Need::Summary(figures) => figures,
@@ -148,9 +155,11 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     let reached = cluster.list_reached();
     let was_at_rest = cluster.is_at_rest();
     if summary.verdict != Verdict::Fail {
+        add_warnings(&mut summary, cluster.find_long_exchange().map(warn_of_long_exchange));
         recovery = check_recovery(cluster, scenario);
     }
     recovery.judge(&mut summary);
+    check_order(cluster, scenario, &mut summary);
     if summary.may_have_stuck_node() {
         summary.evidence_table.waits = cluster.list_waits();
     }
@@ -173,6 +182,22 @@ fn screen(run: &mut dyn Run) -> Verdict {
         verdict = run.screen();
     }
     verdict
+}
+
+/// Makes the checks that follow the end of a run whose screening has passed, and returns its verdict.
+fn confirm_pass(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Verdict {
+    let fails = check_recovery(cluster, scenario).prevents_pass()
+        || cluster.to_repeater().is_some_and(|repeater| order::fails_run(&*repeater, scenario));
+    if fails { Verdict::Fail } else { Verdict::Pass }
+}
+
+/// Repeats the end of a run of replicas that has passed, and adds the result to its summary.
+fn check_order(cluster: &dyn SettledCluster, scenario: &Scenario, summary: &mut Summary) {
+    if summary.verdict == Verdict::Pass
+        && let Some(repeater) = cluster.to_repeater()
+    {
+        order::compare_ends(&*repeater, scenario, summary);
+    }
 }
 
 /// Checks that the cluster serves again, and waits for the events that its judge then expects.

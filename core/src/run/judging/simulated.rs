@@ -9,6 +9,7 @@ use rumormill_node::internal::files::has_files;
 
 use super::Summary;
 use super::late_power_loss::LatePowerLoss;
+use super::order::{Repeater, SimulatedRepeater};
 use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
 use super::patience::{Backlog, Limit};
@@ -22,6 +23,7 @@ use super::summary::{
 };
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
+use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::node::{Node, RequestOf, ResponseOf, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, to_run_context};
@@ -34,9 +36,11 @@ use crate::scenario::Scenario;
 use crate::scenario::draw::read_or_write;
 use crate::scenario::gone_nodes::JudgedFaults;
 use crate::sim::aimed_faults::aimed_hits;
+use crate::sim::deviations::Deviation;
 use crate::sim::network::RandomLoss;
 use crate::sim::reactive::{ListedFaults, list_faults};
-use crate::sim::{Observer, SerializationCheck, Setup};
+use crate::sim::{EndlessExchange, Observer, SerializationCheck, Setup};
+use crate::workload::convergence::is_convergence;
 use crate::workload::forgiven::Forgivable;
 use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
@@ -45,12 +49,12 @@ use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
 const MAX_EVENTS_AFTER_END: u64 = 1_000_000;
 
 /// The parts of a setup that are needed after the simulator has taken it.
-#[derive(Clone, Copy)]
 pub(crate) struct RunPlan {
     fault_count: usize,
     storm_end: Time,
     settled: Time,
-    has_deviations: bool,
+    deviations: Vec<Deviation>,
+    reseed: Option<Reseed>,
 }
 
 impl RunPlan {
@@ -59,8 +63,14 @@ impl RunPlan {
             fault_count: setup.faults.len(),
             storm_end: setup.storm_end,
             settled: setup.end,
-            has_deviations: !setup.deviations.is_empty(),
+            deviations: setup.deviations.clone(),
+            reseed: setup.reseed,
         }
+    }
+
+    /// Returns the plan of a run whose seed is changed after it has begun.
+    pub(crate) fn with_reseed(self, reseed: Reseed) -> RunPlan {
+        RunPlan { reseed: Some(reseed), ..self }
     }
 }
 
@@ -352,7 +362,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
             faults: history.faults.to_vec(),
             wipes: self.sim.wipes().to_vec(),
             storm_end: history.storm_end,
-            has_deviations: self.plan.has_deviations,
+            has_deviations: !self.plan.deviations.is_empty(),
             is_in_real_time: false,
             is_congested: self.sim.is_congested(),
             has_client_programs: false,
@@ -367,6 +377,25 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         let mut cluster = EndedSim::new(&mut self.sim, None).with_control(&start_anew);
         let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
+    }
+
+    fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>> {
+        if const { !is_convergence::<N::Workload>() } {
+            return None;
+        }
+
+        Some(Box::new(SimulatedRepeater::<N> {
+            scenario: self.scenario,
+            supervision: self.supervision,
+            history: self.sim.history(),
+            faults: list_faults(&self.sim, self.plan.fault_count).faults,
+            deviations: &self.plan.deviations,
+            reseed: self.plan.reseed,
+        }))
+    }
+
+    fn find_long_exchange(&self) -> Option<EndlessExchange> {
+        if const { is_convergence::<N::Workload>() } { self.sim.find_long_exchange() } else { None }
     }
 
     fn list_waits(&self) -> Vec<NodeWaits> {

@@ -4,6 +4,7 @@
 use super::explicit::with_fired_faults;
 use super::protocol::Protocol;
 use super::shrink::without_faults;
+use super::views::add_views;
 use crate::base::time::{Span, Time};
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
@@ -59,7 +60,7 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
 ///
 /// The neighbour is the scenario without faults. If that fails or is the failing scenario itself, the last
 /// request that the evidence cites is removed, too. If a server has logged much at a restart, one more run
-/// shows what it logs at a harmless restart.
+/// shows what it logs at a harmless restart. The timeline of replicas also gets their [views](add_views).
 pub fn add_neighbours(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -67,7 +68,12 @@ pub fn add_neighbours(
     timeline: &mut Timeline,
 ) {
     timeline.has_duplicates = summary.counters.duplicated > 0;
-    if summary.verdict != Verdict::Fail || !timeline.needs_neighbours() {
+    if summary.verdict != Verdict::Fail {
+        return;
+    }
+
+    add_views(protocol, scenario, summary, timeline);
+    if !timeline.needs_neighbours() {
         return;
     }
 

@@ -26,6 +26,7 @@ use crate::scenario::failure_text::{FOLDER, REGRESS, REPLAY, ScenarioText, VIEW}
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use crate::workload::convergence::VIEW_LABEL;
 use crate::workload::problem_kind::Fingerprint;
 use crate::workload::{Evidence, Metric, Verdict};
 
@@ -65,6 +66,18 @@ pub(crate) fn describe_failure(
     smallest: &Scenario,
     summary: &Summary,
 ) -> FailureMessage {
+    describe_failure_while(protocol, node_type, original, smallest, summary, &|| true)
+}
+
+/// Like [`describe_failure`], but looks for the settings that the failure needs only while `keep_going`.
+pub(super) fn describe_failure_while(
+    protocol: &dyn Protocol,
+    node_type: &str,
+    original: &Scenario,
+    smallest: &Scenario,
+    summary: &Summary,
+    keep_going: &dyn Fn() -> bool,
+) -> FailureMessage {
     let _quiet = QuietThread::begin();
     let finding = Finding::new(protocol, original, smallest, summary, &FoundRun::default());
     let retest =
@@ -75,7 +88,7 @@ pub(crate) fn describe_failure(
         test: Some(to_text(&finding.file).regression_test(node_type)),
     };
 
-    let needs = finding.list_needs(End::FixedPoint, &|| true).words;
+    let needs = finding.list_needs(End::FixedPoint, keep_going).words;
     if needs.is_empty() { message } else { message.with_row("needs", &needs.join(", ")) }
 }
 
@@ -109,7 +122,8 @@ fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: 
     let _names = show_role_names(protocol, scenario);
     let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
-    for (label, row) in [list_advice(&timeline, summary), list_waiting_rows(summary)].concat() {
+    let views = summary.rows.iter().filter(|(label, _)| *label == VIEW_LABEL).cloned().collect();
+    for (label, row) in [views, list_advice(&timeline, summary), list_waiting_rows(summary)].concat() {
         text += &format!("  {label:<6}  {row}\n");
     }
     text

@@ -63,15 +63,16 @@ struct Waves {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns whether this instant has too many messages in flight, or too many waves (rounds of events,
-    /// each caused by the one before). A timer storm counts as a livelock, too.
+    /// each caused by the one before). A timer storm and an endless exchange count as livelocks, too.
     /// The event loop calls this once an instant has had more than `threshold` events.
     #[cold]
     #[inline(never)]
     pub(in crate::sim) fn is_livelocked(&mut self) -> bool {
-        let LivelockCheck { instant_events, threshold, ref mut waves, timers } = self.livelock;
-        if timers.storm.is_some() {
+        if self.timer_storm().is_some() || self.endless_exchange().is_some() {
             return true;
         }
+
+        let LivelockCheck { instant_events, threshold, ref mut waves, .. } = self.livelock;
         if waves.time != self.now {
             *waves = Waves { time: self.now, ..Waves::default() };
         }

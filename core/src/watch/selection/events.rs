@@ -99,6 +99,7 @@ pub struct Events<'a> {
     pub(super) remarks: Remarks,
     pub(super) connections: Connections,
     pub(super) has_rust_nodes: bool,
+    shows_all_writes: bool,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
     /// The messages that deviations have lost, delayed or repeated.
@@ -156,6 +157,7 @@ impl<'a> Events<'a> {
             change_counts: count_changes(entries),
             connections: Connections::new(entries),
             has_rust_nodes: timeline.has_rust_nodes(),
+            shows_all_writes: timeline.shows_all_writes,
             repeats: Repeats::default(),
             remarks: Remarks::new(timeline),
             usual_latency: find_usual_latency(entries),
@@ -173,6 +175,11 @@ impl<'a> Events<'a> {
         events.fatal_line = find_fatal_line(&events);
         events.repeats = find_repeats(&events);
         events
+    }
+
+    /// Returns whether a request gets exactly one row, whatever its role is.
+    pub(super) fn must_show(&self, request: &Request) -> bool {
+        self.shows_all_writes && request.is_write()
     }
 
     /// Returns the positions of the earlier events that [explain](Remarks::list_related) this one.
@@ -339,7 +346,8 @@ impl<'a> Events<'a> {
     /// writes are named first, and then the rarest.
     pub(super) fn describe_changes(&self, position: Position) -> String {
         summarize_changes(&self.entries[position].changes, |change| {
-            (Reverse(self.followed.measure_closeness(change)), self.change_counts[&change.kind])
+            let closeness = self.followed.measure_closeness(change);
+            (!change.is_of_view, Reverse(closeness), self.change_counts[&change.kind])
         })
     }
 }

@@ -401,7 +401,9 @@ impl<'a> RowWriter<'a> {
         let position = items[0].position;
         let has_request = position == request.invoke;
         // The position of the outcome, if this row shows it.
-        let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
+        let end = request
+            .end
+            .filter(|end| self.events.must_show(request) || items.iter().any(|item| item.position == *end));
         let cited = request.cited.map(|index| &focus.cited[index]);
 
         let mut text = self.describe_request(request);

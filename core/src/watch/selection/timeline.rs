@@ -66,6 +66,8 @@ pub struct Timeline {
     pub(super) harmless_restarts: Vec<Entry>,
     /// Whether the network is known to have duplicated a message.
     pub(crate) has_duplicates: bool,
+    /// Whether each write gets one row, with its outcome, however many there are.
+    pub(crate) shows_all_writes: bool,
     /// The serial numbers of the replies that have arrived after their calls were dropped.
     pub(super) ignored_replies: IndexSet<u64>,
     /// The arrivals of the writes that are drawn in parts, by their serial numbers.
@@ -336,6 +338,21 @@ impl Timeline {
         // What stops progress is often long before the end, and no cited request is near it.
         let pin_next = if focus.absence == Some(Absence::Progress) { WINDOW_EVENTS as usize } else { 0 };
         Timeline { focus: Some(focus.clone()), pin_next, ..Timeline::default() }
+    }
+
+    /// Returns a timeline without events, which keeps the same part of a run of nodes in Rust.
+    pub(crate) fn to_empty(&self) -> Timeline {
+        let empty = self.focus.as_ref().map_or_else(Timeline::default, Timeline::focused);
+        Timeline { window_start: self.window_start, ..empty }
+    }
+
+    /// Replaces the changes of each handler by those in another timeline of the same run.
+    pub(crate) fn take_changes_from(&mut self, other: Timeline) {
+        let mut changes: IndexMap<u64, _> =
+            other.entries.into_iter().map(|entry| (entry.serial, entry.changes)).collect();
+        for entry in &mut self.entries {
+            entry.changes = changes.swap_remove(&entry.serial).unwrap_or_default();
+        }
     }
 
     /// Describes packets with a reader from this function.

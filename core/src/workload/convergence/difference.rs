@@ -6,20 +6,20 @@ use crate::base::hash::IndexSet;
 use crate::base::text::{format_count, printable, truncate_chars};
 
 /// States up to this length are shown whole, in characters.
-const MAX_WHOLE_CHARS: usize = 48;
+pub(super) const MAX_WHOLE_CHARS: usize = 48;
 /// Number of characters of a long text that are shown before and after the first difference.
 const CONTEXT_CHARS: usize = 12;
 
 /// What each of two states has, in words that follow "has".
-pub(super) struct Difference {
-    pub(super) odd: String,
-    pub(super) usual: String,
+pub(crate) struct Difference {
+    pub(crate) odd: String,
+    pub(crate) usual: String,
 }
 
 impl Difference {
     /// Describes how the state `odd`, which few nodes have, differs from the `usual` state.
     /// Short states are shown whole. Of long states, only the first place at which they differ is shown.
-    pub(super) fn between(odd: &Json, usual: &Json) -> Difference {
+    pub(crate) fn between(odd: &Json, usual: &Json) -> Difference {
         // The states differ by their own `==`, but that difference need not show in their JSON.
         let [odd, usual] = if odd == usual {
             [format!("a state that is not `==`, with the same JSON {}", show(Some(odd))), show(Some(usual))]

@@ -119,6 +119,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
             invariant: sim.find_panicked_invariant(),
             now: sim.now(),
             max_events: MAX_EVENTS,
+            exchange: sim.endless_exchange(),
         }
         .into_problem();
         if problem.is_some() { None } else { Some(()) }

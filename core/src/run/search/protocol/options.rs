@@ -3,8 +3,10 @@
 use std::sync::Arc;
 
 use crate::base::rng::Reseed;
+use crate::base::time::Time;
 use crate::sim::Observer;
 use crate::sim::reactive::steering::Steering;
+use crate::sim::script::driver::SharedDriver;
 use crate::watch::log_sink::LogSink;
 
 /// The options of [`Protocol::run_with`](crate::run::Protocol::run_with).
@@ -36,6 +38,15 @@ pub struct Additions<'a> {
     /// The faults that a search adds.
     pub steering: Option<&'a Steering>,
     pub(crate) detail: Detail<'a>,
+    /// Up to this time, the observer also gets what a client would read at a replica after each handler.
+    pub(crate) views_until: Option<Time>,
+}
+
+impl Additions<'_> {
+    /// Returns the driver of the scripts that a search adds, if any.
+    pub(super) fn find_driver(&self) -> Option<SharedDriver> {
+        self.steering?.driver.clone()
+    }
 }
 
 /// Returns the options that users do not see.

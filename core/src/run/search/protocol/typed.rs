@@ -37,10 +37,11 @@ use crate::scenario::{Choice, ExplicitOperation, Scenario, roles};
 use crate::sim::deviations::Deviation;
 use crate::sim::reactive::reactor::Reactor;
 use crate::sim::reactive::{with_driver, with_reactor};
-use crate::sim::script::driver::{SharedDriver, lock_driver};
-use crate::sim::{InjectionPoint, Observer, SerializationCheck, Setup};
+use crate::sim::script::driver::lock_driver;
+use crate::sim::{InjectionPoint, Observer, SerializationCheck, Setup, ViewProbe};
 use crate::watch::log_sink::LogObserver;
 use crate::watch::traffic::Traffic;
+use crate::workload::convergence::is_convergence;
 use crate::workload::{Verdict, Workload};
 
 /// Maximum number of nodes of a cluster that is copied. Each thread holds up to three copies.
@@ -127,14 +128,15 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
 
 /// Runs and judges a scenario, without a warm-up.
 fn run_once<N: Node<Workload: Workload>>(scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-    let RunOptions { reseed, observer, additions: Additions { log, steering, detail } } = options;
+    let RunOptions { reseed, observer, additions } = options;
     let setup = Setup { reseed, ..scenario.setup::<N>() };
-    let driver = steering.and_then(|steering| steering.driver.clone());
-    let Some(log) = log else { return run_and_judge(scenario, setup, detail, observer, driver) };
+    let Some(log) = additions.log.clone() else {
+        return run_and_judge(scenario, setup, &additions, observer);
+    };
 
     // A log also shows the check of recovery, which only a whole summary reports.
     let mut logger = LogObserver::new(&*log, observer);
-    run_and_judge(scenario, setup, Detail::Everything, Some(&mut logger), driver)
+    run_and_judge(scenario, setup, &Additions { detail: Detail::Everything, ..additions }, Some(&mut logger))
 }
 
 /// Creates the supervision of a scenario's runs, and tells it how to repeat a run with this node type.
@@ -149,15 +151,15 @@ fn supervise<N: Node<Workload: Workload>>(scenario: &Scenario) -> Supervision {
 fn run_and_judge<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
-    detail: Detail<'_>,
+    additions: &Additions<'_>,
     mut observer: Option<&mut dyn Observer>,
-    driver: Option<SharedDriver>,
 ) -> Summary {
+    let detail = additions.detail;
     let _names = scenario.show_roles::<N>();
     let supervision = supervise::<N>(scenario);
     // To repeat this run, the supervision needs its deviations, its reseeding and the driver's faults.
     supervision.vary(&setup.deviations, setup.reseed);
-    if let Some(driver) = driver.clone() {
+    if let Some(driver) = additions.find_driver() {
         supervision.follow(move |scenario| {
             scenario.faults.extend(lock_driver(&driver).fired().iter().map(|fired| fired.fault.clone()));
         });
@@ -181,12 +183,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     };
 
     let plan = RunPlan::from_setup(&setup);
-    let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, None);
-    let mut sim = build_sim(scenario, setup, &supervision).check_serialization();
-    sim = with_driver(with_reactor(sim, reactor), driver);
-    if !detail.has_digest() {
-        sim = sim.without_digest();
-    }
+    let mut sim = build_steered_sim(scenario, setup, &supervision, additions);
     if let Some(observer) = run_observer {
         sim = sim.with_observer(observer);
     }
@@ -205,6 +202,28 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     }
     recovery.extend_run(&mut summary, held, observer);
     summary
+}
+
+/// Builds the simulator of a whole run, with what a search or a report adds to it.
+fn build_steered_sim<'a, N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    setup: Setup<N>,
+    supervision: &Supervision,
+    additions: &Additions<'_>,
+) -> JudgedSim<'a, N> {
+    let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, None);
+    let mut sim = build_sim(scenario, setup, supervision).check_serialization();
+    sim = with_driver(with_reactor(sim, reactor), additions.find_driver());
+    if !additions.detail.has_digest() {
+        sim = sim.without_digest();
+    }
+
+    if const { is_convergence::<N::Workload>() }
+        && let (Some(until), Some(read)) = (additions.views_until, N::Workload::final_request())
+    {
+        sim.probe_views(ViewProbe { read, until });
+    }
+    sim
 }
 
 /// A scenario that is run repeatedly, each time with other deviations, another seed or another walk.
@@ -232,7 +251,8 @@ impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
     }
 
     fn judge_in_full(&self, setup: Setup<N>) -> Judgement {
-        let summary = run_and_judge(&self.scenario, setup, Detail::NoDigest, None, None);
+        let additions = Additions { detail: Detail::NoDigest, ..Additions::default() };
+        let summary = run_and_judge(&self.scenario, setup, &additions, None);
         Judgement::from_summary(&summary, &self.scenario)
     }
 }
@@ -303,7 +323,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         sim.report_handlers_to(supervision.status());
         sim.reseed(reseed);
 
-        let mut cluster = SimulatedCluster::new(scenario, load, RunPlan::from_setup(setup), sim, supervision);
+        let plan = RunPlan::from_setup(setup).with_reseed(reseed);
+        let mut cluster = SimulatedCluster::new(scenario, load, plan, sim, supervision);
         let outcome = cluster.judge(Need::Verdict);
         Ok(match outcome {
             Outcome::Verdict(Verdict::Pass) => None,

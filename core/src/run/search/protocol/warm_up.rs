@@ -80,7 +80,8 @@ fn run_unwatched(run_once: RunOnce, scenario: &Scenario, options: &RunOptions<'_
         max_restarts: steering.max_restarts,
         driver: steering.driver.as_ref().map(|driver| lock_driver(driver).clone().into_shared()),
     });
-    let additions = Additions { log: None, steering: steering.as_ref(), detail: options.additions.detail };
+    let additions =
+        Additions { steering: steering.as_ref(), detail: options.additions.detail, ..Additions::default() };
     run_once(scenario, RunOptions { reseed: options.reseed, observer: None, additions })
 }
 

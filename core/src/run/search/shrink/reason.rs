@@ -14,7 +14,9 @@ use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::repeated_runs::has_destroyed_data;
 use crate::scenario::Scenario;
 use crate::scenario::gone_nodes::dead_links;
+use crate::scenario::order_dependence::OrderDependence;
 use crate::sim::script::AnchoredFault;
+use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Metric, Verdict};
 
 /// A candidate may run this many times as many events as the original run.
@@ -49,6 +51,8 @@ pub(super) struct Symptom {
     /// The kind of the problem, if it is that of a check which may depend on the load.
     pub(super) check_of_load: Option<String>,
     max_events: u64,
+    /// Whether the run fails before the check of the order, which candidates then need not make.
+    skips_order: bool,
 }
 
 impl Symptom {
@@ -64,6 +68,9 @@ impl Symptom {
                 .events
                 .saturating_mul(MAX_EVENTS_FACTOR)
                 .saturating_add(SPARE_EVENTS),
+            skips_order: scenario.order_dependence() != OrderDependence::Ignore
+                && summary.verdict == Verdict::Fail
+                && summary.worst_kind() != Some(ProblemKind::OrderDependence),
         })
     }
 
@@ -85,8 +92,14 @@ impl Symptom {
         protocol.run_without_digest(&self.with_event_limit(scenario))
     }
 
+    /// Returns a scenario with the event limit for candidates, and without a needless check of the order.
     pub(super) fn with_event_limit(&self, scenario: &Scenario) -> Scenario {
-        Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() }
+        let mut limited =
+            Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() };
+        if self.skips_order {
+            limited.set_order_dependence(Some(OrderDependence::Ignore));
+        }
+        limited
     }
 
     /// Runs a candidate with the event limit, and returns its summary and its clues.

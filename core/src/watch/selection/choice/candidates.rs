@@ -84,7 +84,9 @@ fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let mut bursts: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     let mut loads: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     for (index, request) in RequestId::enumerate(requests) {
-        if let Some(burst) = request.arrival.and_then(|arrival| ranking.bursts.get(&arrival)) {
+        if events.must_show(request) {
+            singles.push(index);
+        } else if let Some(burst) = request.arrival.and_then(|arrival| ranking.bursts.get(&arrival)) {
             bursts.entry((burst, events.outcome_of(request))).or_default().push(index);
         } else if is_load(events, &causes, request) {
             let phase = faults.partition_point(|fault| *fault < request.invoke);

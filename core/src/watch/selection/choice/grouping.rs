@@ -93,7 +93,8 @@ pub(crate) fn group<'a>(
 }
 
 /// Returns the events that the chosen candidates show, in no particular order.
-/// A message gives an item for each drawn copy, and a request a second item for its outcome.
+/// A message gives an item for each drawn copy, and a request a second item for its outcome, unless its
+/// one row must show both.
 fn list_items<'a>(events: &Events<'_>, chosen: &[&'a Candidate]) -> Vec<Item<'a>> {
     let receivers = list_receivers(events, chosen);
     let mut items = Vec::new();
@@ -108,6 +109,7 @@ fn list_items<'a>(events: &Events<'_>, chosen: &[&'a Candidate]) -> Vec<Item<'a>
         items.push(Item { position: candidate.position, candidate });
         if let Subject::Request(index) = candidate.subject
             && let Some(end) = events.requests[index].end
+            && !events.must_show(&events.requests[index])
         {
             items.push(Item { position: end, candidate });
         }

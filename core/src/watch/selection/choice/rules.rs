@@ -38,7 +38,7 @@ type List<'a> = Vec<&'a Candidate>;
 
 #[derive(Clone)]
 pub struct Proposals<'a> {
-    /// The requests that prove the problem.
+    /// The requests that prove the problem, and the writes that must be shown.
     pub cited: List<'a>,
     pub faults: List<'a>,
     /// The events that show what has not happened.
@@ -77,7 +77,7 @@ pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [C
 
     // A check may be about anything, so what replicas have missed only takes turns with the other rules.
     let absence = if events.focus.is_check { Vec::new() } else { absence };
-    let cited = rules.requests(|request| request.role >= Role::Cited);
+    let cited = rules.requests(|request| request.role >= Role::Cited || events.must_show(request));
     Proposals { cited, faults: first_faults, absence, stages, flood: rules.flood(), rest: rules.nearest }
 }
 

@@ -3,7 +3,7 @@
 //!
 //! Programs and stored traces have none of this, so `origins` falls back on times for them.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -11,9 +11,14 @@ use crate::base::time::Time;
 use crate::node::inspection::{InspectedState, Output, count_values};
 use crate::watch::descriptions::carried::expand_debug_texts;
 use crate::watch::selection::wording::changes::{Change, list_changes};
+use crate::workload::convergence::to_state;
 
 /// A node whose state has more values than this is no longer compared, because each step would cost too much.
 const MAX_STATE_VALUES: usize = 2_000;
+
+/// Minimum length of a list of bytes, and of a string without a space, that is taken for encoded data.
+const MIN_ENCODED_BYTES: usize = 8;
+const MIN_ENCODED_CHARS: usize = 32;
 
 /// The handlers of each node since the last one that was not observed.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +31,7 @@ pub(super) struct Handlers {
 #[derive(Clone, Debug, Default)]
 struct Observed {
     state: Option<State>,
+    view: Option<Json>,
     sources: IndexMap<Output, Vec<Source>>,
 }
 
@@ -83,10 +89,34 @@ impl Handlers {
         &sources[..sources.partition_point(|source| source.at <= until)]
     }
 
-    /// Replaces the stored state of a node, and returns what has changed.
+    /// Replaces the stored state of a node, and returns what has changed: first in its view, if the run reads
+    /// that, and then in its own state.
+    pub(super) fn update_state(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<Change> {
+        let view = inspected.0.view().and_then(to_state);
+        let own_changes = self.update_own_state(node, inspected, view.as_ref());
+        let Some(view) = view else { return own_changes };
+
+        let mut changes = self.update_view(node, view);
+        add_distinct(&mut changes, own_changes);
+        changes
+    }
+
+    fn update_view(&mut self, node: NodeId, view: Json) -> Vec<Change> {
+        let new = json!({ "view": expand_debug_texts(view) });
+        let stored = &mut self.nodes.entry(node).or_default().view;
+        let changes = stored.as_ref().map(|old| list_changes(old, &new)).unwrap_or_default();
+        *stored = Some(new);
+        changes.into_iter().map(|change| Change { is_of_view: true, ..change }).collect()
+    }
+
     /// The first state has no changes. After a state with more than `MAX_STATE_VALUES` values, the node is no
     /// longer compared, and has no changes either.
-    pub(super) fn update_state(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<Change> {
+    fn update_own_state(
+        &mut self,
+        node: NodeId,
+        inspected: &InspectedState<'_>,
+        view: Option<&Json>,
+    ) -> Vec<Change> {
         if self.with_large_state.contains(&node) {
             return Vec::new();
         }
@@ -99,7 +129,13 @@ impl Handlers {
         let mut durable_part = None;
         if let Some((hash, durable)) = inspected.0.to_changed_durable(state.durable_hash) {
             state.durable_hash = Some(hash);
-            durable_part = Some((&mut state.durable, durable));
+            // Encoded data and a copy of the view add nothing to the view.
+            let is_needless = view.is_some_and(|view| *view == durable || has_encoded_data(&durable));
+            if is_needless {
+                state.durable = expand_debug_texts(durable);
+            } else {
+                durable_part = Some((&mut state.durable, durable));
+            }
         }
         let offered_part = (&mut state.offered, inspected.0.to_offered());
 
@@ -115,6 +151,18 @@ impl Handlers {
             *old = new;
         }
         changes
+    }
+}
+
+/// Returns whether a state has a list of bytes, or a long word such as a text in Base64.
+fn has_encoded_data(state: &Json) -> bool {
+    let is_byte = |item: &Json| item.as_u64().is_some_and(|number| number <= u8::MAX.into());
+    match state {
+        Json::Array(items) if items.len() >= MIN_ENCODED_BYTES && items.iter().all(is_byte) => true,
+        Json::Array(items) => items.iter().any(has_encoded_data),
+        Json::Object(fields) => fields.values().any(has_encoded_data),
+        Json::String(text) => text.len() >= MIN_ENCODED_CHARS && !text.contains(' '),
+        Json::Null | Json::Bool(_) | Json::Number(_) => false,
     }
 }
 

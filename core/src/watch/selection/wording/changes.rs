@@ -37,6 +37,8 @@ pub(crate) struct Change {
     pub(crate) is_setback: bool,
     /// Whether it only adds something: a number rises, or an item or a value appears.
     pub(crate) is_gain: bool,
+    /// Whether the place is in what a client would read, and not in the node's own state.
+    pub(crate) is_of_view: bool,
 }
 
 impl Change {
@@ -71,6 +73,7 @@ impl Change {
         Change {
             is_setback,
             is_gain: matches!(direction, Direction::Up | Direction::Appears),
+            is_of_view: false,
             path: path.to_owned(),
             number: None,
             data: Vec::new(),

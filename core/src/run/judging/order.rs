@@ -1,0 +1,305 @@
+//! The check that the final state of replicas does not depend on the order of messages.
+//!
+//! Replicas with a wrong merge often agree in the end, because gossip goes on until they do so by chance. So
+//! a run that has passed is repeated with two *ends*. In both, all messages are held from the last update on.
+//! Then the nodes get their turns to be heard, in opposite orders. This module knows no node type.
+
+use serde_json::Value as Json;
+
+use super::Summary;
+use super::summary::Finding;
+use super::warnings::{WarningKind, WarningTopic, add_warnings};
+use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
+use crate::base::time::{Span, Time};
+use crate::run::execution::panics::QuietThread;
+use crate::scenario::Scenario;
+use crate::scenario::order_dependence::{KEY, OrderDependence};
+use crate::sim::Digest;
+use crate::workload::convergence::difference::Difference;
+use crate::workload::convergence::{VIEW_LABEL, describe_view};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Evidence, Problem, Verdict};
+
+mod simulated;
+
+pub(super) use simulated::SimulatedRepeater;
+
+/// Maximum number of turns of an end. In a larger cluster, several nodes share a turn.
+const MAX_TURNS: usize = 5;
+
+/// Time for which no view may change before a difference counts, unless `settle` is longer.
+const QUIET_TIME: Span = Span::from_secs(60);
+
+/// Maximum number of pauses in which the views may still change, or differ.
+const MAX_PAUSES: usize = 10;
+
+/// What a client reads at one node.
+#[derive(Clone, Debug)]
+pub(crate) struct View {
+    node: NodeId,
+    /// Equal states have equal hashes, but need not have the same JSON.
+    hash: u64,
+    state: Json,
+}
+
+/// Repeats a run that has passed.
+pub(crate) trait Repeater {
+    /// Returns when the last update was acknowledged, if any was.
+    fn find_last_update(&self) -> Option<Time>;
+
+    /// Repeats the load and the faults, but holds all messages between nodes from `held_from` on.
+    /// Returns `None` if the repetition stops early.
+    fn repeat(&self, held_from: Time) -> Option<Box<dyn HeldCluster + '_>>;
+}
+
+/// A cluster after its load and its faults, whose messages are held. It loses no further message.
+/// A method returns `None` if the cluster cannot run on.
+pub(crate) trait HeldCluster {
+    fn pause(&mut self, length: Span) -> Option<()>;
+
+    /// Reads each node that the run has read in the end. Also returns `None` if one does not answer.
+    fn read_views(&mut self) -> Option<Vec<View>>;
+
+    /// Delivers the messages of the first group now, and those of each further one a `turn` later.
+    fn release_in_turns(&mut self, groups: &[NodeSet], turn: Span);
+
+    /// Returns the digest of all events so far.
+    fn digest(&self) -> Digest;
+
+    /// Returns when a node has last answered a request whose client had stopped waiting.
+    fn find_late_answer(&self) -> Option<Time>;
+}
+
+/// Why two ends prove nothing.
+#[derive(Clone, Copy, Debug, Hash)]
+enum Obstacle {
+    NoAnswer,
+    Restless,
+    NoAgreement,
+    LateUpdate,
+    NotDeterministic,
+}
+
+impl Obstacle {
+    fn describe(self) -> &'static str {
+        match self {
+            Obstacle::NoAnswer => "a node has failed or not answered a read after its messages were held",
+            Obstacle::Restless => "the views kept changing while all messages were held",
+            Obstacle::NoAgreement => "the replicas did not agree after their messages were held",
+            Obstacle::LateUpdate => "an update was still waiting for other nodes",
+            Obstacle::NotDeterministic => "two repetitions of the run were not the same",
+        }
+    }
+}
+
+/// How long an end waits until the views are final.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Care {
+    /// It does not wait for updates that a node has acknowledged but not applied, and takes the first state
+    /// on which the replicas agree. So a difference must be confirmed.
+    Screening,
+    /// It waits until no view has changed for this time, both before and after the turns.
+    Confirming(Span),
+}
+
+/// One end of a run.
+struct End {
+    /// The groups of nodes in the order of their turns.
+    turns: Vec<NodeSet>,
+    /// The digest and the views before the first turn.
+    digest: Digest,
+    before: Vec<View>,
+    /// The view on which all replicas have agreed.
+    after: View,
+}
+
+/// The two ends of a run.
+struct EndPlan<'a> {
+    repeater: &'a dyn Repeater,
+    held_from: Time,
+    groups: Vec<NodeSet>,
+    turn: Span,
+}
+
+impl EndPlan<'_> {
+    /// Runs both ends, and returns them if their final states differ.
+    fn find_difference(&self, care: Care) -> Result<Option<[End; 2]>, Obstacle> {
+        let forward = self.run_end(self.groups.clone(), care)?;
+        let backward = self.run_end(self.groups.iter().rev().cloned().collect(), care)?;
+        if forward.after.hash == backward.after.hash {
+            return Ok(None);
+        }
+        if forward.digest != backward.digest {
+            return Err(Obstacle::NotDeterministic);
+        }
+        Ok(Some([forward, backward]))
+    }
+
+    fn run_end(&self, turns: Vec<NodeSet>, care: Care) -> Result<End, Obstacle> {
+        let cluster = &mut *self.repeater.repeat(self.held_from).ok_or(Obstacle::NoAnswer)?;
+        let before = match care {
+            Care::Screening => read_after(cluster, self.turn)?,
+            Care::Confirming(quiet_time) => await_rest(cluster, quiet_time)?,
+        };
+        let digest = cluster.digest();
+        let late_answer = cluster.find_late_answer();
+
+        cluster.release_in_turns(&turns, self.turn);
+        for _ in 1..turns.len() {
+            cluster.pause(self.turn).ok_or(Obstacle::NoAnswer)?;
+        }
+
+        let after = match care {
+            Care::Screening => await_agreement(cluster, self.turn)?,
+            Care::Confirming(quiet_time) => {
+                await_agreement(cluster, self.turn)?;
+                find_common(await_rest(cluster, quiet_time)?).ok_or(Obstacle::NoAgreement)?
+            }
+        };
+
+        // Such an update may have had another context in each end.
+        if cluster.find_late_answer() != late_answer {
+            return Err(Obstacle::LateUpdate);
+        }
+        Ok(End { turns, digest, before, after })
+    }
+}
+
+fn read_after(cluster: &mut dyn HeldCluster, pause: Span) -> Result<Vec<View>, Obstacle> {
+    cluster.pause(pause).and_then(|()| cluster.read_views()).ok_or(Obstacle::NoAnswer)
+}
+
+/// Returns the views as soon as none of them has changed in a pause of `quiet_time`.
+fn await_rest(cluster: &mut dyn HeldCluster, quiet_time: Span) -> Result<Vec<View>, Obstacle> {
+    let mut earlier = read_after(cluster, Span::ZERO)?;
+    for _ in 0..MAX_PAUSES {
+        let views = read_after(cluster, quiet_time)?;
+        if views.iter().zip(&earlier).all(|(view, old)| view.hash == old.hash) {
+            return Ok(views);
+        }
+        earlier = views;
+    }
+    Err(Obstacle::Restless)
+}
+
+/// Reads after longer and longer pauses, and returns the first view that all replicas have.
+fn await_agreement(cluster: &mut dyn HeldCluster, turn: Span) -> Result<View, Obstacle> {
+    let mut pause = turn;
+    for _ in 0..MAX_PAUSES {
+        if let Some(view) = find_common(read_after(cluster, pause)?) {
+            return Ok(view);
+        }
+        pause = pause + turn;
+    }
+    Err(Obstacle::NoAgreement)
+}
+
+fn find_common(mut views: Vec<View>) -> Option<View> {
+    let last = views.pop()?;
+    views.iter().all(|view| view.hash == last.hash).then_some(last)
+}
+
+/// Runs the ends of a run, and returns two whose final states differ, if there are any.
+fn find_dependence(repeater: &dyn Repeater, scenario: &Scenario) -> Result<Option<[End; 2]>, Obstacle> {
+    let Some(last_update) = repeater.find_last_update() else { return Ok(None) };
+    let nodes: Vec<NodeId> = scenario.members().iter().collect();
+    let groups = nodes.chunks(nodes.len().div_ceil(MAX_TURNS));
+    let groups: Vec<NodeSet> = groups.map(|group| NodeSet::from_nodes(group.iter().copied())).collect();
+
+    // All turns together last as long as the run has settled.
+    let turn = Span::from_nanos(scenario.settle.as_nanos() / groups.len() as u64).max(Span::from_millis(1));
+    let plan = EndPlan { repeater, held_from: last_update + Span::from_nanos(1), groups, turn };
+
+    let _quiet = QuietThread::begin();
+    if plan.find_difference(Care::Screening)?.is_none() {
+        return Ok(None);
+    }
+    plan.find_difference(Care::Confirming(QUIET_TIME.max(scenario.settle)))
+}
+
+/// Returns whether the check fails a run that has passed so far.
+pub(super) fn fails_run(repeater: &dyn Repeater, scenario: &Scenario) -> bool {
+    scenario.order_dependence() == OrderDependence::Fail
+        && matches!(find_dependence(repeater, scenario), Ok(Some(_)))
+}
+
+/// Checks a run that has passed so far. Adds a warning to its summary or fails it, as the scenario says.
+pub(super) fn compare_ends(repeater: &dyn Repeater, scenario: &Scenario, summary: &mut Summary) {
+    let must_fail = match scenario.order_dependence() {
+        OrderDependence::Fail => true,
+        OrderDependence::Warn => false,
+        OrderDependence::Ignore => return,
+    };
+
+    match find_dependence(repeater, scenario) {
+        Ok(Some(ends)) if must_fail => fail_run(summary, &ends, repeater.find_last_update()),
+        Ok(Some(ends)) => {
+            let text = format!(
+                "{}. That is a bug in a CRDT, but not in a system with a sequencer. Write \"{KEY}\": \"fail\" \
+                 in the scenario to get a shrunk run, or \"ignore\"",
+                describe_ends(&ends)
+            );
+            add_warnings(summary, [(text, WarningKind::of(&KEY))]);
+        }
+        Err(obstacle) if must_fail => {
+            let text = format!(
+                "not checked: whether other timing gives the same state, because {}",
+                obstacle.describe()
+            );
+            add_warnings(summary, [(text, WarningKind::about(WarningTopic::LeftOut, &obstacle))]);
+        }
+        Ok(None) | Err(_) => {}
+    }
+}
+
+fn fail_run(summary: &mut Summary, ends: &[End; 2], last_update: Option<Time>) {
+    // The diagram ends where the ends begin. A later fault is a part of both.
+    let fault_starts = summary.faults.iter().map(|fault| fault.at);
+    let certain_at = fault_starts.chain(last_update).max().unwrap_or(summary.storm_end);
+
+    let problem = Problem::new(ProblemKind::OrderDependence, describe_ends(ends));
+    summary.verdict = Verdict::Fail;
+    summary.insert_finding(0, Finding { problem, evidence: Some(Evidence::at(certain_at, Vec::new())) });
+    summary.rows.extend(list_view_rows(ends).into_iter().map(|text| (VIEW_LABEL, text)));
+}
+
+/// Says in one sentence how the final states of two ends differ.
+fn describe_ends([forward, backward]: &[End; 2]) -> String {
+    let Difference { odd, usual } = Difference::between(&forward.after.state, &backward.after.state);
+    format!(
+        "the final state depends on the order of messages: all replicas end with {odd} if the messages of {} \
+         arrive first after the last update, but with {usual} if those of {} do",
+        forward.turns[0], backward.turns[0]
+    )
+}
+
+/// Returns a text for each view that the replicas had before the turns, and one for each end.
+fn list_view_rows(ends: &[End; 2]) -> Vec<String> {
+    let before = &ends[0].before;
+    let mut distinct: Vec<&View> = Vec::new();
+    for view in before {
+        if distinct.iter().all(|other| other.hash != view.hash) {
+            distinct.push(view);
+        }
+    }
+
+    let mut rows = Vec::new();
+    for view in distinct.into_iter().take(MAX_TURNS) {
+        let holders: Vec<NodeId> =
+            before.iter().filter(|other| other.hash == view.hash).map(|other| other.node).collect();
+        rows.push(format!(
+            "{} at {}, while messages are held",
+            describe_view(&view.state),
+            abbreviate_nodes(&holders)
+        ));
+    }
+    for End { turns, after, .. } in ends {
+        let senders: Vec<String> = turns.iter().map(NodeSet::to_string).collect();
+        rows.push(format!(
+            "{} at all nodes, after the messages of {}",
+            describe_view(&after.state),
+            senders.join(", then ")
+        ));
+    }
+    rows
+}

@@ -1,0 +1,133 @@
+//! Lets the check of the order use the simulator. This module is compiled again for each type of replica.
+
+use super::{HeldCluster, Repeater, View};
+use crate::base::hash::hash_of;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::Reseed;
+use crate::base::time::{Span, Time};
+use crate::node::Node;
+use crate::run::execution::build::{JudgedSim, build_sim};
+use crate::run::execution::supervision::Supervision;
+use crate::run::judging::recovery::{EndedCluster as _, EndedSim};
+use crate::scenario::{Scenario, default_max_events};
+use crate::sim::deviations::Deviation;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::network::RandomLoss;
+use crate::sim::{Digest, Setup};
+use crate::workload::convergence::to_state;
+use crate::workload::{EntryOf, Outcome, Phase, ReadOrWrite, Workload};
+
+/// A run of replicas that has passed, with all that decides its events.
+pub(crate) struct SimulatedRepeater<'a, N: Node<Workload: Workload>> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) supervision: &'a Supervision,
+    pub(crate) history: &'a [EntryOf<N::Workload>],
+    /// The faults of the run, with those that have reacted to it.
+    pub(crate) faults: Vec<Fault>,
+    pub(crate) deviations: &'a [Deviation],
+    pub(crate) reseed: Option<Reseed>,
+}
+
+impl<N: Node<Workload: Workload>> Repeater for SimulatedRepeater<'_, N> {
+    fn find_last_update(&self) -> Option<Time> {
+        let updates = self.history.iter().filter(|entry| {
+            entry.phase == Phase::Storm
+                && matches!(entry.outcome, Outcome::Ok(_))
+                && !N::Workload::is_read(&entry.request)
+        });
+        updates.map(|entry| entry.completed.at).max()
+    }
+
+    fn repeat(&self, held_from: Time) -> Option<Box<dyn HeldCluster + '_>> {
+        let mut setup = Setup {
+            faults: self.faults.clone(),
+            deviations: self.deviations.to_vec(),
+            reseed: self.reseed,
+            // Nodes retry while their messages are held, so a limit that has suited the run may be too low.
+            max_events: self.scenario.max_events.max(default_max_events()),
+            ..self.scenario.setup::<N>()
+        };
+
+        let final_reads = setup.operations.extract_if(.., |operation| operation.phase == Phase::Final);
+        let mut readers: Vec<NodeId> = final_reads.map(|read| read.node).collect();
+        readers.retain(|node| self.has_served_in_the_end(*node));
+        readers.sort_unstable();
+
+        let members = NodeSet::from_nodes(setup.members.iter());
+        let load_end = setup.storm_end.max(held_from);
+        let mut sim = build_sim(self.scenario, Setup { end: load_end, ..setup }, self.supervision);
+        let hold = sim.add_fault(held_from, FaultKind::Hold { from: members.clone(), to: members.clone() });
+
+        let mut cluster = EndedSim::new(&mut sim, None);
+        cluster.run_until(load_end)?;
+        cluster.await_nodes()?;
+        sim.set_random_loss(RandomLoss::Off);
+        Some(Box::new(HeldSim::<N> { sim, hold, members, readers, timeout: self.scenario.timeout }))
+    }
+}
+
+impl<N: Node<Workload: Workload>> SimulatedRepeater<'_, N> {
+    fn has_served_in_the_end(&self, node: NodeId) -> bool {
+        self.history.iter().any(|entry| {
+            entry.node == node && entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_))
+        })
+    }
+}
+
+struct HeldSim<N: Node<Workload: Workload>> {
+    sim: JudgedSim<'static, N>,
+    /// The index of the fault that holds all messages.
+    hold: usize,
+    members: NodeSet,
+    readers: Vec<NodeId>,
+    timeout: Span,
+}
+
+impl<N: Node<Workload: Workload>> HeldSim<N> {
+    /// Returns the first instant without events so far.
+    fn next_instant(&self) -> Time {
+        self.sim.end() + Span::from_nanos(1)
+    }
+}
+
+impl<N: Node<Workload: Workload>> HeldCluster for HeldSim<N> {
+    fn pause(&mut self, length: Span) -> Option<()> {
+        let end = self.sim.end() + length;
+        EndedSim::new(&mut self.sim, None).run_until(end)
+    }
+
+    fn read_views(&mut self) -> Option<Vec<View>> {
+        let read = N::Workload::final_request()?;
+        let targets: Vec<_> = self.readers.iter().map(|node| (self.next_instant(), *node)).collect();
+        let entries =
+            EndedSim::new(&mut self.sim, None).ask(&read, ReadOrWrite::Reads, &targets, self.timeout)?;
+
+        let mut views = Vec::new();
+        for entry in entries {
+            let Outcome::Ok(response) = &entry.outcome else { return None };
+            views.push(View { node: entry.node, hash: hash_of(response), state: to_state(response)? });
+        }
+        Some(views)
+    }
+
+    fn release_in_turns(&mut self, groups: &[NodeSet], turn: Span) {
+        let start = self.next_instant();
+        self.sim.end_fault_at(self.hold, start);
+
+        let mut released_at = start;
+        for group in &groups[1..] {
+            released_at = released_at + turn;
+            let hold =
+                self.sim.add_fault(start, FaultKind::Hold { from: group.clone(), to: self.members.clone() });
+            self.sim.end_fault_at(hold, released_at);
+        }
+    }
+
+    fn digest(&self) -> Digest {
+        self.sim.final_digest()
+    }
+
+    fn find_late_answer(&self) -> Option<Time> {
+        self.members.iter().filter_map(|node| self.sim.late_answers_of(node).any).max()
+    }
+}
