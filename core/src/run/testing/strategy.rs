@@ -81,7 +81,10 @@ pub(crate) mod hosts;
 mod verdicts;
 mod without_walks;
 
+use allowance::Allowance;
 pub use assertions::Budget;
+use host_failures::ShrunkRun;
+use hosts::FailingRun;
 use verdicts::{Cases, JudgedCase, StormVerdict};
 use without_walks::draw_without_walks;
 
@@ -405,6 +408,28 @@ impl Storms {
             let warning = or_panic(result);
             let other_bytes = &mut lock(&self.cases).other_bytes;
             *other_bytes = other_bytes.take().or(warning);
+        }
+    }
+
+    /// Shrinks the case that ends a test for as long as the budget allows, saves it, and returns the message.
+    fn shrink_within(&self, case: JudgedCase, allowance: Allowance) -> FailureMessage {
+        let _quiet = QuietThread::begin();
+        let keep_going = allowance.limit_shrinking();
+        let StormTree { original, failing_walk, .. } = self.to_tree(case);
+        if original.verdict != Some(StormVerdict::Fails) {
+            return original.describe();
+        }
+
+        let run = FailingRun { scenario: original.scenario().clone(), walk: failing_walk };
+        let shrunk = ShrunkRun::new(original.protocol, &run, &keep_going);
+        if self.checks_determinism {
+            let reported = shrunk.as_ref().map_or(&run.scenario, ShrunkRun::scenario);
+            or_panic(check_scenario(original.protocol, original.ambient, reported));
+        }
+
+        match shrunk {
+            Some(shrunk) => shrunk.describe(&(original.node_type)(), &keep_going),
+            None => original.describe(),
         }
     }
 

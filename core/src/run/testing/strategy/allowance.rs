@@ -1,4 +1,5 @@
-//! The budget of a test that has begun: which cases may still begin, and when runs are abandoned.
+//! The budget of a test that has begun: which cases may still begin, when runs are abandoned, and for how
+//! long a failure is shrunk.
 //!
 //! The clock decides only which runs are made, and never what happens in one.
 
@@ -11,6 +12,9 @@ use crate::base::abandonment::with_abandonment;
 
 /// The time after a budget of seconds in which the runs that are under way may still end.
 const GRACE: Duration = Duration::from_secs(1);
+
+/// Maximum time by which shrinking may exceed a budget of seconds.
+const MAX_SHRINK_OVERTIME: Duration = Duration::from_secs(15);
 
 /// A budget, and the time at which its test has begun.
 #[derive(Clone, Copy, Debug)]
@@ -71,6 +75,22 @@ impl Allowance {
                 duration.as_secs()
             )
         })
+    }
+
+    /// Begins to shrink a failure, and returns a function that says whether that may go on.
+    ///
+    /// Shrinking gets the rest of a budget of seconds, but at least half of that budget or
+    /// `MAX_SHRINK_OVERTIME`, whichever is less. A budget of cases does not limit it, because its result must
+    /// not depend on the machine.
+    pub(crate) fn limit_shrinking(self) -> impl Fn() -> bool + Copy {
+        let deadline = match self.budget {
+            Budget::Cases(_) => Duration::MAX,
+            Budget::Seconds(seconds) => {
+                let budget = Duration::from_secs(seconds.into());
+                budget.max(self.elapsed() + MAX_SHRINK_OVERTIME.min(budget / 2))
+            }
+        };
+        move || self.elapsed() < deadline
     }
 
     /// Calls `work`. Returns `None` if the time was over before its runs had ended.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use proptest::prelude::RngExt as _;
-use proptest::strategy::ValueTree as _;
 use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
@@ -60,8 +59,9 @@ impl Storms {
     /// runs, and what they were forgiven.
     ///
     /// # Panics
-    /// - If a run fails. It is shrunk, which may take longer than the budget, and saved in `failures/`, where
-    ///   [`assert_all_fixed`](crate::run::assert_all_fixed) finds it. The message has its diagram.
+    /// - If a run fails. It is shrunk, and saved in `failures/`, where
+    ///   [`assert_all_fixed`](crate::run::assert_all_fixed) finds it. The message has its diagram. Shrinking
+    ///   gets the rest of a budget of seconds. If little is left, it gets half of the budget, up to 15 s.
     /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
     ///   them too little to judge, and one in a hundred may have no verdict for another reason.
     /// - If the nodes are not deterministic, or the budget is 0.
@@ -76,10 +76,7 @@ impl Storms {
             self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
             let case = self.count_trials().or_else(|| self.search_cycle(None, allowance))?;
             let _unreported = self.announce(&case);
-
-            let mut tree = self.to_tree(case);
-            tree.simplify();
-            Some(FailureMessage { test: None, ..tree.current().describe() })
+            Some(FailureMessage { test: None, ..self.shrink_within(case, allowance) })
         });
         match failure {
             Some(message) => panic!("{message}"),

@@ -1,7 +1,8 @@
-//! Shrinks and saves the failure of a test of hosts. Its runs are slow, so shrinking may be cut short.
+//! Shrinks and saves the failure of a test with a budget. Its runs may be slow, so shrinking may be cut
+//! short.
 //!
-//! The place at which it has stopped is kept in the target folder, and the next start of the test goes on
-//! there. A saved failure without such a note, as in a fresh clone, is never replaced.
+//! For hosts, the place at which it has stopped is kept in the target folder, and the next start of the test
+//! goes on there. A saved failure without such a note, as in a fresh clone, is never replaced.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +18,7 @@ use crate::run::search::protocol::{Protocol, read_file};
 use crate::run::search::shrink::position::SearchPosition;
 use crate::run::search::shrink::search::Search;
 use crate::run::search::variation::with_chance;
-use crate::run::testing::test_failure::{draw, explain, to_text};
+use crate::run::testing::test_failure::{FailureMessage, describe_failure_while, draw, explain, to_text};
 use crate::run::testing::whole_run::to_run_path;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
@@ -26,8 +27,12 @@ use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::scenario::hosts::to_host_folder;
 use crate::sim::active_faults::may_hit;
 use crate::sim::fault::Fault;
+use crate::sim::network::Latency;
 use crate::watch::selection::Focus;
-use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Verdict, convergence};
+
+const CUT_SHORT: &str = "shrinking was cut short, so not all of this run may be needed";
 
 /// A failing run that is as small as the time has allowed.
 #[expect(missing_debug_implementations, reason = "a protocol is not printable")]
@@ -55,6 +60,7 @@ impl<'a> ShrunkRun<'a> {
             shrunk.original = explicit(protocol, &run.scenario);
         }
 
+        shrunk.remove_latency_of_livelock();
         shrunk.remove_idle_faults();
         shrunk.shrink(keep_going);
         Some(shrunk)
@@ -117,6 +123,18 @@ impl<'a> ShrunkRun<'a> {
         }
     }
 
+    /// Removes the latency of a run of replicas that answer each other without end. That shows after far
+    /// fewer messages if they take no time, so all later runs are cheaper.
+    fn remove_latency_of_livelock(&mut self) {
+        let is_endless_exchange = self.smallest.workload.name == convergence::NAME
+            && self.summary.worst_kind() == Some(ProblemKind::Livelock);
+        if is_endless_exchange && self.smallest.network.latency != Latency::ZERO {
+            let mut scenario = self.smallest.clone();
+            scenario.network.latency = Latency::ZERO;
+            self.try_simpler(scenario);
+        }
+    }
+
     /// Removes all faults that had no effect, or that their hosts do not allow. That takes one run, so it is
     /// done however little time is left.
     fn remove_idle_faults(&mut self) {
@@ -163,7 +181,17 @@ impl<'a> ShrunkRun<'a> {
         Some(format!("{}.\n\n{diagram}", printable(&summary.problems.first()?.text)))
     }
 
-    /// Saves the run, and returns its verdict, its diagram and its files.
+    /// Saves the run of nodes of this type, and returns the message of their test.
+    pub(super) fn describe(&self, node_type: &str, keep_going: &dyn Fn() -> bool) -> FailureMessage {
+        let ShrunkRun { protocol, original, smallest, summary, position, .. } = self;
+        let message = describe_failure_while(*protocol, node_type, original, smallest, summary, keep_going);
+        match position {
+            Some(_) => message.with_row("note", &format!("{CUT_SHORT}. A larger budget gives it more time")),
+            None => message,
+        }
+    }
+
+    /// Saves the run of hosts, and returns its verdict, its diagram and its files.
     pub fn report(&self) -> String {
         let ShrunkRun { protocol, original, smallest, summary, .. } = self;
         let found = self.earlier.as_ref().map(|(_, found)| found.clone()).unwrap_or_default();
@@ -184,7 +212,7 @@ impl<'a> ShrunkRun<'a> {
             return report;
         };
         let note = format!("{position}\n{}", self.fingerprint().unwrap_or_default());
-        report += "  note    shrinking was cut short, so not all of this run may be needed";
+        report += &format!("  note    {CUT_SHORT}");
         if write_at_once(&note_path, note.as_bytes()).is_ok() {
             report += ". It goes on when you run the test again";
         }
