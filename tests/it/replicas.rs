@@ -9,7 +9,11 @@ use rumormill::node::{Call, Context, ErrorCode, Node};
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
 use serde::{Deserialize, Serialize};
 
+mod exchanges;
 mod judge;
+mod map;
+mod order;
+mod reports;
 mod test_failures;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
