@@ -210,15 +210,15 @@ use rumormill_core::base;
 pub use rumormill_core::epidemic;
 /// The crate `rand`, in the version that [`Context::rng`](node::Context::rng) works with.
 pub use rumormill_core::rand;
-#[cfg(feature = "proptest")]
-#[doc(inline)]
-pub use rumormill_core::{replicas, strategy};
 #[doc(inline)]
 pub use rumormill_core::{
     ByteSize, Members, NodeId, Value, ValueSet, cluster, data_folder, driver, fs, library, solo, time,
 };
 #[doc(hidden)]
 pub use rumormill_core::{hash, stdio, text, topology, watch, why};
+#[cfg(feature = "proptest")]
+#[doc(inline)]
+pub use rumormill_core::{replicas, strategy};
 
 /// The names that most nodes, workloads and judges need: `use rumormill::prelude::*`.
 ///
