@@ -97,7 +97,7 @@ fn merge_by(rule: &str) -> impl Fn(&mut Entries, &mut Entries) + use<> {
 
 #[test]
 fn correct_crdts_pass() {
-    let case_count = choose_size(1, 4, 16);
+    let case_count = choose_size(1, 4, 16) as u32;
     let child = Child::new("correct_crdts_pass", |_| {
         eprintln!("{} tests have ended", correct::test_all(Budget::Cases(case_count)));
     });
@@ -427,14 +427,14 @@ fn a_read_that_causes_a_bug_has_its_own_line() {
 
 #[test]
 fn maps_grow_large_unless_the_test_limits_their_keys() {
+    let size = choose_size(40, 300, 300) as usize;
     let child = Child::new("maps_grow_large_unless_the_test_limits_their_keys", |variant| {
-        let size = choose_size(40, 300, 300);
         let test = correct_map().reload(move |entries, _| assert!(entries.len() < size, "the page is full"));
         if variant == "limited" {
             let assert_small = |entries: &mut Entries, _| assert!(entries.keys().all(|key| *key < 8));
             return test.reload(assert_small).max_key_count(8).assert_pass_within(Budget::Cases(8));
         }
-        test.assert_pass_within(Budget::Cases(choose_size(32, 500, 500)));
+        test.assert_pass_within(Budget::Cases(choose_size(32, 500, 500) as u32));
     });
     assert_says(&child.run("limited"), 0, &["passed"]);
     assert_says(&child.run(""), FAILED, &["the page is full"]);

@@ -26,7 +26,6 @@ use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::base::id::NodeId;
 use crate::base::rng::Stream;
 
 mod coverage;
@@ -47,6 +46,8 @@ mod world;
 
 #[doc(no_inline)]
 pub use super::strategy::Budget;
+#[doc(no_inline)]
+pub use crate::base::id::NodeId;
 #[doc(no_inline)]
 pub use crate::workload::convergence::Update;
 use edits::EditType;
