@@ -13,11 +13,14 @@ use serde_json::Value;
 use super::{Outcome, command, files, output, root};
 
 /// Maximum number of workspaces in the repository, including the main one.
-const MAX_WORKSPACES: usize = 6;
+const MAX_WORKSPACES: usize = 7;
 
-/// The folders of the workspaces that this stage checks.
+/// The folders of the workspaces that get rustfmt and clippy.
 const WORKSPACES: &[&str] =
     &["tokio", "examples/libraries", "examples/servers/redb", "examples/sockets/tokio", "benches/trials"];
+
+/// A workspace that gets only rustfmt, because clippy would need minutes for its libraries.
+const UNCOMPILED_WORKSPACE: &str = "benches/trials/replicas";
 
 /// The flags and the profile of `tokio/`, whose tests thus share macros and build scripts with this stage.
 const SETTINGS: [(&str, &str); 6] = [
@@ -41,6 +44,7 @@ pub(super) fn check_workspaces() -> Outcome {
     for workspace in WORKSPACES {
         check_format(workspace)?;
     }
+    check_format(UNCOMPILED_WORKSPACE)?;
 
     let mut times = String::new();
     for workspace in WORKSPACES {
@@ -53,7 +57,7 @@ pub(super) fn check_workspaces() -> Outcome {
 
 /// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.
 fn check_membership(manifests: &[String]) -> Result<(), String> {
-    let workspaces = [&["."], WORKSPACES].concat();
+    let workspaces = [&["."], WORKSPACES, &[UNCOMPILED_WORKSPACE]].concat();
     if workspaces.len() > MAX_WORKSPACES {
         return Err(format!("there are more than {MAX_WORKSPACES} workspaces: merge two of {workspaces:?}"));
     }
@@ -67,7 +71,7 @@ fn check_membership(manifests: &[String]) -> Result<(), String> {
     for manifest in manifests {
         if !covered.contains(&root().join(manifest)) {
             return Err(format!(
-                "no stage compiles {manifest}: make it a member of one of the workspaces {workspaces:?}"
+                "no stage checks {manifest}: make it a member of one of the workspaces {workspaces:?}"
             ));
         }
     }
@@ -121,13 +125,13 @@ mod tests {
 
     /// The stage `source` thus finds a stray package without compiling anything.
     #[test]
-    fn every_manifest_is_in_a_workspace_that_the_gate_compiles() {
+    fn every_manifest_is_in_a_workspace_that_the_gate_checks() {
         assert_eq!(check_membership(&files(&["*Cargo.toml"]).unwrap()), Ok(()));
     }
 
     #[test]
     fn a_manifest_in_the_folder_of_a_workspace_must_also_be_a_member() {
         let error = check_membership(&["tokio/new/Cargo.toml".to_owned()]).unwrap_err();
-        assert!(error.starts_with("no stage compiles tokio/new/Cargo.toml"), "{error}");
+        assert!(error.starts_with("no stage checks tokio/new/Cargo.toml"), "{error}");
     }
 }
