@@ -24,6 +24,7 @@ pub struct PlainTest<R, E, U, V> {
     pub receive: fn(&mut R, &U),
     pub pull: Option<fn(&mut R, &mut R)>,
     pub reload: Option<fn(&mut R, NodeId)>,
+    pub intention: Option<fn(&V, &E, &V) -> bool>,
 }
 
 impl<R, E: Clone + Debug, U, V: PartialEq + Debug> PlainTest<R, E, U, V> {
@@ -54,7 +55,11 @@ impl<R, E: Clone + Debug, U, V: PartialEq + Debug> PlainTest<R, E, U, V> {
             match *step {
                 Step::Edit { at, ref edit } => {
                     logs[at].push(updates.len());
+                    let before = self.intention.map(|holds| (holds, (self.view)(&mut replicas[at])));
                     updates.push((self.edit)(&mut replicas[at], edit));
+                    if let Some((holds, before)) = before {
+                        prop_assert!(holds(&before, edit, &(self.view)(&mut replicas[at])));
+                    }
                 }
                 Step::Deliver { to, from, choice } => {
                     // The oldest missing update keeps the causal order. If none is missing, this is a duplicate.

@@ -40,6 +40,7 @@ fn plain_proptest() {
         receive: |replica, update| receive(replica, update),
         pull: Some(pull),
         reload: Some(reload),
+        intention: None,
     };
     test.assert_pass(edits, Order::Causal);
 }

@@ -18,8 +18,9 @@ impl Update for Edit {}
 #[test]
 fn replicas() {
     Replicas::new("crdts-identifier", create, edit, view)
-        .updates(Order::Causal, |replica, update| receive(replica, update))
+        .updates(Order::Causal, receive)
         .duplicates()
+        .intention(is_inserted)
         .assert_pass_within(Budget::Seconds(5));
 }
 
@@ -30,15 +31,15 @@ fn plain_proptest() {
             .prop_map(|(position, letter)| Edit::Insert { position, letter }),
         (0..8usize).prop_map(|position| Edit::Remove { position }),
     ];
-    let test = PlainTest {
-        create,
-        edit,
-        view,
-        receive: |replica, update| receive(replica, update),
-        pull: None,
-        reload: None,
-    };
+    let test =
+        PlainTest { create, edit, view, receive, pull: None, reload: None, intention: Some(is_inserted) };
     test.assert_pass(edits, Order::Causal);
+}
+
+#[expect(clippy::ptr_arg, reason = "the view is a `String`")]
+fn is_inserted(before: &String, edit: &Edit, after: &String) -> bool {
+    let &Edit::Insert { position, letter } = edit else { return true };
+    after.chars().nth(position % (before.len() + 1)) == Some(letter)
 }
 
 // The library's calls.

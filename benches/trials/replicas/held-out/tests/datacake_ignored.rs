@@ -1,6 +1,6 @@
-//! datacake-crdt 0.1.1: "Tweak handling of inserts to prevent ignored updates". Fixed in 0.1.2.
+//! datacake-crdt 0.1.1: "Tweak handling of inserts to prevent ignored updates".
 //!
-//! The tests do not merge, because the fixed version has another bug in `merge`.
+//! The tests leave out `merge`, which has another bug.
 
 use datacake_crdt::{HLCTimestamp, OrSWotSet};
 use held_out::PlainTest;
@@ -19,7 +19,7 @@ impl Update for Edit {}
 #[test]
 fn replicas() {
     Replicas::new("datacake-ignored", create, edit, view)
-        .updates(Order::Causal, |replica, update| receive(replica, update))
+        .updates(Order::Any, receive)
         .duplicates()
         .assert_pass_within(Budget::Seconds(5));
 }
@@ -30,15 +30,8 @@ fn plain_proptest() {
         (0..8u64).prop_map(|key| Edit::Insert { key }),
         (0..8u64).prop_map(|key| Edit::Delete { key }),
     ];
-    let test = PlainTest {
-        create,
-        edit,
-        view,
-        receive: |replica, update| receive(replica, update),
-        pull: None,
-        reload: None,
-    };
-    test.assert_pass(edits, Order::Causal);
+    let test = PlainTest { create, edit, view, receive, pull: None, reload: None, intention: None };
+    test.assert_pass(edits, Order::Any);
 }
 
 // The library's calls.
@@ -58,7 +51,7 @@ fn create(id: NodeId) -> Replica {
 }
 
 fn edit(replica: &mut Replica, edit: &Edit) -> (Edit, HLCTimestamp) {
-    // No two replicas use the same millisecond, because the fixed version has another bug with such ties.
+    // No two replicas use the same millisecond, because the library has another bug with such ties.
     let millis = (replica.millis / 8 + 1) * 8 + u64::from(replica.node);
     let update = (edit.clone(), HLCTimestamp::new(millis, 0, replica.node));
     receive(replica, &update);

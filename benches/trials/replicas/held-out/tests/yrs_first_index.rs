@@ -1,7 +1,5 @@
 //! yrs 0.27.2: "missing right neighbor when inserting at index 0". Fixed in 0.27.3.
 
-use std::collections::BTreeMap;
-
 use held_out::PlainTest;
 use proptest::prelude::{Strategy, prop_oneof};
 use rumormill::prelude::*;
@@ -24,6 +22,7 @@ fn replicas() {
         .duplicates()
         .pull(pull)
         .reload(reload)
+        .intention(is_inserted)
         .assert_pass_within(Budget::Seconds(5));
 }
 
@@ -41,8 +40,15 @@ fn plain_proptest() {
         receive: |replica, update| receive(replica, update),
         pull: Some(pull),
         reload: Some(reload),
+        intention: Some(is_inserted),
     };
     test.assert_pass(edits, Order::Causal);
+}
+
+fn is_inserted(before: &[String; 3], edit: &Edit, after: &[String; 3]) -> bool {
+    let &Edit::Insert { sequence, position, letter } = edit else { return true };
+    let [before, after] = [before, after].map(|view| &view[usize::from(sequence % 3)]);
+    after.chars().nth(position as usize % (before.len() + 1)) == Some(letter)
 }
 
 // The library's calls.
@@ -81,13 +87,13 @@ fn edit(doc: &mut Doc, edit: &Edit) -> Vec<u8> {
     txn.encode_update_v1()
 }
 
-fn view(doc: &mut Doc) -> BTreeMap<&'static str, String> {
+fn view(doc: &mut Doc) -> [String; 3] {
     let text = doc.get_or_insert_text("text");
     let array = doc.get_or_insert_array("array");
     let xml = doc.get_or_insert_xml_fragment("xml");
     let txn = doc.transact();
     let letters = array.iter(&txn).map(|letter| letter.to_string(&txn)).collect();
-    BTreeMap::from([("text", text.get_string(&txn)), ("array", letters), ("xml", xml.get_string(&txn))])
+    [text.get_string(&txn), letters, xml.get_string(&txn)]
 }
 
 fn receive(doc: &mut Doc, update: &[u8]) {

@@ -39,6 +39,7 @@ fn plain_proptest() {
         receive: |replica, update| receive(replica, update),
         pull: Some(pull),
         reload: Some(reload),
+        intention: None,
     };
     test.assert_pass(edits, Order::Causal);
 }
@@ -52,12 +53,19 @@ fn create(id: NodeId) -> Doc {
 fn edit(doc: &mut Doc, edit: &Edit) -> Vec<u8> {
     let mut txn = doc.transact();
     let text = txn.get_text("text");
+    let letters: Vec<char> = text.to_string().chars().collect();
+    let to_offset = |index: usize| letters[..index].iter().map(|letter| letter.len_utf8() as u32).sum();
     match *edit {
         Edit::Insert { position, letter } => {
-            text.insert(&mut txn, position % (text.len() + 1), &letter.to_string())
+            // Drawn letters are ASCII, but the bug needs one of several bytes.
+            let letter = if letter == 'a' { 'ä' } else { letter };
+            text.insert(&mut txn, to_offset(position as usize % (letters.len() + 1)), &letter.to_string());
         }
-        Edit::Remove { position } if text.len() > 0 => text.remove_range(&mut txn, position % text.len(), 1),
-        Edit::Remove { .. } => {}
+        Edit::Remove { position } => {
+            if let Some(index) = (position as usize).checked_rem(letters.len()) {
+                text.remove_range(&mut txn, to_offset(index), letters[index].len_utf8() as u32);
+            }
+        }
     }
     txn.encode_update_v1()
 }
