@@ -8,6 +8,7 @@ use std::fmt::{self, Debug};
 
 use crdts::{CmRDT, CvRDT, Map, Orswot};
 use rumormill::prelude::*;
+use rumormill::replicas::Replicas;
 use rumormill::strategy::{Budget, storms};
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
 use serde::{Deserialize, Serialize};
@@ -207,4 +208,16 @@ fn maps_converge_by_states() {
 #[test]
 fn defect_maps_diverge_by_operations() {
     assert_convergence::<OpReplica<MapOfSets>>("crdts-map-operations");
+}
+
+/// `maps_converge_by_states` misses this defect, because further merges make the replicas agree again.
+#[test]
+fn defect_maps_depend_on_the_order_of_merges() {
+    let create = |id: NodeId| (id.to_string(), MapOfSets::default());
+    let edit = |(actor, map): &mut (String, MapOfSets), edit: &Edit| {
+        map.apply(map.make_op(edit.clone(), actor.clone()));
+    };
+    Replicas::new("crdts-map-merges", create, edit, |(_, map)| map.view())
+        .pull(|(_, to), (_, from)| to.merge(from.clone()))
+        .assert_pass_within(Budget::Seconds(5));
 }
