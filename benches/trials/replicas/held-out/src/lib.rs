@@ -1,5 +1,5 @@
-//! The plain proptest with which `Replicas` is compared: a random list of steps on three replicas, whose views
-//! must be equal at the end. It takes only two plain types from rumormill, so that both tests share their calls.
+//! The plain proptest with which `Replicas` is compared: a random list of steps on three replicas, whose
+//! views must be equal at the end. It takes two plain types from rumormill, so that the tests share calls.
 
 use std::fmt::Debug;
 
@@ -28,7 +28,7 @@ pub struct PlainTest<R, E, U, V> {
 }
 
 impl<R, E: Clone + Debug, U, V: PartialEq + Debug> PlainTest<R, E, U, V> {
-    /// Tries lists of steps until one fails, and panics with the shrunk list. `PROPTEST_CASES` limits their number.
+    /// Tries lists of steps until one fails, and panics with the shrunk list.
     pub fn assert_pass(&self, edits: impl Strategy<Value = E> + 'static, order: Order)
     where
         E: 'static,
@@ -62,7 +62,7 @@ impl<R, E: Clone + Debug, U, V: PartialEq + Debug> PlainTest<R, E, U, V> {
                     }
                 }
                 Step::Deliver { to, from, choice } => {
-                    // The oldest missing update keeps the causal order. If none is missing, this is a duplicate.
+                    // The oldest missing update keeps the causal order. Otherwise, this is a duplicate.
                     let oldest = logs[from].iter().find(|number| !logs[to].contains(number));
                     let any = logs[from].get(choice % logs[from].len().max(1));
                     if let Some(&number) = if matches!(order, Order::Any) { any } else { oldest.or(any) } {

@@ -1,4 +1,4 @@
-//! The edits and views of a document with nested maps, lists and texts, which the tests of all three libraries share.
+//! The edits and views of a document with nested maps, lists and texts, for all three libraries.
 
 use std::fmt::{self, Debug};
 

@@ -22,7 +22,7 @@ fn create(id: NodeId) -> LoroDoc {
     open(LoroDoc::new(), id)
 }
 
-/// Sets the peer, and opens the objects at the root, because a view has only those that were opened or edited.
+/// Sets the peer, and opens the objects at the root, so that all views have them.
 fn open(doc: LoroDoc, id: NodeId) -> LoroDoc {
     doc.set_peer_id(id.0.into()).unwrap();
     for kind in [Kind::Map, Kind::List, Kind::Text] {

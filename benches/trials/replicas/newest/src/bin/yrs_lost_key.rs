@@ -1,5 +1,5 @@
-//! Two writers set one key of a map four times, and nobody removes it. A reader that gets each of their updates
-//! once, but the last two first, does not have the key. yrs promises that updates may arrive in any order.
+//! Two writers set one key of a map four times, and nobody removes it. A reader that gets each update
+//! once, but the last two first, does not have the key. yrs promises that the order does not matter.
 
 use std::process::ExitCode;
 
