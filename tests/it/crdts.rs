@@ -420,7 +420,7 @@ fn a_read_that_causes_a_bug_has_its_own_line() {
           ●───┤   pulls from r2
           ●   │   is read                             {}  ✗
 
-          note    it matters when the views are read, so the diagram has only the reads of the run
+          note    the failure depends on when views are read, so each read is shown as a step
     "#]]
     .assert_eq(first_report(&child.run("")));
 }

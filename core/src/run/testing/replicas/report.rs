@@ -40,7 +40,7 @@ pub(super) fn explain(runner: &Runner<'_>, failure: &FailedSteps) -> String {
         return describe(runner.subject, failure, Reads::Listed);
     };
     describe(runner.subject, &repeated, Reads::Listed)
-        + "  note    it matters when the views are read, so the diagram has only the reads of the run\n"
+        + "  note    the failure depends on when views are read, so each read is shown as a step\n"
 }
 
 /// Returns whether a run has reads apart from those that show its problem, or that its edits need.

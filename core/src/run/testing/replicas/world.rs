@@ -524,7 +524,7 @@ impl<'a> World<'a> {
         self.read(replicas[0]).map(drop)
     }
 
-    /// Gives replicas the edits that they lack, and reads their views. They must include all that have edited.
+    /// Gives replicas the edits that they lack, and reads their views. They must include all authors.
     /// Nothing is delivered twice, because that would repair a loss and so hide it.
     pub(super) fn catch_up(&mut self, replicas: &[ReplicaNumber], ending: Ending) -> Result<(), Stop> {
         for (at, peer) in self.list_open_syncs() {
