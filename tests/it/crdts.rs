@@ -328,7 +328,7 @@ fn adjusted_edits_hit_what_the_view_has() {
                 if let Edit::Remove { key } = edit
                     && !view.is_empty()
                 {
-                    *key = rng.pick_one(&Vec::from_iter(view.keys().copied()));
+                    *key = rng.pick_one(&view.keys().copied().collect::<Vec<_>>());
                 }
             });
         }
