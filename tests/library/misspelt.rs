@@ -53,8 +53,8 @@ const ALTERNATIVES: [(&str, &str); 26] = [
     (r#""verdict": "pass""#, r#""verdict": "unknown""#),
 ];
 
-/// Changes to `everything.json` for other protocols. A null removes the key.
-const OTHERS: [&str; 19] = [
+/// Changes to `everything.json` for other protocols and workloads. A null removes the key.
+const OTHERS: [&str; 22] = [
     r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
          "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash"] },
          "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "strict_disk": true, "separate_changes": true,
@@ -148,6 +148,9 @@ const OTHERS: [&str; 19] = [
     r#"{ "protocol": { "push-pull": { "period": "100ms", "levels": 3, "anti_entropy": "5s" } } }"#,
     r#"{ "protocol": { "heartbeat": { "period": "1s", "fanout": 3, "timeout": "10s", "phi": 8.0, "phi_for": "exponential" } }, "workload": { "membership": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn", "leaves": 1 } },
          "operations": null, "expect": { "falls": ">=0" } }"#,
+    r#"{ "order_dependence": "fail" }"#,
+    r#"{ "order_dependence": "warn" }"#,
+    r#"{ "order_dependence": "ignore" }"#,
 ];
 
 #[test]
@@ -348,7 +351,8 @@ fn all_words(schema: &Value) -> Vec<String> {
             match (key.as_str(), part) {
                 ("const", Value::String(_)) => words.push(pointer),
                 ("enum", Value::Array(all)) => {
-                    words.extend((0..all.len()).map(|at| format!("{pointer}/{at}")))
+                    let positions = (0..all.len()).filter(|at| all[*at].is_string());
+                    words.extend(positions.map(|at| format!("{pointer}/{at}")))
                 }
                 ("properties" | "$defs", Value::Object(parts)) => {
                     for (name, part) in parts {
