@@ -60,7 +60,7 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
 ///
 /// The neighbour is the scenario without faults. If that fails or is the failing scenario itself, the last
 /// request that the evidence cites is removed, too. If a server has logged much at a restart, one more run
-/// shows what it logs at a harmless restart. The timeline of replicas also gets their [views](add_views).
+/// shows what it logs at a harmless restart. The timeline of replicas also gets their views.
 pub fn add_neighbours(
     protocol: &dyn Protocol,
     scenario: &Scenario,
