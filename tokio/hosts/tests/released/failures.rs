@@ -15,22 +15,23 @@ use rumormill_node::fs;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-mod clocks_disks_channels;
 #[path = "../../../../tests/released/restore.rs"]
 mod restore;
 
 use restore::restore_folder;
 
+use crate::clocks_disks_channels;
+
 /// The working directory of the failing tests, within the folder of a release.
 const TESTS: &str = "files/hosts";
 
 /// The request that reads. Any other number is written.
-const READ: u64 = 0;
+pub(crate) const READ: u64 = 0;
 
 /// A test that fails, with a part of its message.
-struct FailingTest {
-    test: Test,
-    symptom: &'static str,
+pub(crate) struct FailingTest {
+    pub(crate) test: Test,
+    pub(crate) symptom: &'static str,
 }
 
 /// Serves one number from a file, which it never syncs.

@@ -2,5 +2,7 @@
 //! root says how to add a release.
 
 #[cfg(can_simulate)]
+mod clocks_disks_channels;
+#[cfg(can_simulate)]
 mod failures;
 mod interface;
