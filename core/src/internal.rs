@@ -173,7 +173,7 @@ pub mod hosts {
     };
     pub use crate::run::testing::test_failure::explain;
     pub use crate::scenario::hosts::{HOST_PROTOCOL, HOST_WORKLOAD, to_host_folder};
-    pub use crate::workload::citation::cite_sources;
+    pub use crate::workload::citation::{cite_sources, note_progress};
 }
 
 /// The test of whether a saved failure is fixed.

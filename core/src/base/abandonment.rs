@@ -8,7 +8,7 @@
 use std::cell::RefCell;
 
 /// The number of events after which a simulation asks again.
-const EVENTS_PER_CHECK: u64 = 32;
+pub(crate) const EVENTS_PER_CHECK: u64 = 32;
 
 struct Condition {
     is_unwanted: Box<dyn Fn() -> bool>,

@@ -141,6 +141,16 @@ fn spare_roles(fault: &Fault, roles: &RoleLayout) -> Fault {
     narrowed
 }
 
+/// Brings the rate of a skew within the bounds of all hosts that it hits.
+fn bound_rate(fault: &mut FaultKind, roles: &RoleLayout) {
+    let FaultKind::Skew(skew) = fault else { return };
+    for allowed in skew.nodes.iter().filter_map(|node| find_host_faults(roles, node)) {
+        if allowed.skew {
+            skew.rate = skew.rate.clamp(allowed.min_rate, allowed.max_rate);
+        }
+    }
+}
+
 /// What faults change besides the hosts. It has no node type, so its code is compiled once.
 struct FaultTargets<'a> {
     now: Time,
@@ -245,13 +255,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Records the start of the fault with this index, and applies it to the network, clocks, disks or hosts.
     /// A `Join` is not recorded: it only keeps its nodes down until they join.
     pub(super) fn begin_fault(&mut self, index: usize) {
+        let roles = RoleLayout::of::<N>(&self.config);
+        if let Some(roles) = &roles {
+            bound_rate(&mut self.faults.all[index].fault, roles);
+        }
+
         let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
             let hash = if self.digest.is_skipped { 0 } else { stable_hash(&fault.fault) };
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash);
         }
 
-        let narrowed = RoleLayout::of::<N>(&self.config).map(|roles| spare_roles(&fault, &roles));
+        let narrowed = roles.map(|roles| spare_roles(&fault, &roles));
         self.fault_targets().begin(index, narrowed.as_ref().unwrap_or(&fault));
         // The hosts of programs watch these faults themselves.
         if const { !N::IS_EXTERNAL }

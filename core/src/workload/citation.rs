@@ -133,6 +133,7 @@ pub(crate) struct Citations {
     /// The problems that more time may remove.
     pub(crate) eventual: IndexSet<Problem>,
     pub(crate) forgiven: Forgiven,
+    pub(crate) progress: usize,
     is_screening: bool,
     count_by_kind: IndexMap<Cow<'static, str>, usize>,
 }
@@ -176,6 +177,14 @@ impl CitationLog {
 
     pub(crate) fn into_citations(self) -> Citations {
         self.0.into_inner().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Records how many of the things for which the end of a run waits have happened. The run waits for as long
+/// as that number grows, so it must have a bound.
+pub fn note_progress(context: &RunContext<'_>, count: usize) {
+    if let Some(log) = context.fault_log.citations() {
+        log.lock().progress = count;
     }
 }
 

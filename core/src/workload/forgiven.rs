@@ -27,12 +27,17 @@ crate::identifiers! {
         Exit = "exits",
         /// A run has failed because wipes have destroyed every copy of some data.
         TotalLoss = "total_losses",
-        /// A step of a simulated host has failed long after the last fault, while others have succeeded.
+        /// A step of a simulated host has failed long after the last fault.
         LateError = "late_errors",
+        /// A step of a simulated host has failed, and only a wrong clock can be the cause.
+        ClockError = "clock_errors",
     }
 }
 
 impl Forgivable {
+    /// The kinds that often point to a bug, so that a pass shows a run with each.
+    pub const ILLUSTRATED: [Forgivable; 2] = [Forgivable::LateError, Forgivable::ClockError];
+
     /// Returns the kind of the writes whose loss a judge forgives in this run.
     pub(super) fn of_lost_writes(context: &RunContext<'_>) -> Forgivable {
         if context.grace.is_some() { Forgivable::RequestInGrace } else { Forgivable::LostWrite }
@@ -49,6 +54,7 @@ impl Forgivable {
             Forgivable::Exit => ("exit", " because of a fault"),
             Forgivable::TotalLoss => ("run", " in which wipes destroyed every copy"),
             Forgivable::LateError => ("unknown outcome", " long after the last fault"),
+            Forgivable::ClockError => ("unknown outcome", " with no cause but a wrong clock"),
         };
         format_count(count, noun) + rest
     }
@@ -75,6 +81,11 @@ impl Forgiven {
     /// Returns how often something has occurred.
     pub fn count(self, kind: Forgivable) -> u64 {
         self.0[kind as usize]
+    }
+
+    /// Returns the kinds in [`Forgivable::ILLUSTRATED`] that have occurred.
+    pub(crate) fn list_illustrated(self) -> impl Iterator<Item = Forgivable> {
+        Forgivable::ILLUSTRATED.into_iter().filter(move |kind| self.count(*kind) > 0)
     }
 
     /// Returns whether nothing was forgiven.

@@ -52,8 +52,8 @@ pub trait OrUnknown<T>: Sealed {
     /// Turns an error into an *unknown outcome*: the step may or may not have had its effect.
     ///
     /// # Errors
-    /// If `self` is one. It still fails a run in which no fault has come before it, and after the faults the
-    /// step must succeed again.
+    /// If `self` is one. It still fails a run in which no fault or closed connection has come before it, and
+    /// after the faults the step must succeed again.
     #[track_caller]
     fn or_unknown(self) -> Result<T>;
 }

@@ -11,6 +11,7 @@ pub enum Fault {
     /// The machine loses power, and starts again. Its peers are not told, and unsynced data may be lost.
     Crash,
     /// The wall clock is up to 5 s wrong, and all clocks and timers run at half to twice the correct speed.
+    /// [`Role::max_clock_drift`](crate::Role::max_clock_drift) narrows that range.
     ClockSkew,
     /// The wall clock steps forward or back by 1 s to 9 hours, and later returns. `Instant` is not affected.
     ClockStep,

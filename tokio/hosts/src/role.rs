@@ -5,12 +5,14 @@ use std::any::Any;
 use std::collections::BTreeSet;
 use std::ffi::CString;
 use std::marker::PhantomData;
+use std::ops::RangeInclusive;
 use std::panic::Location;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_node::internal::RESERVED_TYPES;
+use rumormill_node::ratio::Rate;
 
 use crate::names::{assert_plain, intern};
 use crate::{Fault, Result, Step};
@@ -43,6 +45,8 @@ pub(crate) struct RolePlan {
     pub(crate) steps: Vec<Action>,
     pub(crate) checks: Vec<Action>,
     pub(crate) faults: BTreeSet<Fault>,
+    /// The speeds that a skew may give their clocks.
+    pub(crate) clock_rates: RangeInclusive<Rate>,
     pub(crate) timeout: Option<Duration>,
     pub(crate) restarts: bool,
     pub(crate) reconnects: bool,
@@ -80,6 +84,7 @@ impl RolePlan {
             steps: Vec::new(),
             checks: Vec::new(),
             faults: BTreeSet::from([Fault::Pause]),
+            clock_rates: to_rate(0.5)..=to_rate(2.0),
             timeout: None,
             restarts: false,
             reconnects: false,
@@ -89,6 +94,10 @@ impl RolePlan {
             local_ports: Vec::new(),
         }
     }
+}
+
+fn to_rate(speed: f64) -> Rate {
+    Rate::new(speed).expect("a speed from 0.5 to 2 is valid")
 }
 
 /// A step or a check.
@@ -126,8 +135,8 @@ impl<S> Role<'_, S> {
 impl<S: 'static> Role<'_, S> {
     /// Adds something that these hosts do again and again, at times that the search chooses.
     ///
-    /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) that follows a
-    /// fault. After the faults, every step that has begun must return, and each must succeed once more.
+    /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) that has a
+    /// cause. After the faults, every step that has begun must return, and each must succeed once more.
     ///
     /// # Panics
     /// If the name is taken, or is not one word.
@@ -188,6 +197,21 @@ impl<S: 'static> Role<'_, S> {
         for fault in faults {
             self.plan.faults.remove(&fault);
         }
+        self
+    }
+
+    /// Bounds how much [`Fault::ClockSkew`] changes the speed of the clocks and timers of these hosts: with 0.1,
+    /// they run at 0.9 to 1.1 times the correct speed. By default they run at half to twice that speed.
+    ///
+    /// # Panics
+    /// Unless the fraction is from 0.000001 to 0.5.
+    #[track_caller]
+    pub fn max_clock_drift(self, fraction: f64) -> Self {
+        assert!(
+            (0.000_001..=0.5).contains(&fraction),
+            "a drift of {fraction} is not from 0.000001 to 0.5; write 0.01 for clocks that are off by 1 %"
+        );
+        self.plan.clock_rates = to_rate(1.0 - fraction)..=to_rate(1.0 + fraction);
         self
     }
 

@@ -246,6 +246,12 @@ impl Retries {
         self.changed_at = now;
     }
 
+    /// Records an answer that is closer to the right one, which grants the default patience anew.
+    fn note_progress(&mut self, now: Time) {
+        self.note_other_answer(now);
+        self.limit = self.waited() + DEFAULT_PATIENCE;
+    }
+
     /// Returns whether the latest answer differs from the one before.
     pub fn is_changing(&self) -> bool {
         self.changed_at == self.last_at && self.changed_at > self.first_at

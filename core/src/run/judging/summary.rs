@@ -427,9 +427,10 @@ pub fn summarize_excusing<W: Workload>(
         forgive(run_context, Forgivable::MissingAnswer, count_missing_answers(history, run_context));
     }
 
-    let Citations { by_problem: citations, eventual, forgiven, .. } = citations.into_citations();
+    let Citations { by_problem: citations, eventual, forgiven, progress, .. } = citations.into_citations();
     summary.evidence_table.eventual = eventual;
     summary.evidence_table.forgiven = forgiven;
+    summary.evidence_table.progress = progress;
     if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
         let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
         summary.resolve_citations(citations, CitationResolver::new(history, &entry_at, ended));

@@ -24,7 +24,7 @@ use crate::sim::fault::{Fault, NemesisKind};
 use crate::sim::late_messages::{Lateness, MessagePlace};
 use crate::sim::script::scale;
 use crate::workload::Verdict;
-use crate::workload::forgiven::{Forgivable, Forgiven};
+use crate::workload::forgiven::Forgiven;
 
 pub(crate) mod cluster;
 mod habits;
@@ -255,7 +255,7 @@ impl Walks {
             walks.habits.uses_files |= walk.last_file_user.is_some();
 
             let needs_whole_run =
-                screening.awaits_power_loss || forgiven_in_walk.count(Forgivable::LateError) > 0;
+                screening.awaits_power_loss || forgiven_in_walk.list_illustrated().next().is_some();
             let rank = if needs_whole_run { Rank::NeedsWholeRun } else { walk.rank(verdict) };
             if rank >= best_rank {
                 best = walk;

@@ -109,6 +109,7 @@ pub struct Storms {
     cases: Mutex<Cases>,
     /// Only tests of hosts have long runs without faults.
     draw_calm: Option<DrawCalm>,
+    first_case: batch::FirstCase,
 }
 
 /// Gets the usual scenario and a seed, and returns the run without faults that belongs to its case, if any.
@@ -136,6 +137,7 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
         plan: OnceLock::new(),
         cases: Mutex::default(),
         draw_calm: None,
+        first_case: batch::FirstCase::Whole,
     }
 }
 

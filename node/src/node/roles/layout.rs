@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::Role;
 use crate::base::id::labels::NodeLabels;
 use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::ratio::Rate;
 use crate::node::program_disks::DataLoss;
 use crate::node::{Files, Node};
 
@@ -40,6 +41,10 @@ pub struct HostFaults {
     pub crash: Option<DataLoss>,
     /// Whether its clocks may have an offset and another rate.
     pub skew: bool,
+    /// The lowest rate that a skew can give its clocks.
+    pub min_rate: Rate,
+    /// The highest such rate.
+    pub max_rate: Rate,
     /// Whether its wall clock may step.
     pub clock_step: bool,
     /// Whether its syncs may be slow or fail.

@@ -2,6 +2,7 @@
 //! cause, the channels keep their promises, every host has ended its run, and some step has succeeded.
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::hosts::note_progress;
 use rumormill_core::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
 use rumormill_core::prelude::*;
 use rumormill_core::text::truncate_chars;
@@ -13,15 +14,16 @@ use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
 
 pub(crate) mod causes;
+mod closings;
 pub(crate) mod delivery;
 mod registers;
 mod unknowns;
 pub(crate) mod variant;
 pub(crate) mod workload;
 
-use delivery::judge_delivery;
+use delivery::{count_awaited_arrivals, judge_delivery};
 use registers::judge_registers;
-use unknowns::Unknowns;
+use unknowns::{Explanation, Faults, list_unknowns};
 use workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
@@ -31,7 +33,7 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
     let session = &Session::find(&settings.test);
     let registers = judge_registers(history, events, context);
     let mut problems = Vec::new();
-    problems.extend(find_failure(history, events, context));
+    problems.extend(find_failure(session, history, events, context));
     if registers.strict == Verdict::Fail && !has_abandoned_run() {
         spare_work();
         problems.extend_from_slice(&registers.problems);
@@ -43,12 +45,13 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
     }
     if !session.outline.channels.is_empty() {
         lock(&session.deliveries).last_broken = None;
+        note_progress(context, count_awaited_arrivals(history, events, context));
     }
     if problems.is_empty() {
         problems.extend(judge_delivery(session, history, events, context));
     }
     if problems.is_empty() {
-        problems.extend(find_unfinished_host(history, context));
+        problems.extend(find_unfinished_host(session, history, context));
     }
     if !problems.is_empty() {
         return Judged::new(problems);
@@ -73,37 +76,55 @@ fn note_readers(session: &Session, history: &History) {
 }
 
 /// Returns the first error of a closure that fails the run. Later ones may only be its consequences.
-fn find_failure(history: &History, events: &Events, context: &RunContext<'_>) -> Option<Problem> {
+fn find_failure(
+    session: &Session,
+    history: &History,
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Option<Problem> {
     events.iter().find_map(|(time, node, event)| {
         let Event::Fails(failure) = event else { return None };
+        *lock(&session.last_remedy) = failure.find_remedy();
         let citation = cite_step(history, failure).unwrap_or(Citation::at(*time, *node)).not_before(*time);
         Some(context.cite(to_problem(*node, failure), || citation))
     })
 }
 
-/// Returns the problem of an unknown outcome without a cause, and counts those that are late.
+/// Returns the problem of the first unknown outcome without a cause, and counts those with a doubtful one.
 fn judge_unknowns(
     settings: &Settings,
     history: &History,
     events: &Events,
     context: &RunContext<'_>,
 ) -> Option<Problem> {
-    let unknowns = Unknowns::new(history, events, context);
-    let mut late = unknowns.list_late();
-    forgive(context, Forgivable::LateError, late.len());
-    if !settings.forbids_late_errors {
-        late.clear();
+    let unknowns = list_unknowns(history, events);
+    if unknowns.is_empty() {
+        return None;
     }
 
-    let (node, unknown, kind) = unknowns.find_uncaused().or(late.first().copied())?;
-    let failure = Failure { kind, ..unknown.failure.clone() };
-    let end = unknown.period.end;
-    let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
-    Some(context.cite(to_problem(node, &failure), || citation))
+    let faults = Faults::new(context);
+    for (node, unknown) in unknowns {
+        let kind = match faults.explain(unknown) {
+            Explanation::Caused => continue,
+            Explanation::Doubtful(doubt) if settings.forbids.as_deref() != Some(doubt.id()) => {
+                forgive(context, doubt, 1);
+                continue;
+            }
+            Explanation::Doubtful(Forgivable::ClockError) => FailureKind::WrongClock,
+            Explanation::Doubtful(_) => FailureKind::Late,
+            Explanation::Uncaused => FailureKind::Uncaused,
+        };
+
+        let failure = Failure { kind, ..unknown.failure.clone() };
+        let end = unknown.period.end;
+        let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
+        return Some(context.cite(to_problem(node, &failure), || citation));
+    }
+    None
 }
 
 /// Returns the problem of a host that has not ended its run. More time may remove it.
-fn find_unfinished_host(history: &History, context: &RunContext<'_>) -> Option<Problem> {
+fn find_unfinished_host(session: &Session, history: &History, context: &RunContext<'_>) -> Option<Problem> {
     // A late power loss makes the earlier final requests a part of the load, and later ones replace them.
     let unfinished = history
         .iter()
@@ -114,6 +135,7 @@ fn find_unfinished_host(history: &History, context: &RunContext<'_>) -> Option<P
 
     let (problem, step) = match &entry.outcome {
         Outcome::Ok(Response::NotYet(failure)) => {
+            *lock(&session.last_remedy) = failure.find_remedy();
             (to_problem(entry.node, failure), cite_step(history, failure))
         }
         _ => (to_problem(entry.node, &Failure { kind: FailureKind::NoEnd, ..Failure::default() }), None),
@@ -135,40 +157,27 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
     };
 
     let text = match kind {
-        FailureKind::Error if *details == Details::Message => format!("{subject} failed at {place}: {error}"),
-        FailureKind::Error => {
-            format!(
-                "{subject} failed at {place}: {error}. If a fault may cause this error, add `.or_unknown()`"
-            )
-        }
+        FailureKind::Error | FailureKind::Exit => format!("{subject} failed at {place}: {error}"),
         FailureKind::CalmError => format!("{subject} failed at {place}, in a run without faults: {error}"),
         FailureKind::Uncaused => format!(
             "{subject} failed at {place}, before any fault: {error}. If a right system may do that, let the step retry"
         ),
         FailureKind::Late => {
-            format!(
-                "{subject} failed at {place}, long after the last fault, while other steps succeeded: {error}"
-            )
+            format!("{subject} failed at {place}, long after the last possible cause: {error}")
         }
-        FailureKind::Exit => {
-            format!(
-                "{subject} failed at {place}: {error}. If this error is temporary, and a supervisor would \
-                 restart the program, add `.restart()`"
-            )
+        FailureKind::WrongClock => {
+            format!("{subject} failed at {place}, with no cause but a wrong wall clock: {error}")
         }
         FailureKind::NoState => format!(
             "{subject} ({place}) does not return, so its steps and checks cannot run. If it serves forever, \
              let it spawn that work"
         ),
-        FailureKind::Hang => format!(
-            "{subject} ({place}) does not return. Look for a wait without a timeout. If this code leaves \
-             timeouts to its caller, add `.timeout(time)`"
-        ),
-        FailureKind::NoRecovery => format!("{subject} keeps failing at {place}: {error}"),
-        FailureKind::BrokenClient => format!(
-            "{subject} keeps failing at {place}: {error}. If this client is not meant to recover by itself, add \
-             `.reconnect()`"
-        ),
+        FailureKind::Hang => {
+            format!("{subject} ({place}) does not return. Look for a wait without a timeout")
+        }
+        FailureKind::NoRecovery | FailureKind::BrokenClient => {
+            format!("{subject} keeps failing at {place}: {error}")
+        }
         FailureKind::NoEnd => "The run does not end, because a `main` keeps failing".to_owned(),
         FailureKind::Script => format!("the script failed at {place}: {error}"),
         FailureKind::ScriptHang => {

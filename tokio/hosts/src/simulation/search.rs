@@ -11,7 +11,9 @@ use rumormill_core::internal::hosts::{
     run_quietly,
 };
 use rumormill_core::internal::plan::IdleCost;
-use rumormill_core::internal::{IS_OPTIMISED, ProblemKind, find_differing_event, show_role_names};
+use rumormill_core::internal::{
+    IS_OPTIMISED, ProblemKind, find_differing_event, has_abandoned_run, show_role_names, spare_work,
+};
 use rumormill_core::run::of;
 use rumormill_core::scenario::Scenario;
 use rumormill_core::strategy::storms;
@@ -26,14 +28,17 @@ use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::{ChannelPromise, Session};
 use crate::{Budget, Fault, NetworkFault, Test};
 
+mod doubts;
 mod endurance;
 pub(crate) mod probes;
+mod remedies;
 mod report;
 mod saved;
 mod scenarios;
 pub(crate) mod script_driver;
 mod shrinking;
 
+use doubts::warn_of_doubts;
 use endurance::{Endurance, try_outages};
 use report::{Lack, NoVerdict, Report, TestError};
 
@@ -47,6 +52,10 @@ const FURTHER_CASES: u32 = 6;
 
 /// A pass with fewer runs warns of low coverage.
 const ENOUGH_RUNS: u64 = 2_000;
+
+const FAULTLESS_WARNING: &str = "the budget was used up before the first case with faults had ended, so this \
+    pass says nothing about faults. Look for retries without a pause, or raise the budget";
+const UNREPEATED_WARNING: &str = "the budget was used up before the test had checked that its runs repeat";
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
@@ -141,25 +150,27 @@ fn check_stages(
         lock(&session.first_failure).take();
     }
 
-    let seed = session.seed();
     match search_runs(session, search, allowance) {
         SearchEnd::Pass => {}
         SearchEnd::Fail(run) => return Err(examine_failure(session, &run)),
         SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
     }
 
+    if !search.has_enough_verdicts() {
+        return conclude_without_faults(session, search, fixed_count);
+    }
     if let Some(lack) = find_lack(session) {
         return Err(TestError::Lack(lack));
     }
 
     let endurance = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
-    let mut warnings =
-        Vec::from_iter(check_repetition(session, search, &scenarios::to_stormy(session, seed))?);
+    let repetition = allowance.spend_with_reserve(|| check_repetition(session, search));
+    let mut warnings = Vec::from_iter(repetition.unwrap_or(Ok(Some(UNREPEATED_WARNING.to_owned())))?);
     if lock(&session.first_failure).is_some() {
         return Err(to_lost_failure(session));
     }
 
-    let mut note = describe_pass(session, search, seed, fixed_count);
+    let mut note = describe_pass(session, search, fixed_count);
     note += match endurance {
         Endurance::RuledOut | Endurance::Survived => "",
         Endurance::TooCostly => {
@@ -168,7 +179,23 @@ fn check_stages(
         Endurance::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
     };
     warnings.extend(warn_of_low_coverage(search));
-    Ok(note + &search.describe_caveats(&warnings) + &warn_of_late_error(session, search).unwrap_or_default())
+    Ok(note + &search.describe_caveats(&warnings) + &warn_of_doubts(session, search))
+}
+
+/// Ends a test whose time was over before its first case had ended.
+fn conclude_without_faults(
+    session: &Session,
+    search: &HostSearch,
+    fixed_count: u64,
+) -> Result<String, TestError> {
+    if search.count_runs() == 0 {
+        return Err(TestError::Lack(Lack::Time));
+    }
+    if lock(&session.first_failure).is_some() {
+        return Err(to_lost_failure(session));
+    }
+    Ok(describe_pass(session, search, fixed_count)
+        + &search.describe_caveats(&[FAULTLESS_WARNING.to_owned()]))
 }
 
 fn new_search(session: &Session) -> HostSearch {
@@ -180,6 +207,11 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
     let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
     if let Some(run) = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT) {
         return SearchEnd::Fail(Box::new(run));
+    }
+
+    // Not even the first run has ended.
+    if search.count_runs() == 0 {
+        return SearchEnd::Pass;
     }
 
     let colliding_run_count = match session.idle_cost() {
@@ -197,7 +229,7 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
     lock(&session.counts).forget_steps();
     let end = search.run(allowance, cycle);
     let is_too_short = allowance.is_timed() && search.count_runs() < MIN_RUNS && find_lack(session).is_some();
-    if matches!(end, SearchEnd::Pass) && is_too_short {
+    if matches!(end, SearchEnd::Pass) && search.has_enough_verdicts() && is_too_short {
         return search.run(Allowance::start(Budget::Cases(FURTHER_CASES)), cycle.wrapping_add(1));
     }
     end
@@ -210,15 +242,14 @@ fn try_calm_runs(
     allowance: Allowance,
     seed: u64,
 ) -> Option<FailingRun> {
-    let try_run = |scenario| search.try_run(scenario, allowance);
-
     // A saved failure may have measured it, too. A run that does not even reach its end is costly.
     lock(&session.measured_idle_cost).take();
-    let failing = try_run(scenarios::to_measuring(session, seed));
+    let failing = search.try_first_run(scenarios::to_measuring(session, seed), allowance);
     session.idle_cost.get_or_init(|| lock(&session.measured_idle_cost).unwrap_or(IdleCost::High));
 
     failing.or_else(|| {
-        (1..CALM_RUN_COUNT).find_map(|number| try_run(scenarios::to_calm(session, seed + number)))
+        (1..CALM_RUN_COUNT)
+            .find_map(|number| search.try_run(scenarios::to_calm(session, seed + number), allowance))
     })
 }
 
@@ -236,13 +267,16 @@ fn find_lack(session: &Session) -> Option<Lack> {
 
 /// Fails unless a run passes or has no verdict, and has the same events when it is repeated.
 /// Returns a warning if it has other bytes.
-fn check_repetition(
-    session: &Session,
-    search: &HostSearch,
-    scenario: &Scenario,
-) -> Result<Option<String>, TestError> {
+fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<String>, TestError> {
     let protocol = of::<Machine>();
+    let scenario = &scenarios::to_stormy(session, session.seed());
     let (first, repetition) = repeat_run(protocol, scenario);
+    if has_abandoned_run() {
+        return Ok(None);
+    }
+
+    // What follows a failure or a difference may take its time.
+    spare_work();
     search.add_run(scenario, &first);
     if first.verdict == Verdict::Fail {
         return Err(examine_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
@@ -294,6 +328,9 @@ fn to_lost_failure(session: &Session) -> TestError {
 /// Returns the error of a search in which too many runs are like this one, which has no verdict.
 fn examine_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) -> TestError {
     let problems = of::<Machine>().run_for(scenario, &[]).problems;
+    if has_reached_event_limit(&problems) {
+        return TestError::Lack(Lack::Events);
+    }
     let cause = if problems.is_empty() { NoVerdict::NoSuccess } else { NoVerdict::UndecidedRegisters };
     TestError::TooFewVerdicts { cause, tried: describe_runs(session, search) }
 }
@@ -303,8 +340,9 @@ fn describe_runs(session: &Session, search: &HostSearch) -> String {
     format_count(search.count_runs(), "run") + &lock(&session.counts).describe()
 }
 
-fn describe_pass(session: &Session, search: &HostSearch, seed: u64, fixed_count: u64) -> String {
+fn describe_pass(session: &Session, search: &HostSearch, fixed_count: u64) -> String {
     let Session { test, outline, .. } = session;
+    let seed = session.seed();
     let mut text = format!("`{}` with the seed {seed} passed {}", test.name, describe_runs(session, search));
     if fixed_count > 0 {
         text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
@@ -341,16 +379,4 @@ fn warn_of_low_coverage(search: &HostSearch) -> Option<String> {
     (search.count_runs() < ENOUGH_RUNS).then(|| {
         format!("low coverage: fewer than {ENOUGH_RUNS} runs often miss a bug. Raise the budget{advice}")
     })
-}
-
-/// Returns the lines with a run in which a step has failed long after the last fault, if there was one.
-fn warn_of_late_error(session: &Session, search: &HostSearch) -> Option<String> {
-    let run = FailingRun { scenario: scenarios::forbid_late_errors(&search.find_late_error()?), walk: None };
-    let text = shrinking::illustrate(session, &run)?;
-    Some(format!(
-        "
-warning: {text}
-  cause   look for a lost wake-up, or a broken connection that stays in a pool. A \
-         long timeout for a request that a fault has lost is harmless"
-    ))
 }

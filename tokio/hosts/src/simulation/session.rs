@@ -3,7 +3,7 @@
 //! Runs write what they observe here. Only a [`Stop`] flows back, and ends all further runs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Deref;
+use std::ops::{Deref, RangeInclusive};
 use std::panic::Location;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
@@ -13,16 +13,19 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::scenario::Date;
 use rumormill_node::NodeId;
+use rumormill_node::ratio::Rate;
 
 use crate::sim::HostPlan;
 use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
 
 pub(crate) mod limit;
 pub(crate) mod refusal;
+pub(crate) mod remedy;
 pub(crate) mod step_counts;
 pub(crate) mod stop;
 
 use refusal::Hint;
+use remedy::Remedy;
 use step_counts::StepCounts;
 use stop::Stop;
 
@@ -42,6 +45,8 @@ pub(crate) struct Session {
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
     pub(crate) first_failure: Mutex<Option<String>>,
     pub(crate) hints: Mutex<BTreeSet<Hint>>,
+    /// The call that could excuse the failure of the latest run.
+    pub(crate) last_remedy: Mutex<Option<Remedy>>,
     /// What the latest of the first runs has measured.
     pub(crate) measured_idle_cost: Mutex<Option<IdleCost>>,
     /// The cost by which the search chooses its scenarios. Its first run decides it.
@@ -82,6 +87,7 @@ pub(crate) struct RoleOutline {
     pub(crate) steps: BTreeMap<&'static str, &'static Location<'static>>,
     pub(crate) has_checks: bool,
     pub(crate) faults: BTreeSet<Fault>,
+    pub(crate) clock_rates: RangeInclusive<Rate>,
 }
 
 impl Outline {
@@ -94,6 +100,7 @@ impl Outline {
                 steps,
                 has_checks: !role.checks.is_empty(),
                 faults: role.faults.clone(),
+                clock_rates: role.clock_rates.clone(),
             });
         }
 
@@ -151,6 +158,7 @@ impl Session {
             stop: OnceLock::new(),
             first_failure: Mutex::default(),
             hints: Mutex::default(),
+            last_remedy: Mutex::default(),
             measured_idle_cost: Mutex::default(),
             idle_cost: OnceLock::new(),
             deliveries: Mutex::default(),

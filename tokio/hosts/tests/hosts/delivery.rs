@@ -183,3 +183,37 @@ fn a_search_that_proves_nothing_is_not_taken_for_one_without_a_problem() {
     });
     find_problem(test, Budget::Cases(1));
 }
+
+/// Adds a worker that takes this time for each job of its queue, and may drop one.
+fn add_slow_worker(sim: &mut Sim, time: std::time::Duration, dropped_job: Option<usize>) {
+    let jobs = sim.channel("jobs", [Promise::AtLeastOnce]);
+    let worker = sim.host("app", async move || {
+        let (queue, mut waiting) = tokio::sync::mpsc::unbounded_channel();
+        tokio::spawn(async move {
+            for number in 0.. {
+                let Some(id) = waiting.recv().await else { break };
+                if dropped_job != Some(number) {
+                    jobs.record_receipt(id);
+                }
+                tokio::time::sleep(time).await;
+            }
+        });
+        Ok(queue)
+    });
+    worker.step("push", async move |queue, step| {
+        jobs.record_send(step.id());
+        queue.send(step.id())?;
+        jobs.record_ack(step.id());
+        Ok(())
+    });
+}
+
+#[test]
+fn a_run_goes_on_while_messages_arrive() {
+    // The 300 jobs of a run take 100 minutes.
+    let slow = new_test("slow-worker", |sim| add_slow_worker(sim, 20 * SECOND, None));
+    assert_eq!(check(slow, 1), None);
+
+    let lossy = Test::new("lossy-worker", |sim| add_slow_worker(sim, 20 * SECOND, Some(20)));
+    assert_says(find_problem(lossy, Budget::Cases(1)).as_deref(), &["`jobs` loses a message"]);
+}

@@ -100,7 +100,7 @@ fn a_host_may_stop_soon_after_an_error_of_its_disk() {
         let note = internal::check(test.seed(1), Budget::Cases(4));
         assert!(note.as_ref().is_ok_and(|note| note.contains("`main` failed")), "{note:?}");
     }
-    assert_finds("stops-late", &["`main` on db", "`.restart()`"], |sim| {
+    assert_finds("stops-late", &["`main` on db failed"], |sim| {
         add_store(sim, Reaction::ReturnsLate).with_faults([Fault::FullDisk]);
     });
 }

@@ -78,7 +78,7 @@ fn only_the_error_of_a_library_is_offered_as_an_unknown_outcome() {
     }
 
     let of_library = check(new_test("library-error", |sim| add_client(sim, |error| error.into())), 30);
-    assert_says(of_library.as_deref(), &["timed out. If a fault may cause", "`.or_unknown()`"]);
+    assert_says(of_library.as_deref(), &["timed out", "`.or_unknown()`"]);
 
     let of_test = check(new_test("own-error", |sim| add_client(sim, |_| "too slow".into())), 30).unwrap();
     assert!(of_test.contains("too slow") && !of_test.contains("or_unknown"), "{of_test}");

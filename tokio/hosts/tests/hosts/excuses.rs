@@ -26,7 +26,7 @@ const CAS: u8 = 1;
 const ANSWERS: [&str; 3] = ["ok", "not now", "another value"];
 
 /// Returns the note of a pass, or the message of a failure.
-fn report(test: Test, case_count: u32) -> String {
+pub(crate) fn report(test: Test, case_count: u32) -> String {
     internal::check(test.seed(1), crate::to_budget(case_count)).unwrap_or_else(|report| report.to_string())
 }
 
@@ -35,7 +35,7 @@ fn list_warnings(report: &str) -> Vec<&str> {
 }
 
 #[track_caller]
-fn assert_passes_without_warning(report: &str) {
+pub(crate) fn assert_passes_without_warning(report: &str) {
     assert!(report.contains("passed") && list_warnings(report).is_empty(), "{report}");
 }
 
@@ -97,7 +97,7 @@ fn hosts_agree_with_hunts_on_each_excuse() {
         match expected {
             Expected::Pass => {
                 let report = report(test, 1);
-                let is_about_delay = |warning: &&str| warning.contains("slow to recover");
+                let is_about_delay = |warning: &&str| warning.contains("long after");
                 assert!(
                     report.contains("passed") && list_warnings(&report).iter().all(is_about_delay),
                     "{report}"
@@ -105,14 +105,14 @@ fn hosts_agree_with_hunts_on_each_excuse() {
             }
             // The test names its steps itself, so one that is never served is a mistake in it.
             Expected::Warning(_) | Expected::Failure(_) => {
-                let words = if let Expected::Failure(words) = expected { words } else { "without faults" };
+                let words = if let Expected::Failure(words) = expected { words } else { "before any fault" };
                 assert_says(internal::find_problem(test, Budget::Cases(10)).as_deref(), &["fail", words]);
             }
         }
     }
 }
 
-fn rule_out_faults(sim: &mut Sim) -> &mut Sim {
+pub(crate) fn rule_out_faults(sim: &mut Sim) -> &mut Sim {
     use NetworkFault::{Flaky, Partition, Reset, Slow, Split};
     sim.without_faults([Partition, Flaky, Slow, Reset, Split])
 }
@@ -179,7 +179,6 @@ fn a_server_may_close_an_idle_connection_of_a_busy_client() {
         };
         let clients = sim.clients("app", 1, connect).without_faults([Fault::Pause]).reconnect();
         clients.step("ask", async |(streams, since), _| {
-            // The first runs, in which nothing is an excuse, never get to the second connection.
             let stream = &mut streams[usize::from(since.elapsed() > 3 * SECOND)];
             stream.write_u8(1).await.or_unknown()?;
             stream.read_u8().await.map(drop).or_unknown()
@@ -226,7 +225,7 @@ fn a_step_that_fails_long_after_the_faults_gets_a_warning_with_its_run() {
     let late = report(new_test("late", |sim| add_sleepy_client(sim, 60 * SECOND)), 3);
     assert_says(
         Some(&late),
-        &["passed", "warning: `ask` on app0", "long after the last fault", "reset", "app0 "],
+        &["passed", "warning: `ask` on app0", "long after the last possible cause", "reset", "app0 "],
     );
     assert!(!std::path::Path::new("host-failures/late").exists());
 

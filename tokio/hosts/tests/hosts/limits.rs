@@ -4,14 +4,14 @@ use std::fs::File;
 use std::io::Write as _;
 use std::process::Command;
 
-use rumormill_hosts::Test;
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::internal::{self, run_calmly};
+use rumormill_hosts::{Budget, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::UdpSocket;
+use tokio::net::{TcpStream, UdpSocket};
 use tokio::task::{spawn_blocking, yield_now};
 
 use crate::sockets::{ANY_PORT, connect_pair};
-use crate::{assert_says, check, new_test, run_on_host};
+use crate::{SECOND, assert_says, check, echo, new_test, run_on_host};
 
 const UNKNOWN: &str = "UNKNOWN  A run has reached a limit of the simulator: app";
 
@@ -116,4 +116,38 @@ fn a_lack_of_threads_ends_the_test() {
         let message = run_on_host(async || Ok(spawn_blocking(|| {}).await?));
         assert_says(message.as_deref(), &[UNKNOWN, "cannot start a thread", "`ulimit -u`"]);
     }
+}
+
+/// Adds a client that, after its first error or from the start, retries in ever more tasks.
+fn add_retry_storm(sim: &mut Sim, needs_error: bool) {
+    async fn call() -> std::io::Result<u8> {
+        let mut stream = TcpStream::connect("db:7").await?;
+        stream.write_u8(1).await?;
+        stream.read_u8().await
+    }
+
+    sim.host("db", echo);
+    sim.clients("app", 1, async |_| Ok(())).step("ask", async move |(), _| {
+        if !needs_error || !matches!(tokio::time::timeout(SECOND / 20, call()).await, Ok(Ok(_))) {
+            for _ in 0..10 {
+                tokio::spawn(async {
+                    loop {
+                        _ = call().await;
+                    }
+                });
+            }
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn a_budget_of_seconds_also_ends_the_first_run_and_the_first_case() {
+    let test = new_test("storm", |sim| add_retry_storm(sim, false));
+    let report = internal::check(test.seed(1), Budget::Seconds(1)).unwrap_err().to_string();
+    assert_says(Some(&report), &["UNKNOWN", "before the first run"]);
+
+    let test = new_test("storm-after-faults", |sim| add_retry_storm(sim, true));
+    let note = internal::check(test.seed(1), Budget::Seconds(1)).unwrap();
+    assert_says(Some(&note), &["warning: the budget was used up before the first case"]);
 }

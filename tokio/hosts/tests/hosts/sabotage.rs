@@ -35,7 +35,7 @@ async fn idle() -> Result {
 
 #[test]
 fn an_error_fails_unless_its_outcome_is_called_unknown() {
-    assert_finds("error", &["`get` on app", "failed at", "sabotage.rs", "`.or_unknown()`"], |sim| {
+    assert_finds("error", &["`get` on app", "failed at", "sabotage.rs"], |sim| {
         sim.host("db", serve);
         add_idle_clients(sim, Bug::None).step("get", async |client, _| Ok(client.call(0).await.map(drop)?));
     });
@@ -43,7 +43,7 @@ fn an_error_fails_unless_its_outcome_is_called_unknown() {
 
 #[test]
 fn an_unknown_outcome_fails_a_run_without_faults() {
-    assert_finds("short", &["store.rs", "without faults: short reply"], |sim| {
+    assert_finds("short", &["store.rs", "before any fault: short reply"], |sim| {
         add_store(sim, Bug::TakesOneReadForAReply);
     });
     assert_passes("whole", |sim| {
@@ -53,7 +53,7 @@ fn an_unknown_outcome_fails_a_run_without_faults() {
 
 #[test]
 fn a_client_is_kept_after_an_error_unless_the_test_replaces_it() {
-    assert_finds("kept", &["keeps failing", "`.reconnect()`", "The hosts had"], |sim| {
+    assert_finds("kept", &["keeps failing", "The hosts had"], |sim| {
         add_store(sim, Bug::NeverReconnects).eventually(async |_| Ok(()));
     });
     assert_passes("replaced", |sim| _ = add_store(sim, Bug::NeverReconnects).reconnect());
@@ -94,7 +94,7 @@ fn add_caller(sim: &mut Sim) {
 
 #[test]
 fn a_main_must_not_fail_unless_it_is_restarted() {
-    assert_finds("exit", &["`main` on server failed at", "sabotage.rs", "`.restart()`"], |sim| {
+    assert_finds("exit", &["`main` on server failed at", "sabotage.rs"], |sim| {
         sim.host("server", serve_while_connected);
         add_caller(sim);
     });

@@ -10,10 +10,10 @@ use crate::run::judging::Summary;
 use crate::run::judging::pipeline::{Entries, SettledCluster};
 use crate::run::judging::recovery::{PastFaults, Recovery};
 use crate::run::judging::warnings::{WarningKind, add_warnings};
-use crate::scenario::{DEFAULT_SETTLE, Scenario};
+use crate::scenario::Scenario;
 use crate::workload::forgiven::Forgivable;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Evidence, Verdict};
+use crate::workload::{Evidence, Problem, Verdict};
 
 /// The pauses after which nodes that were right late must still be right.
 /// They share no period, so that nodes which flap are unlikely to meet them all.
@@ -107,24 +107,12 @@ impl Wait<'_> {
         match self.retry(Assessment { summary: summary.clone(), unmet, asked_at: summary.settled }, &[]) {
             WaitEnd::Decided(late, _) if late.verdict == Verdict::Fail => return self.to_failure(&late),
             WaitEnd::Decided(late, wrong_at) => {
-                let needed = describe_delay(late.storm_end, wrong_at, late.ended);
                 // The digest and Maelstrom's verdict stay those of the run without the wait.
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
-                let remark = if backlog == Backlog::Writes {
-                    "they were still acknowledging writes when `settle` had passed"
-                } else {
-                    "to demand that sooner, set `settle`"
-                };
-                let text = if self.scenario.is_of_hosts() {
-                    // Busy hosts settle only briefly, which saves events, and demands nothing more of them.
-                    if wrong_at < summary.storm_end + DEFAULT_SETTLE {
-                        return Recovery::default();
-                    }
-                    format!("the hosts were slow to recover: their last steps and checks succeeded {needed}")
-                } else {
-                    format!("the nodes were right only after a wait: they needed {needed}; {remark}")
-                };
-                add_warnings(summary, [(text, WarningKind::of(&"late"))]);
+                // A test of hosts has no `settle`, and promises its hosts the whole wait.
+                if !self.scenario.is_of_hosts() {
+                    warn_of_delay(summary, wrong_at, backlog);
+                }
             }
             // What was missing at first has come, but something else has not.
             WaitEnd::Expired(mut late, limit) if summary.is_outdated_by(&late) => {
@@ -182,6 +170,7 @@ impl Wait<'_> {
         let chosen_settle = find_chosen_settle(self.scenario);
         let mut retries = Retries::new(DEFAULT_PATIENCE, chosen_settle, self.cluster.end());
         let mut earlier_state = None;
+        let mut progress = latest.summary.evidence_table.progress;
         let first_asked_at = latest.asked_at;
         let mut wrong_at = first_asked_at;
         while is_only_late(&latest.summary) {
@@ -189,8 +178,11 @@ impl Wait<'_> {
 
             // The retries end early if the state stays the same, so record whether it has changed.
             let state = self.hash_state(&latest);
+            let has_progressed = latest.summary.evidence_table.progress > progress;
+            progress = progress.max(latest.summary.evidence_table.progress);
             match earlier_state.replace(state) {
                 None => {}
+                Some(_) if has_progressed => retries.note_progress(self.cluster.end()),
                 Some(earlier) if earlier == state => retries.note_same_answer(self.cluster.end()),
                 Some(_) => retries.note_other_answer(self.cluster.end()),
             }
@@ -206,6 +198,9 @@ impl Wait<'_> {
             match self.assess_after(Round { is_first: retries.waited().is_zero(), writers, until }) {
                 Ok(assessment) => latest = assessment,
                 Err(WaitError::Failed(recovery)) => return WaitEnd::Stopped(*recovery),
+                Err(WaitError::OutOfEvents) if has_progressed => {
+                    return WaitEnd::Decided(to_unfinished(latest.summary), wrong_at);
+                }
                 Err(WaitError::OutOfEvents) => {
                     return WaitEnd::Expired(latest.summary, Limit::Events(waited));
                 }
@@ -270,5 +265,27 @@ impl Wait<'_> {
         recovery.add_certain(problems, now, Some(late.digest));
         recovery.eventual.extend(late.evidence_table.eventual.iter().cloned());
         recovery
+    }
+}
+
+/// Adds the warning for nodes that were still wrong at `wrong_at`, but are right in this summary.
+fn warn_of_delay(summary: &mut Summary, wrong_at: Time, backlog: Backlog) {
+    let needed = describe_delay(summary.storm_end, wrong_at, summary.ended);
+    let remark = if backlog == Backlog::Writes {
+        "they were still acknowledging writes when `settle` had passed"
+    } else {
+        "to demand that sooner, set `settle`"
+    };
+    let text = format!("the nodes were right only after a wait: they needed {needed}; {remark}");
+    add_warnings(summary, [(text, WarningKind::of(&"late"))]);
+}
+
+/// Returns a summary without a verdict, for a run whose events were used up while it still made progress.
+fn to_unfinished(summary: Summary) -> Summary {
+    let text = "the events were used up while messages were still arriving";
+    Summary {
+        verdict: Verdict::Unknown,
+        problems: vec![Problem::new(ProblemKind::MaxEvents, text)],
+        ..summary
     }
 }

@@ -48,6 +48,8 @@ pub struct EvidenceTable {
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
     /// What the judge has forgiven.
     pub(crate) forgiven: Forgiven,
+    /// How many of the things that the judge awaits have happened, if it counts them.
+    pub(crate) progress: usize,
     /// The rare paths about which the nodes have asked.
     pub(crate) rare_paths: Vec<RarePathUse>,
     /// The members of each role. A node may need them to answer its final request.

@@ -15,10 +15,18 @@ pub(super) fn keeps_guarantees(scenario: &Scenario, candidate: &Scenario) -> boo
     candidate.network.order == scenario.network.order
         && is_no_slower(candidate.disk.sync, scenario.disk.sync)
         && keeps_better_links(scenario, candidate)
-        // Code for real sockets may send in a loop, which only the latency slows down.
-        && (!scenario.is_of_hosts() || find_maximum(candidate.network.latency) >= Span::from_millis(1))
+        && (!scenario.is_of_hosts() || suits_hosts(candidate.network.latency))
         && keeps_shape(scenario, candidate)
         && (!has_serial_requests(scenario) || has_serial_requests(candidate))
+}
+
+/// Returns whether right hosts work with a latency. They may send in a loop, which only the latency slows
+/// down, and their deadlines may rely on its mean.
+fn suits_hosts(latency: Latency) -> bool {
+    match latency {
+        Latency::Constant(span) => (Span::from_millis(1)..=Span::from_millis(3)).contains(&span),
+        Latency::Uniform { .. } | Latency::Exponential { .. } | Latency::Lognormal { .. } => true,
+    }
 }
 
 /// Returns whether a latency stays within the upper bound of another one, if that has any.

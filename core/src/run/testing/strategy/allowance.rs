@@ -3,18 +3,23 @@
 //!
 //! The clock decides only which runs are made, and never what happens in one.
 
+use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use proptest::test_runner::{Config, contextualize_config};
 
 use super::Budget;
-use crate::base::abandonment::with_abandonment;
+use crate::base::abandonment::{EVENTS_PER_CHECK, with_abandonment};
 
 /// The time after a budget of seconds in which the runs that are under way may still end.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// Maximum time by which shrinking may exceed a budget of seconds.
 const MAX_SHRINK_OVERTIME: Duration = Duration::from_secs(15);
+
+/// The events that work with a reserve may have although the time is over. They are counted, and not timed,
+/// so that the first runs of ordinary hosts also end on a busy machine.
+const RESERVED_EVENTS: u64 = 50_000;
 
 /// A budget, and the time at which its test has begun.
 #[derive(Clone, Copy, Debug)]
@@ -69,6 +74,15 @@ impl Allowance {
         self.is_exceeded_by(GRACE)
     }
 
+    /// Returns a condition for abandonment that holds once the time is over, and the reserve is used up.
+    pub(super) fn is_over_with_reserve(self) -> impl Fn() -> bool {
+        let event_count = Cell::new(0);
+        move || {
+            event_count.update(|count| count + EVENTS_PER_CHECK);
+            event_count.get() > RESERVED_EVENTS && self.is_over()
+        }
+    }
+
     fn is_exceeded_by(self, margin: Duration) -> bool {
         match self.budget {
             Budget::Cases(_) => false,
@@ -114,5 +128,10 @@ impl Allowance {
     /// Calls `work`. Returns `None` if the time was over before its runs had ended.
     pub fn spend<T>(self, work: impl FnOnce() -> T) -> Option<T> {
         with_abandonment(move || self.is_over(), work)
+    }
+
+    /// Like [`spend`](Allowance::spend), but short runs end even if the time is over.
+    pub fn spend_with_reserve<T>(self, work: impl FnOnce() -> T) -> Option<T> {
+        with_abandonment(self.is_over_with_reserve(), work)
     }
 }

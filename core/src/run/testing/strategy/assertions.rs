@@ -115,11 +115,12 @@ impl Storms {
     }
 
     /// Runs consecutive seeds on `jobs` threads, and returns the first case that ends the test, if any.
-    /// The first seed is small, and runs to its end however long that takes.
+    /// The first seed is small. If even that is abandoned, the search ends without enough verdicts.
     fn search(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
         let mut batch = Batch::new(first_seed, jobs);
+        batch.first_case = self.first_case;
         let mut ending = self.run_batch(&mut batch, allowance);
-        while ending.is_none() && !lock(&self.cases).may_pass() {
+        while ending.is_none() && !batch.has_abandoned_first_case && !lock(&self.cases).may_pass() {
             ending = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
 

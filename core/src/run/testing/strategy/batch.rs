@@ -20,18 +20,36 @@ pub(crate) fn draw_first_seed(cycle: Option<u32>) -> u64 {
     u64::from(cycle.unwrap_or_else(draw_cycle)) * SEEDS_PER_CYCLE
 }
 
+/// What happens to the first case of a search when the time is over.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum FirstCase {
+    /// It runs to its end, because its scenario bounds its cost.
+    Whole,
+    /// It is abandoned once its reserve of events is used up.
+    Limited,
+}
+
 /// The seeds of one search.
 pub(crate) struct Batch {
     first_seed: u64,
     next_seed: u64,
     jobs: usize,
+    pub(super) first_case: FirstCase,
+    pub(super) has_abandoned_first_case: bool,
     /// The warning that a long case was abandoned.
     pub(crate) abandonment: Option<String>,
 }
 
 impl Batch {
     pub(crate) fn new(first_seed: u64, jobs: usize) -> Batch {
-        Batch { first_seed, next_seed: first_seed, jobs, abandonment: None }
+        Batch {
+            first_seed,
+            next_seed: first_seed,
+            jobs,
+            first_case: FirstCase::Whole,
+            has_abandoned_first_case: false,
+            abandonment: None,
+        }
     }
 
     pub(crate) fn first_seed(&self) -> u64 {
@@ -42,7 +60,7 @@ impl Batch {
     /// case for which `is_final` holds.
     ///
     /// Such a case makes later seeds needless. With a budget of seconds, it does not wait for earlier ones
-    /// either. The first seed of a search runs to its end however long that takes.
+    /// either. The first seed of a search may outlast the budget, as [`FirstCase`] says.
     pub(crate) fn run<C: Send, B>(
         &mut self,
         allowance: Allowance,
@@ -50,7 +68,7 @@ impl Batch {
         is_final: fn(&C) -> bool,
         mut count: impl FnMut(u64, C) -> ControlFlow<B>,
     ) -> Option<B> {
-        let Batch { first_seed, next_seed: start, jobs, .. } = *self;
+        let Batch { first_seed, next_seed: start, jobs, first_case, .. } = *self;
         let final_seed = Arc::new(AtomicU64::new(u64::MAX));
         let may_begin = |seed: &u64| {
             *seed < final_seed.load(Ordering::Relaxed)
@@ -61,8 +79,10 @@ impl Batch {
         let run = |(): &mut (), seed: u64| {
             let _turn = share.await_turn(seed);
             let shared = Arc::clone(&final_seed);
+            let is_over_with_reserve = allowance.is_over_with_reserve();
             let is_unwanted = move || match shared.load(Ordering::Relaxed) {
-                u64::MAX => seed != first_seed && allowance.is_over(),
+                u64::MAX if seed == first_seed => first_case == FirstCase::Limited && is_over_with_reserve(),
+                u64::MAX => allowance.is_over(),
                 last => seed > last || allowance.is_timed(),
             };
 
@@ -82,6 +102,7 @@ impl Batch {
                     value
                 }),
                 Err(duration) => {
+                    self.has_abandoned_first_case |= seed == first_seed;
                     self.abandonment = allowance.warn_of_abandonment(duration).or(self.abandonment.take());
                     ControlFlow::Continue(())
                 }

@@ -2,6 +2,7 @@
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
 pub use super::allowance::Allowance;
+use super::batch::FirstCase;
 use super::verdicts::{JudgedCase, StormVerdict};
 use super::{DrawCalm, Storms};
 use crate::base::thread_pool::{lock, run_on_worker};
@@ -16,6 +17,7 @@ use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
 use crate::sim::active_faults::is_ruled_out;
 use crate::sim::fault::Fault;
+use crate::workload::forgiven::Forgivable;
 
 /// How a search has ended.
 #[derive(Debug)]
@@ -63,7 +65,7 @@ pub struct HostSearch(Storms);
 impl HostSearch {
     /// Prepares a search whose cases also make the runs of `draw_calm`.
     pub fn new(storms: Storms, draw_calm: DrawCalm) -> HostSearch {
-        HostSearch(Storms { draw_calm: Some(draw_calm), ..storms.once() })
+        HostSearch(Storms { draw_calm: Some(draw_calm), first_case: FirstCase::Limited, ..storms.once() })
     }
 
     /// Sets what the cases draw from. Call it once, before they run.
@@ -73,7 +75,15 @@ impl HostSearch {
 
     /// Makes and counts one run before the search, and returns it if it fails.
     pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
-        let case = self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_once(scenario)))?;
+        self.count(self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_once(scenario)))?)
+    }
+
+    /// Like [`try_run`](HostSearch::try_run), but a run of the usual size ends even if the time is over.
+    pub fn try_first_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
+        self.count(allowance.spend_with_reserve(|| self.0.run_once(scenario))?)
+    }
+
+    fn count(&self, case: JudgedCase) -> Option<FailingRun> {
         lock(&self.0.cases).add_to_tally(&case);
         case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
     }
@@ -108,9 +118,16 @@ impl HostSearch {
         lock(&self.0.cases).describe_caveats(others)
     }
 
-    /// Returns the first run that was forgiven a late error.
-    pub fn find_late_error(&self) -> Option<Scenario> {
-        lock(&self.0.cases).late_error.clone()
+    /// Returns the first runs that were forgiven this kind of [`Forgivable::ILLUSTRATED`].
+    pub fn list_examples(&self, kind: Forgivable) -> Vec<Scenario> {
+        let cases = lock(&self.0.cases);
+        cases.examples.iter().filter(|(of, _)| *of == kind).map(|(_, scenario)| scenario.clone()).collect()
+    }
+
+    /// Returns whether enough runs with faults have a verdict. After a search that passes, that is so unless
+    /// the time was over before its first case had ended.
+    pub fn has_enough_verdicts(&self) -> bool {
+        lock(&self.0.cases).may_pass()
     }
 }
 

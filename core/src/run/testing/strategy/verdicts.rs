@@ -30,6 +30,9 @@ const MIN_STORMS: u64 = 40;
 /// too common. With two, a node that passes a long hunt would fail one test in ten.
 const MIN_OTHER_UNKNOWNS: u64 = 5;
 
+/// Maximum number of runs that a test keeps for each thing which its pass illustrates.
+const MAX_EXAMPLES: usize = 4;
+
 /// How a storm counts in a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StormVerdict {
@@ -51,8 +54,8 @@ pub(super) struct JudgedCase {
     walk_count: u64,
     warnings: Vec<WarningGroup>,
     forgiven: Forgiven,
-    /// Whether its own run was forgiven a late error.
-    has_late_error: bool,
+    /// Those of its runs that were forgiven something which a pass illustrates.
+    examples: Vec<(Forgivable, Scenario)>,
 }
 
 impl JudgedCase {
@@ -136,7 +139,7 @@ impl JudgedCase {
         };
 
         let forgiven = count_forgiven(summary);
-        let has_late_error = forgiven.count(Forgivable::LateError) > 0;
+        let examples = forgiven.list_illustrated().map(|kind| (kind, scenario.clone())).collect();
         JudgedCase {
             scenario,
             verdict,
@@ -145,7 +148,7 @@ impl JudgedCase {
             walk_count: 0,
             warnings,
             forgiven,
-            has_late_error,
+            examples,
         }
     }
 
@@ -157,6 +160,7 @@ impl JudgedCase {
         }
         self.walk_count += 1;
         self.forgiven.merge(other.forgiven);
+        self.examples.extend(other.examples);
         self.add_warnings(other.warnings);
     }
 
@@ -184,8 +188,8 @@ pub(super) struct Cases {
     pub(super) other_bytes: Option<String>,
     /// The warning that a long case was abandoned.
     pub(super) abandonment: Option<String>,
-    /// The first run that was forgiven a late error.
-    pub(super) late_error: Option<Scenario>,
+    /// The first runs that were forgiven each of the things which a pass illustrates.
+    pub(super) examples: Vec<(Forgivable, Scenario)>,
     /// The name of a test whose end only the end of its strategy shows. Its warnings are printed then.
     pub(super) unreported_name: Option<String>,
 }
@@ -230,8 +234,10 @@ impl Cases {
         self.tally.add(CountedRun { verdict, unknown_cause, unknown_text: "", warnings, forgiven });
         self.count += 1;
         self.walk_count += case.walk_count;
-        if case.has_late_error {
-            self.late_error.get_or_insert_with(|| case.scenario.clone());
+        for (kind, scenario) in &case.examples {
+            if self.examples.iter().filter(|(known, _)| known == kind).count() < MAX_EXAMPLES {
+                self.examples.push((*kind, scenario.clone()));
+            }
         }
     }
 

@@ -80,7 +80,7 @@ async fn repeat_until_ok(process: &Rc<Process>, action: &Action) {
         let result = process.perform(action, process.run.take_new_id()).await;
         let Err(error) = result.map(|success| process.announce_success(&success)) else { break };
         if !error.is_unknown && action.name != EVENTUALLY {
-            process.judge_error(action.name, None, &error);
+            process.judge_error(action.name, None, process.run.now.get(), &error);
             break;
         }
 

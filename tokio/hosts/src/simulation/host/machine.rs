@@ -26,6 +26,7 @@ use super::process::{Effect, Process};
 use super::run::{Config, Duty, Run};
 use crate::channel::{Record, Stage};
 use crate::role::END_OF_RUN;
+use crate::simulation::judge::causes::{FLOOD_STEPS, FLOOD_TIME};
 use crate::simulation::judge::delivery::to_event;
 use crate::simulation::judge::workload::{Request, Response, Steps, Success};
 use crate::simulation::os::current::{
@@ -86,7 +87,7 @@ impl Program {
         let session = Arc::clone(&machine.run.session);
         let kernel = Kernel::new(ctx.me(), session, machine.to_inheritance(ctx.me()), ctx.rng().next_word());
         let kernel = Arc::new(Mutex::new(kernel));
-        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me(), ctx.host_time()));
+        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me()));
 
         let of_thread = Arc::clone(&kernel);
         let hooks = SocketHooks {
@@ -214,7 +215,7 @@ impl Machine {
         self.run.now.set(ctx.host_time());
         program.run(ctx, spawn);
         if self.stack.lock().disturbance.take().is_some_and(|disturbance| disturbance.has_filled_buffer) {
-            self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
+            self.run.causes.borrow_mut().note_fault(ctx.host_time());
         }
         self.flush(ctx);
 
@@ -279,7 +280,7 @@ impl Machine {
         let exit = Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref());
         self.run.early_exit_count.update(|count| count + u64::from(exit.is_early));
         self.last_exit = Some(exit);
-        self.run.causes.borrow_mut().disturbed_at = Some(ctx.host_time());
+        self.run.causes.borrow_mut().note_fault(ctx.host_time());
 
         if program.process.may_exit() {
             self.run.counts.borrow_mut().restart_count += 1;
@@ -306,6 +307,12 @@ impl Machine {
     fn flush(&mut self, ctx: &mut Context<'_, Self>) {
         let Output { segments, delay } = self.stack.lock().flush(ctx.monotonic_now());
         for (to, segment) in segments {
+            self.run.causes.borrow_mut().closings.note_sent(
+                ctx.me(),
+                to,
+                segment.as_packet(),
+                ctx.host_time(),
+            );
             ctx.send(to, Packet::new(segment));
         }
 
@@ -376,10 +383,12 @@ fn list_roles(config: &Config) -> RoleLayout {
     // A script has one seed, so a random loss could spare an unsynced write for good.
     let loss = if test.script.is_some() { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
     let hosts = outline.hosts.iter().map(|host| {
+        let role = &outline.roles[host.role];
         let [pause, kill, crash, skew, clock_step, disk, full_disk] =
-            Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
+            Fault::ALL.map(|fault| role.faults.contains(&fault));
+        let (min_rate, max_rate) = role.clock_rates.clone().into_inner();
         let crash = crash.then_some(loss);
-        (host.name, HostFaults { pause, kill, crash, skew, clock_step, disk, full_disk })
+        (host.name, HostFaults { pause, kill, crash, skew, min_rate, max_rate, clock_step, disk, full_disk })
     });
     to_host_layout(hosts, outline.files.max_size(MAX_FILE_SIZE))
 }
@@ -435,6 +444,9 @@ impl Node for Machine {
         } else if !self.run.has_failed.get()
             && self.program.as_ref().is_some_and(|program| program.process.admit(request))
         {
+            if self.run.causes.borrow_mut().note_step(ctx.host_time()) {
+                ctx.note(format_args!("a flood begins: over {FLOOD_STEPS} steps within {FLOOD_TIME}"));
+            }
             self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
         } else {
             ctx.reply(call, Response::Skipped);
@@ -446,8 +458,16 @@ impl Node for Machine {
         if from == ctx.me() {
             self.count_own_packet(ctx.host_time());
         }
-        self.run.causes.borrow_mut().note_packet(from, ctx.me(), segment.as_packet(), ctx.host_time());
+        self.run.causes.borrow_mut().closings.note_received(
+            from,
+            ctx.me(),
+            segment.as_packet(),
+            ctx.host_time(),
+        );
         self.stack.note_dead_stream(from, &segment, ctx);
+        if let Some(program) = self.program.as_ref().filter(|_| !segment.as_packet().data.is_empty()) {
+            program.process.received_at.set(ctx.host_time());
+        }
 
         match (segment.as_datagram(), &self.program) {
             (Some(datagram), Some(program)) => lock(&program.kernel).deliver_datagram(from, datagram.clone()),

@@ -12,26 +12,25 @@ use rumormill_node::NodeId;
 use rumormill_node::internal::files::{count_calls, may_stop};
 use rumormill_node::node::Call;
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::HostRuntime;
+use rumormill_tokio::internal::{HostRuntime, MAX_LAG};
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
 use super::packet::Packet;
 use super::run::Run;
 use crate::role::{Action, RoleKind, RolePlan, State};
-use crate::simulation::judge::causes::Latency;
+use crate::simulation::judge::causes::MAX_BRIEF_LAG;
 use crate::simulation::judge::to_problem;
 use crate::simulation::judge::workload::{
     Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Reading, Request, Response, Success, Unknown,
 };
+use crate::simulation::os::current::with_kernel;
+use crate::simulation::session::remedy::Remedy;
 use crate::{Error, Fault, Result, Step};
 
 /// Maximum number of open steps of a host: if they take turns, and if they overlap. Further ones are skipped,
 /// so that an outage leaves no backlog.
 const MAX_SERIAL_STEPS: usize = 3;
 const MAX_CONCURRENT_STEPS: usize = 16;
-
-/// Maximum time for which ready tasks wait where that must not cause a timeout.
-const MAX_BRIEF_LAG: Span = Span::from_millis(1);
 
 /// What a task asks of the simulator.
 pub(super) enum Effect {
@@ -54,12 +53,14 @@ pub(super) struct Process {
     has_main_returned: SetOnce<()>,
     is_connecting: Cell<bool>,
     connect_count: Cell<u64>,
+    /// Whether a tried remedy has excused the latest error. The test may need `reconnect` for that, too.
+    needs_new_client: Cell<bool>,
     /// The requests whose steps have not returned, the oldest first.
     open_steps: RefCell<Vec<Request>>,
     /// The last two instants at which requests have arrived.
     request_times: Cell<(Time, Time)>,
-    /// When its last step has ended, or else when it has started.
-    idle_since: Cell<Time>,
+    /// When it has last got data from the network.
+    pub(super) received_at: Cell<Time>,
     /// Whether its task for the end of the run is under way.
     pub(super) is_ending: Cell<bool>,
     /// What keeps this host from ending its run, apart from an open step.
@@ -67,7 +68,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn new(run: Rc<Run>, me: NodeId, now: Time) -> Process {
+    pub(super) fn new(run: Rc<Run>, me: NodeId) -> Process {
         Process {
             run,
             me,
@@ -76,9 +77,10 @@ impl Process {
             has_main_returned: SetOnce::new(),
             is_connecting: Cell::new(false),
             connect_count: Cell::new(0),
+            needs_new_client: Cell::new(false),
             open_steps: RefCell::default(),
             request_times: Cell::new((Time::ZERO, Time::ZERO)),
-            idle_since: Cell::new(now),
+            received_at: Cell::new(Time::ZERO),
             is_ending: Cell::new(false),
             obstacle: RefCell::default(),
         }
@@ -97,12 +99,7 @@ impl Process {
     /// Returns the longest time for which ready tasks may wait now.
     pub(super) fn find_max_lag(&self) -> Span {
         let is_warm = self.run.now.get().since(Time::ZERO) > self.run.sim.warmup.into();
-        let excuses_timeouts = !self.run.is_calm && self.run.latency == Latency::Unbounded;
-        if is_warm && excuses_timeouts && self.role().faults.contains(&Fault::Pause) {
-            self.run.max_lag
-        } else {
-            MAX_BRIEF_LAG
-        }
+        if is_warm && self.role().faults.contains(&Fault::Pause) { self.run.max_lag } else { MAX_BRIEF_LAG }
     }
 
     fn host_index(&self) -> usize {
@@ -126,10 +123,19 @@ impl Process {
             RoleKind::Hosts => HostRuntime::spawn("main", self.run_main()),
             RoleKind::Clients => HostRuntime::spawn("connect", async move {
                 tokio::time::sleep(self.run.sim.warmup.saturating_sub(uptime)).await;
-                if let Err(error) = self.lock_state().await {
-                    self.judge_error("connect", None, &error);
-                }
+                self.connect_first().await;
             }),
+        }
+    }
+
+    async fn connect_first(&self) {
+        let began = self.run.now.get();
+        let Err(error) = self.lock_state().await else { return };
+        // A script may begin with a host that is down.
+        if let Some(unknown) = self.judge_error("connect", None, began, &error)
+            && self.run.sim.script.is_none()
+        {
+            self.push(Effect::Emit(Event::GivesUp(unknown)));
         }
     }
 
@@ -171,11 +177,24 @@ impl Process {
         place: &'static Location<'static>,
         work: impl Future<Output = Result<T>>,
     ) -> Result<T> {
+        let began = self.run.now.get();
+        let work = async { work.await.map_err(|error| self.try_remedy(error, began)) };
         let Some(time) = self.role().timeout else { return work.await };
         tokio::time::timeout(time, work).await.unwrap_or_else(|_| {
             let text = format!("cancelled after {}", format_span(time.into()));
             Err(Error { is_unknown: true, ..Error::from_text(text, place) })
         })
+    }
+
+    /// Treats the error of a closure as `or_unknown` would, if this run tries that call. An error that follows
+    /// a reply stays as it is, because it may be about a wrong answer.
+    fn try_remedy(&self, mut error: Error, began: Time) -> Error {
+        if self.run.remedy == Some(Remedy::OrUnknown) && !error.is_unknown {
+            let has_waited = self.run.now.get().since(began.max(self.received_at.get())) > MAX_LAG;
+            error.is_unknown = has_waited || with_kernel(|kernel| kernel.has_ended_connection) == Some(true);
+            self.needs_new_client.set(error.is_unknown && self.role().kind == RoleKind::Clients);
+        }
+        error
     }
 
     /// Runs a step or a check once.
@@ -229,17 +248,30 @@ impl Process {
     }
 
     fn drops_client(&self, result: &Result<Success>) -> bool {
-        self.role().reconnects && result.as_ref().is_err_and(|error| error.is_unknown)
+        (self.needs_new_client.take() || self.role().reconnects)
+            && result.as_ref().is_err_and(|error| error.is_unknown)
     }
 
-    /// Fails the run, unless the outcome is unknown. The judge looks for the cause of that.
-    pub(super) fn judge_error(&self, action: &str, id: Option<u64>, error: &Error) {
-        let kind = match (error.is_unknown, self.run.is_calm) {
-            (true, false) => return,
-            (false, false) => FailureKind::Error,
-            (_, true) => FailureKind::CalmError,
-        };
-        self.fail(Failure { id, ..Failure::new(kind, action, error) });
+    /// Fails the run for the error of a closure that has begun at this time. If its outcome is unknown, this
+    /// returns what the judge needs to find the cause instead.
+    pub(super) fn judge_error(
+        &self,
+        action: &str,
+        id: Option<u64>,
+        began: Time,
+        error: &Error,
+    ) -> Option<Unknown> {
+        let to_failure = |kind| Failure { id, ..Failure::new(kind, action, error) };
+        if !error.is_unknown {
+            self.fail(to_failure(if self.run.is_calm { FailureKind::CalmError } else { FailureKind::Error }));
+            return None;
+        }
+
+        Some(Unknown {
+            failure: to_failure(FailureKind::Uncaused),
+            period: began..self.run.now.get(),
+            causes: self.run.causes.borrow().find_for_step(self.me, began),
+        })
     }
 
     fn find_step(&self, name: &str) -> Option<&Action> {
@@ -274,46 +306,42 @@ impl Process {
         let Request { step: name, id } = request;
         let deadline = self.note_request() + REQUEST_TIMEOUT;
         let began = self.run.now.get();
-        let idle_time = began.since(self.idle_since.get());
-        self.run.causes.borrow_mut().note_step(began);
         let result = self.perform(self.find_step(name).expect("the step was admitted"), id).await;
 
-        let ended = self.run.now.get();
-        self.idle_since.set(ended);
         self.open_steps.borrow_mut().retain(|open| open.id != id);
         self.run.open_step_count.update(|count| count - 1);
+        self.count_step(name, &result);
 
-        let mut counts = self.run.counts.borrow_mut();
+        // The judge gets an event in place of a response for which the simulator no longer waits.
+        let is_overdue = self.run.now.get() >= deadline;
         let response = match result {
             Ok(success) => {
-                counts.counts_of(self.role().name, name).successes += 1;
-                counts.read_count += success.read.len() as u64;
-                counts.hit_count +=
-                    success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
-                if ended >= deadline {
+                if is_overdue {
                     self.announce_success(&success);
                 }
                 Response::Ok(success)
             }
             Err(error) => {
-                counts.counts_of(self.role().name, name).unknowns += 1;
-                self.judge_error(name, Some(id), &error);
-                let causes = self.run.causes.borrow();
-                let unknown = Unknown {
-                    failure: Failure { id: Some(id), ..Failure::new(FailureKind::Uncaused, name, &error) },
-                    period: began..ended,
-                    disturbed_at: causes.disturbed_at,
-                    is_by_chance: causes.is_by_chance(ended.since(began), idle_time, self.run.latency),
-                };
-
-                let mut unknown = error.is_unknown.then(|| Box::new(unknown));
-                if let Some(unknown) = unknown.take_if(|_| ended >= deadline) {
-                    self.push(Effect::Emit(Event::GivesUp(*unknown)));
+                let mut unknown = self.judge_error(name, Some(id), began, &error);
+                if let Some(unknown) = unknown.take_if(|_| is_overdue) {
+                    self.push(Effect::Emit(Event::GivesUp(unknown)));
                 }
-                Response::Failed { error: error.text, unknown }
+                Response::Failed { error: error.text, unknown: unknown.map(Box::new) }
             }
         };
         self.push(Effect::Reply(call, response));
+    }
+
+    fn count_step(&self, name: &'static str, result: &Result<Success>) {
+        let mut counts = self.run.counts.borrow_mut();
+        let Ok(success) = result else {
+            counts.counts_of(self.role().name, name).unknowns += 1;
+            return;
+        };
+
+        counts.counts_of(self.role().name, name).successes += 1;
+        counts.read_count += success.read.len() as u64;
+        counts.hit_count += success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
     }
 
     /// Forgets the open steps of a process that ends.

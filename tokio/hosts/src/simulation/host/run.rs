@@ -6,6 +6,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use rumormill_ambient::internal::{report_clock_loops_with, route_system_calls_with};
 use rumormill_core::base::thread_pool::lock;
@@ -13,33 +14,38 @@ use rumormill_core::internal::{has_abandoned_run, spare_work};
 use rumormill_core::workload::HistoryIndex;
 use rumormill_node::internal::files::count_calls;
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::MAX_LAG;
 use serde::{Deserialize, Serialize};
 
 use super::idle_meter::IdleMeter;
 use crate::Sim;
-use crate::simulation::judge::causes::{Causes, Latency};
+use crate::role::RoleKind;
+use crate::simulation::judge::causes::{Causes, MAX_BRIEF_LAG};
 use crate::simulation::judge::delivery::Awaited;
 use crate::simulation::os::clocks::refuse_clock_loop;
 use crate::simulation::os::file_system::Attributes;
 use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::simulation::os::output::Muted;
 use crate::simulation::session::refusal::Hint;
+use crate::simulation::session::remedy::Remedy;
 use crate::simulation::session::step_counts::StepCounts;
 use crate::simulation::session::stop::Stop;
 use crate::simulation::session::{Outline, Session};
+
+/// The timeout with which a run tries [`Remedy::Timeout`].
+const TRIED_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The settings of the protocol in a scenario.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(crate) struct Config {
     pub(crate) test: String,
-    /// Whether it is one of the first runs, in which nothing excuses an unknown outcome.
+    /// Whether it is one of the first runs, which have no faults.
     pub(crate) is_calm: bool,
-    #[serde(default)]
-    pub(crate) latency: Latency,
-    /// The longest time for which ready tasks wait, if it is not the usual one.
+    /// The longest time for which ready tasks wait, if that can be a fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) max_lag: Option<Span>,
+    /// The call whose effect this run tries, before a report advises it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) remedy: Option<Remedy>,
     /// Whether shrinking has found that the failure needs no short read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_whole_reads: bool,
@@ -99,7 +105,7 @@ pub(crate) struct Run {
     pub(crate) session: Arc<Session>,
     pub(crate) sim: Sim,
     pub(crate) is_calm: bool,
-    pub(crate) latency: Latency,
+    pub(crate) remedy: Option<Remedy>,
     pub(crate) max_lag: Span,
     pub(crate) has_whole_reads: bool,
     /// One for each host.
@@ -131,9 +137,13 @@ impl Run {
 
         let session = Session::find(&config.test);
         let _muted = Muted::begin();
-        let sim = session.test.to_sim();
+        let mut sim = session.test.to_sim();
         if Outline::of(&sim) != session.outline {
             panic!("{}", session.stop.get_or_init(|| Stop::ChangingTest));
+        }
+
+        if let Some(remedy) = config.remedy {
+            apply_remedy(&mut sim, remedy);
         }
 
         let duties = Duty::list_whole(&sim).map(Cell::new).collect();
@@ -142,8 +152,8 @@ impl Run {
             session,
             sim,
             is_calm: config.is_calm,
-            latency: config.latency,
-            max_lag: config.max_lag.unwrap_or(MAX_LAG),
+            remedy: config.remedy,
+            max_lag: config.max_lag.unwrap_or(MAX_BRIEF_LAG),
             has_whole_reads: config.has_whole_reads,
             awaited: RefCell::default(),
             counts: RefCell::default(),
@@ -210,6 +220,19 @@ impl Run {
         let id = used.last().map_or(1, |last| last + 1);
         used.insert(id);
         id
+    }
+}
+
+/// Changes all roles as the call would. A client whose step is cancelled may also need a new connection.
+fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
+    for role in &mut sim.roles {
+        role.reconnects |=
+            role.kind == RoleKind::Clients && matches!(remedy, Remedy::Reconnect | Remedy::Timeout);
+        match remedy {
+            Remedy::Timeout => _ = role.timeout.get_or_insert(TRIED_TIMEOUT),
+            Remedy::Restart => role.restarts |= role.kind == RoleKind::Hosts,
+            Remedy::OrUnknown | Remedy::Reconnect => {}
+        }
     }
 }
 

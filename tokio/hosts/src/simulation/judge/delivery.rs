@@ -9,7 +9,7 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use super::workload::{Event, Events, History};
+use super::workload::{Event, Events, History, REQUEST_TIMEOUT, Response};
 use crate::Promise;
 use crate::channel::{Record, Stage};
 use crate::simulation::session::Session;
@@ -213,6 +213,28 @@ pub(crate) fn judge_delivery(
     let steps =
         history.iter().filter(|entry| entry.request.id > 0 && violation.messages.contains(&entry.request.id));
     Some(context.cite(problem, || Citation::at(time, node).with_all(steps.map(|entry| entry.invoked))))
+}
+
+/// Returns how many of the messages for which the end of a run waits have arrived.
+///
+/// A task may send forever. So until all hosts have ended their run, after which no acknowledgement is
+/// recorded, only those count that were acknowledged during the load or soon after it.
+pub(crate) fn count_awaited_arrivals(history: &History, events: &Events, context: &RunContext<'_>) -> usize {
+    let mut finals = history.iter().filter(|entry| entry.phase == Phase::Final);
+    let have_all_ended = finals.all(|entry| matches!(entry.outcome, Outcome::Ok(Response::Ok(_))));
+
+    let mut acknowledged = BTreeSet::new();
+    let mut received = BTreeSet::new();
+    for (time, _, event) in events {
+        match event {
+            Event::Acknowledged(it) if have_all_ended || *time <= context.storm_end + REQUEST_TIMEOUT => {
+                acknowledged.insert((&it.channel, it.id));
+            }
+            Event::Receives(it) => _ = received.insert((&it.channel, it.id)),
+            _ => {}
+        }
+    }
+    acknowledged.intersection(&received).count()
 }
 
 /// Returns a channel about which the runs of a test prove nothing.

@@ -1,94 +1,113 @@
-//! Judges the unknown outcomes of a run: the first one needs a cause, and none should come long after its
-//! cause while its host works.
+//! The rule for unknown outcomes: each needs a cause, which is a fault or a closed connection.
+//!
+//! A cause that lies long in the past, or that is only a wrong clock, is accepted with a warning.
 
 use std::ops::Range;
 
+use rumormill_core::internal::Forgivable;
 use rumormill_core::prelude::*;
+use rumormill_core::workload::FaultPeriod;
 
-use super::causes::QUICK_STEP;
-use super::workload::{Event, Events, FailureKind, History, Response, Unknown, find_success};
+use super::closings::Recency;
+use super::workload::{Event, Events, History, Response, Unknown};
 
-/// Time after the last fault from which an unknown outcome is late. TCP retransmits far sooner.
-const LATE_TIME: Span = Span::from_secs(10);
+/// Time after the faults for which steps may still fail, besides a backoff as long as the faults have lasted.
+/// TCP retransmits far sooner.
+const RECOVERY_TIME: Span = Span::from_secs(10);
 
-/// The unknown outcomes of a run, and its faults.
-pub(super) struct Unknowns<'a> {
-    history: &'a History,
-    /// In the order in which their steps have ended.
-    outcomes: Vec<(NodeId, &'a Unknown)>,
-    faults: Vec<Range<Time>>,
+/// How well an unknown outcome is explained.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Explanation {
+    Caused,
+    /// The run passes, but its test warns of this.
+    Doubtful(Forgivable),
+    Uncaused,
 }
 
-impl<'a> Unknowns<'a> {
-    pub(super) fn new(history: &'a History, events: &'a Events, context: &RunContext<'_>) -> Unknowns<'a> {
-        let mut outcomes = Vec::new();
-        for entry in history {
-            if let Outcome::Ok(Response::Failed { unknown: Some(unknown), .. }) = &entry.outcome {
-                outcomes.push((entry.node, &**unknown));
-            }
-        }
-        for (_, node, event) in events {
-            if let Event::GivesUp(unknown) = event {
-                outcomes.push((*node, unknown));
-            }
-        }
-        outcomes.sort_by_key(|(_, unknown)| unknown.period.end);
+/// What a fault can do to a step.
+#[derive(Clone, Copy, PartialEq)]
+enum Harm {
+    /// It delays or stops something, and whoever waits for that is told.
+    Disturbs,
+    /// It may lose something without notice, so a step that it hits can wait for any timeout.
+    Loses,
+    /// It makes a clock wrong.
+    Misleads,
+}
 
-        let mut faults = Vec::new();
-        if !outcomes.is_empty() {
-            faults = context.fault_log.list_message_faults();
-            faults.extend(context.faults().into_iter().map(|fault| fault.from..fault.to));
-        }
-        Unknowns { history, outcomes, faults }
-    }
+struct Fault {
+    period: Range<Time>,
+    harm: Harm,
+}
 
-    /// Returns the first unknown outcome if nothing came before it that could be its cause.
-    /// Later ones may be its consequences.
-    pub(super) fn find_uncaused(&self) -> Option<(NodeId, &'a Unknown, FailureKind)> {
-        let &(node, first) = self.outcomes.first()?;
-        self.list_causes(first).next().is_none().then_some((node, first, FailureKind::Uncaused))
-    }
-
-    /// Returns the outcomes that came long after all their causes, although their host has had a success
-    /// since.
-    pub(super) fn list_late(&self) -> Vec<(NodeId, &'a Unknown, FailureKind)> {
-        let mut late = Vec::new();
-        for &(node, unknown) in &self.outcomes {
-            // A quick error may follow any idle time, however long ago the last fault was.
-            if unknown.is_by_chance && unknown.period.end.since(unknown.period.start) < QUICK_STEP {
-                continue;
-            }
-
-            let last_start = self.list_causes(unknown).map(|cause| cause.start).max();
-            let last_end = self.list_causes(unknown).map(|cause| cause.end).max();
-            if let (Some(start), Some(end)) = (last_start, last_end)
-                && unknown.period.end.since(end) >= LATE_TIME
-                && self.has_success(node, start..unknown.period.end)
-            {
-                late.push((node, unknown, FailureKind::Late));
-            }
-        }
-        late
-    }
-
-    /// Returns the faults and disturbances that have begun before a step has ended. The first outcome is one
-    /// of them if only chance explains it.
-    fn list_causes(&self, unknown: &Unknown) -> impl Iterator<Item = Range<Time>> {
-        let end = unknown.period.end;
-        let faults = self.faults.iter().filter(move |fault| fault.start <= end).cloned();
-        let is_only_by_chance = |first: &&Unknown| {
-            let follows_fault = self.faults.iter().any(|fault| fault.start <= first.period.end);
-            first.is_by_chance && !follows_fault
+impl Fault {
+    fn new(fault: &FaultPeriod) -> Fault {
+        let (harm, end) = match fault.kind {
+            "skew" | "clock_step" => (Harm::Misleads, fault.to),
+            "partition" | "cut" | "link" | "crash" => (Harm::Loses, fault.to),
+            // Its connections stay silent after its end.
+            "silent_drop" => (Harm::Loses, Time::MAX),
+            _ => (Harm::Disturbs, fault.to),
         };
-        let first = self.outcomes.first().map(|(_, first)| *first);
-        let chance = first.filter(is_only_by_chance).map(|first| first.period.end);
-        faults.chain(unknown.disturbed_at.into_iter().chain(chance).map(|at| at..at))
+        Fault { period: fault.from..end, harm }
+    }
+}
+
+/// Returns the unknown outcomes of a run with their hosts, in the order in which their steps have ended.
+pub(super) fn list_unknowns<'a>(history: &'a History, events: &'a Events) -> Vec<(NodeId, &'a Unknown)> {
+    let mut unknowns = Vec::new();
+    for entry in history {
+        if let Outcome::Ok(Response::Failed { unknown: Some(unknown), .. }) = &entry.outcome {
+            unknowns.push((entry.node, &**unknown));
+        }
+    }
+    for (_, node, event) in events {
+        if let Event::GivesUp(unknown) = event {
+            unknowns.push((*node, unknown));
+        }
+    }
+    unknowns.sort_by_key(|(_, unknown)| unknown.period.end);
+    unknowns
+}
+
+/// The faults that the simulator has injected into a run.
+pub(super) struct Faults(Vec<Fault>);
+
+impl Faults {
+    pub(super) fn new(context: &RunContext<'_>) -> Faults {
+        let of_packets = context.fault_log.list_message_faults().into_iter();
+        let mut faults: Vec<_> = of_packets.map(|period| Fault { period, harm: Harm::Loses }).collect();
+        faults.extend(context.faults().iter().map(Fault::new));
+        Faults(faults)
     }
 
-    fn has_success(&self, node: NodeId, period: Range<Time>) -> bool {
-        self.history.iter().any(|entry| {
-            let is_within = period.contains(&entry.invoked.at) && period.contains(&entry.completed.at);
-            is_within && entry.node == node && entry.phase == Phase::Storm && find_success(entry).is_some()
-        })
+    pub(super) fn explain(&self, unknown: &Unknown) -> Explanation {
+        let Unknown { period: step, causes, .. } = unknown;
+        let seen = causes.faulted_at.map(|at| Fault { period: at..at, harm: Harm::Disturbs });
+        let (clocks, others): (Vec<_>, Vec<_>) = (self.0.iter().chain(&seen))
+            .filter(|fault| fault.period.start <= step.end)
+            .partition(|fault| fault.harm == Harm::Misleads);
+
+        if causes.closed_connection == Some(Recency::Present) || may_affect(&others, step) {
+            Explanation::Caused
+        } else if may_affect(&clocks, step) {
+            Explanation::Doubtful(Forgivable::ClockError)
+        } else if !others.is_empty() || causes.closed_connection.is_some() {
+            Explanation::Doubtful(Forgivable::LateError)
+        } else if !clocks.is_empty() {
+            Explanation::Doubtful(Forgivable::ClockError)
+        } else {
+            Explanation::Uncaused
+        }
     }
+}
+
+/// Returns whether faults that have begun may still affect a step: the hosts have not had their time to
+/// recover, or something may have been lost while the step was under way.
+fn may_affect(faults: &[&Fault], step: &Range<Time>) -> bool {
+    let Some(start) = faults.iter().map(|fault| fault.period.start).min() else { return false };
+    let end = faults.iter().map(|fault| fault.period.end).fold(start, Time::max);
+    end >= step.end
+        || step.end.since(end) < RECOVERY_TIME + end.since(start)
+        || faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start)
 }

@@ -13,12 +13,14 @@ use rumormill_core::workload::HistoryIndex;
 use rumormill_node::rng::Stream;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::causes::SeenCauses;
 use super::delivery::Message;
 use super::variant::read_variant;
 use crate::error::{Details, Error};
 use crate::names::intern;
 use crate::role::END_OF_RUN;
 use crate::simulation::session::Session;
+use crate::simulation::session::remedy::Remedy;
 
 /// Number of ids that are shuffled together. Values that grow with time would hide the bugs of code that
 /// breaks ties by value.
@@ -127,9 +129,7 @@ pub(crate) struct Unknown {
     #[serde(skip)]
     pub(crate) period: Range<Time>,
     #[serde(skip)]
-    pub(crate) disturbed_at: Option<Time>,
-    #[serde(skip)]
-    pub(crate) is_by_chance: bool,
+    pub(crate) causes: SeenCauses,
 }
 
 impl Hash for Unknown {
@@ -206,12 +206,14 @@ impl Hash for Failure {
 pub(crate) enum FailureKind {
     #[default]
     Error,
-    /// An error or an unknown outcome in a run without faults.
+    /// An error in one of the first runs, which have no faults.
     CalmError,
-    /// An unknown outcome that no fault has preceded.
+    /// An unknown outcome without a cause.
     Uncaused,
     /// An unknown outcome long after the last fault. It fails only the run that illustrates its warning.
     Late,
+    /// The same for one that only a wrong clock explains.
+    WrongClock,
     Exit,
     /// The steps or checks of a host wait for its `main`.
     NoState,
@@ -235,6 +237,19 @@ impl Failure {
         }
     }
 
+    /// Returns the call that could excuse it.
+    pub(crate) fn find_remedy(&self) -> Option<Remedy> {
+        use FailureKind::*;
+        match self.kind {
+            // A string is probably a check of the test.
+            Error | CalmError => (self.details != Details::Message).then_some(Remedy::OrUnknown),
+            Exit => Some(Remedy::Restart),
+            Hang => Some(Remedy::Timeout),
+            BrokenClient => Some(Remedy::Reconnect),
+            Uncaused | Late | WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd => None,
+        }
+    }
+
     pub(crate) fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
         Failure {
             action: action.to_owned(),
@@ -253,8 +268,9 @@ pub(crate) struct Settings {
     #[serde(flatten)]
     load: Load,
     pub(crate) test: String,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) forbids_late_errors: bool,
+    /// The identifier of the kind of doubtful outcome that fails this run, so that its warning has a diagram.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) forbids: Option<String>,
     /// Whether steps come in groups that begin at one instant.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_bursts: bool,

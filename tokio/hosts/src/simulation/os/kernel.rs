@@ -155,6 +155,8 @@ pub(crate) struct Kernel {
     empty_call_counts: BTreeMap<SocketKey, u64>,
     /// The function that has made too many of those calls.
     pub(crate) looping_caller: Option<String>,
+    /// Whether a call has reported the end or the error of a connection.
+    pub(crate) has_ended_connection: bool,
 }
 
 /// Returns whether a descriptor is in the range that hosts have used so far.
@@ -194,6 +196,7 @@ impl Kernel {
             refusal_count: 0,
             empty_call_counts: BTreeMap::new(),
             looping_caller: None,
+            has_ended_connection: false,
         }
     }
 

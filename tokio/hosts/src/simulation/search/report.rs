@@ -60,6 +60,8 @@ pub(super) enum Lack {
     Messages(&'static str),
     /// A run was stopped at its limit of events.
     Events,
+    /// The budget was used up before the first run had ended.
+    Time,
 }
 
 /// Why a run has no verdict.
@@ -139,6 +141,10 @@ impl fmt::Display for Lack {
                 f,
                 "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, \
                  `record_ack` and `record_receipt`"
+            ),
+            Lack::Time => f.write_str(
+                "its budget was used up before the first run, which has no faults, had ended. Look for retries \
+                 or a loop without a pause, choose longer timers, or raise the budget",
             ),
             Lack::Events => f.write_str(
                 "a run was stopped after millions of packets and timers. Look for a loop without a pause, \

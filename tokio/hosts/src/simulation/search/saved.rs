@@ -6,10 +6,12 @@ use std::time::{Duration, Instant};
 
 use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
 use rumormill_core::internal::retest::list_saved_failures;
-use rumormill_core::run::of;
+use rumormill_core::run::{of, read};
 use rumormill_node::time::Span;
+use rumormill_tokio::internal::MAX_LAG;
 use serde_json::{Value, json};
 
+use super::remedies::advise;
 use super::report::TestError;
 use super::scenarios::PROTOCOL;
 use super::shrinking::report_unfinished;
@@ -72,21 +74,43 @@ fn retest_file(
     file["name"] = json!(session.test.name);
     file["start_date"] = json!(session.start_date);
 
-    // Other timing adds long pauses, after which even a right server may have closed an idle connection.
-    let is_calm = file["protocol"][PROTOCOL]["is_calm"] == true;
-    let keep_going = &|run_count| !is_calm && keep_going(run_count);
     if let Some(change) = find_change(&session.outline, &file) {
         return Ok(Retest::Untested(format!("{change}, so remove the file")));
     }
 
+    upgrade_engine_12(&mut file);
     let text = file.to_string();
     if let Some(report) = report_unfinished(session, path, &text) {
         return Ok(Retest::Fails(report));
     }
     Ok(match retest(of::<Machine>(), "the file", &text, keep_going)? {
-        Retest::Fails(report) => Retest::Fails(format!("{report}  file    {}\n", path.display())),
+        Retest::Fails(report) => {
+            if let Ok(scenario) = read(of::<Machine>(), "the file", &text) {
+                advise(session, &scenario);
+            }
+            Retest::Fails(format!("{report}  file    {}\n", path.display()))
+        }
         outcome => outcome,
     })
+}
+
+/// Converts a file that was saved up to engine 12, whose runs with faults had long lags without saying so.
+///
+/// Their latency could also be unbounded. That becomes a fault, because it may make a right step time out.
+fn upgrade_engine_12(file: &mut Value) {
+    let Some(settings) = file["protocol"][PROTOCOL].as_object_mut() else { return };
+    if settings.remove("latency") != Some(json!("unbounded")) || settings.get("is_calm") == Some(&json!(true))
+    {
+        return;
+    }
+    settings.entry("max_lag").or_insert(json!(MAX_LAG));
+
+    let latency = file["network"]["latency"].clone();
+    if latency.get("exponential").is_some() {
+        let mut faults = file["faults"].as_array().cloned().unwrap_or_default();
+        faults.insert(0, json!({ "at": "0s", "fault": { "link": { "latency": latency } } }));
+        file["faults"] = json!(faults);
+    }
 }
 
 /// Returns why a file is no longer a run of its test, if so.

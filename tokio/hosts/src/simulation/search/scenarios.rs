@@ -5,18 +5,19 @@
 
 use rumormill_core::internal::hosts::HOST_WORKLOAD;
 use rumormill_core::internal::plan::{IdleCost, Scenarios};
-use rumormill_core::internal::{OpenSettings, with_random_rare_paths};
+use rumormill_core::internal::{Forgivable, OpenSettings, with_random_rare_paths};
 use rumormill_core::run::{of, read};
 use rumormill_core::scenario::Scenario;
 use rumormill_node::time::Span;
+use rumormill_tokio::internal::MAX_LAG;
 use serde_json::{Value, json};
 
 use crate::script::MAX_TIME_LIMIT;
 use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::{Config, RunSlot};
-use crate::simulation::judge::causes::Latency;
 use crate::simulation::judge::workload::REQUEST_TIMEOUT;
 use crate::simulation::session::Session;
+use crate::simulation::session::remedy::Remedy;
 use crate::{Fault, NetworkFault};
 
 pub(super) const PROTOCOL: &str = rumormill_core::internal::hosts::HOST_PROTOCOL;
@@ -65,14 +66,14 @@ const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
 /// The number of events at which a run fails. Long waits end at an eighth of it.
 pub(super) const MAX_EVENTS: u64 = 2_000_000;
 
-/// Returns a scenario without a nemesis.
+/// Returns a scenario without a nemesis. Its latency is bounded, so that only a fault makes a packet slow.
 fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
     let Session { test, outline, start_date, .. } = session;
     let config = Config {
         test: test.name.clone(),
         is_calm: false,
-        latency: Latency::Unbounded,
         max_lag: None,
+        remedy: None,
         has_whole_reads: false,
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
@@ -81,7 +82,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         "name": test.name,
         "nodes": outline.hosts.len(),
         "protocol": { PROTOCOL: config },
-        "network": { "latency": { "exponential": { "mean": "3ms" } } },
+        "network": { "latency": { "uniform": { "min": "100us", "max": "6ms" } } },
         "workload": { HOST_WORKLOAD: { "test": test.name, "rate": rate, "time_limit": time_limit } },
         "warmup": Span::from(outline.warmup),
         "timeout": REQUEST_TIMEOUT,
@@ -128,23 +129,16 @@ pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
     }
 }
 
-/// Returns a long run whose latency is bounded, so that even the shortest timeout needs a cause.
+/// Returns a long run without faults.
 fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Scenario {
     let mut json = to_json(session, rate, Span::from_secs(seconds));
-    json["protocol"][PROTOCOL]["latency"] = json!(Latency::Bounded);
-    json["network"]["latency"] = to_bounded_latency();
     json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(!seed.is_multiple_of(2));
     with_calm_paths(json, seed)
-}
-
-fn to_bounded_latency() -> Value {
-    json!({ "uniform": { "min": "100us", "max": "6ms" } })
 }
 
 /// Returns the run of a script before its first command. No packet is faster than a command.
 pub(super) fn to_script(session: &Session) -> Scenario {
     let mut json = to_json(session, 0.0, Span::from_millis(1));
-    json["network"]["latency"] = to_bounded_latency();
     json["operations"] = json!([]);
     json["warmup"] = json!(Span::ZERO);
     json["timeout"] = json!(Span::from(MAX_TIME_LIMIT));
@@ -185,24 +179,34 @@ fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
     Scenario { seed, ..to_scenario(&json) }
 }
 
-/// Returns the same run, which fails at an unknown outcome long after the last fault.
-pub(super) fn forbid_late_errors(scenario: &Scenario) -> Scenario {
-    let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
-    json["workload"][HOST_WORKLOAD]["forbids_late_errors"] = json!(true);
+fn to_value(scenario: &Scenario) -> Value {
+    serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON")
+}
+
+/// Returns the same run, which fails at an unknown outcome that it would be forgiven as this kind.
+pub(super) fn forbid(scenario: &Scenario, kind: Forgivable) -> Scenario {
+    let mut json = to_value(scenario);
+    json["workload"][HOST_WORKLOAD]["forbids"] = json!(kind.id());
+    to_scenario(&json)
+}
+
+/// Returns the same run, as if its test had this call.
+pub(super) fn with_remedy(scenario: &Scenario, remedy: Remedy) -> Scenario {
+    let mut json = to_value(scenario);
+    json["protocol"][PROTOCOL]["remedy"] = json!(remedy);
     to_scenario(&json)
 }
 
 /// Returns the same run, in which each read takes all that has arrived.
 pub(super) fn without_short_reads(scenario: &Scenario) -> Scenario {
-    let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+    let mut json = to_value(scenario);
     json["protocol"][PROTOCOL]["has_whole_reads"] = json!(true);
     to_scenario(&json)
 }
 
 /// Returns whether a run comes from [`without_short_reads`].
 pub(super) fn has_whole_reads(scenario: &Scenario) -> bool {
-    let json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
-    json["protocol"][PROTOCOL]["has_whole_reads"] == true
+    to_value(scenario)["protocol"][PROTOCOL]["has_whole_reads"] == true
 }
 
 /// Returns a run with random faults. That of costly hosts is short.
@@ -231,6 +235,7 @@ fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
     let rate = STEPS_PER_INTERVAL / interval.as_secs_f64();
     let mut json = to_json(session, rate, Span::from_millis(INTERVALS_PER_RUN * interval_millis));
     json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
+    json["protocol"][PROTOCOL]["max_lag"] = json!(MAX_LAG);
     if !kinds.is_empty() {
         kinds.extend(["swarm", "reactive"]);
         json["nemesis"] = json!({ "kinds": kinds, "interval": interval });

@@ -8,6 +8,7 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{FailingRun, ShrunkRun};
 use rumormill_core::run::of;
 
+use super::remedies::advise;
 use super::scenarios::{has_whole_reads, without_short_reads};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
@@ -34,6 +35,7 @@ fn report(session: &Session, run: ShrunkRun<'_>) -> String {
     let run = simplify_reads(run);
     let needs_short_read = !has_whole_reads(run.scenario());
     let text = run.report();
+    advise(session, run.scenario());
 
     // Shared state cannot explain such a failure. The runs for the report have added the hint again.
     if needs_short_read {
@@ -42,10 +44,10 @@ fn report(session: &Session, run: ShrunkRun<'_>) -> String {
     text
 }
 
-/// Shrinks the run of a warning, and returns its problem and its diagram.
-pub(super) fn illustrate(session: &Session, run: &FailingRun) -> Option<String> {
+/// Shrinks the run of a warning. Returns `None` if it does not fail.
+pub(super) fn shrink_briefly(session: &Session, run: &FailingRun) -> Option<ShrunkRun<'static>> {
     let keep_going = limit_shrinking(session, WARNING_SHRINK_TIME);
-    simplify_reads(ShrunkRun::new(of::<Machine>(), run, &keep_going)?).illustrate()
+    ShrunkRun::new(of::<Machine>(), run, &keep_going).map(simplify_reads)
 }
 
 /// Returns a function that says before each batch of runs whether shrinking may go on.

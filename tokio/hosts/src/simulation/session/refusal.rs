@@ -9,6 +9,8 @@ use std::path::PathBuf;
 use rumormill_ambient::internal::MAX_CLOCK_READINGS;
 use rumormill_core::text::{format_thousands, printable};
 
+use super::remedy::Remedy;
+
 /// Maximum number of functions that a refusal names.
 const MAX_CALLERS: usize = 10;
 /// The same for each crate, so that the innermost libraries leave room for the one that the user has chosen.
@@ -180,6 +182,8 @@ pub(crate) enum Hint {
     BadDescriptor,
     /// A step that reads registers in a run which is not linearizable.
     Reader(&'static str, &'static Location<'static>),
+    /// The run passes with this call.
+    Remedy(Remedy),
 }
 
 impl Hint {
@@ -212,6 +216,7 @@ impl Hint {
                 "a socket has outlived {host}. A client or a pool in a static cannot be simulated, because \
                  all hosts and runs would share it"
             ),
+            Hint::Remedy(remedy) => remedy.describe().to_owned(),
             Hint::Reader(step, place) => format!("the step `{step}` is at {place}"),
             Hint::BadDescriptor => {
                 format!("a call on a socket or a file was not simulated. {RUSTIX}. Or {TRACER}")

@@ -1,0 +1,187 @@
+//! Follows the connections of a run, to find those that one end has closed while the other may still need
+//! them, as after an idle timeout or a limit on requests. It sees only packets, and knows no protocol.
+//!
+//! The end that has connected is the client. A connection that is closed right after its only exchange, or
+//! by its client right after any, was no longer needed.
+
+use std::collections::BTreeMap;
+
+use rumormill_node::NodeId;
+use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::time::{Span, Time};
+
+/// Time without data after which a server may also close a connection when the next request arrives.
+const IDLE_TIME: Span = Span::from_millis(500);
+
+/// A host and one of its ports.
+type Endpoint = (NodeId, u16);
+
+/// Whether a closed connection was still in the way when a step began.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Recency {
+    /// The other end had given it up, and had got data from that host again.
+    Past,
+    Present,
+}
+
+#[derive(Default)]
+pub(crate) struct Closings {
+    /// By their two ends, the smaller one first.
+    connections: BTreeMap<[Endpoint; 2], Connection>,
+    closings: Vec<Closing>,
+    /// The indices of the closings whose connection is gone, and that end with the next data.
+    unmended: Vec<usize>,
+}
+
+struct Connection {
+    client: Endpoint,
+    /// When it has last carried data, or its handshake.
+    active_at: Time,
+    /// When data of the client has arrived, unless the server has sent some since.
+    asked_at: Option<Time>,
+    has_answered: bool,
+    /// Whether it was idle before the client's latest request.
+    was_idle: bool,
+    /// Whether the client has sent data after an answer, or after a pause.
+    is_kept: bool,
+    /// The end that has closed it, with the index of that closing if it counts.
+    closed_by: Option<(Endpoint, Option<usize>)>,
+}
+
+/// The end of a connection that may make steps fail.
+struct Closing {
+    closer: NodeId,
+    survivor: NodeId,
+    /// A client's closing can only affect steps of the server. One of a server can affect any, through proxies.
+    is_by_server: bool,
+    /// When a request has arrived that has got no answer. The closing is no excuse for that step.
+    asked_at: Option<Time>,
+    mended_at: Option<Time>,
+}
+
+fn to_key(one: Endpoint, other: Endpoint) -> [Endpoint; 2] {
+    [one.min(other), one.max(other)]
+}
+
+impl Closings {
+    pub(crate) fn note_sent(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
+        let sender = (from, packet.from.port());
+        let key = to_key(sender, (to, packet.to.port()));
+        match packet.kind {
+            PacketType::Open => _ = self.connections.insert(key, Connection::new(sender, now)),
+            PacketType::Data => {
+                if let Some(connection) = self.connections.get_mut(&key) {
+                    connection.note_sent_data(sender, now);
+                }
+            }
+            PacketType::Close | PacketType::Reset => self.note_end(key, sender, packet.kind, now),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn note_received(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
+        let sender = (from, packet.from.port());
+        let key = to_key(sender, (to, packet.to.port()));
+        match packet.kind {
+            PacketType::Accept | PacketType::Data => {
+                if let Some(connection) = self.connections.get_mut(&key) {
+                    connection.note_arrival(sender, now);
+                }
+                if packet.kind == PacketType::Data {
+                    self.mend(from, to, now);
+                }
+            }
+            PacketType::Reset => self.forget(key),
+            _ => {}
+        }
+    }
+
+    /// Notes that one end sends its last packet.
+    fn note_end(&mut self, key: [Endpoint; 2], closer: Endpoint, kind: PacketType, now: Time) {
+        let Some(connection) = self.connections.get_mut(&key) else { return };
+        match connection.closed_by {
+            Some((first, _)) if first == closer => return,
+            Some(_) => return self.forget(key),
+            None => {}
+        }
+
+        let is_by_server = closer != connection.client;
+        let is_needed = now > connection.active_at || (is_by_server && connection.is_kept);
+        connection.closed_by = Some((closer, is_needed.then_some(self.closings.len())));
+        if is_needed {
+            // A reset shows that the server has not read the request.
+            let is_unread = kind == PacketType::Reset && connection.is_kept;
+            let may_ignore_request = is_by_server && (is_unread || connection.was_idle);
+            self.closings.push(Closing {
+                closer: closer.0,
+                survivor: if key[0] == closer { key[1].0 } else { key[0].0 },
+                is_by_server,
+                asked_at: connection.asked_at.filter(|_| !may_ignore_request),
+                mended_at: None,
+            });
+        }
+    }
+
+    /// Removes a connection that both ends have given up.
+    fn forget(&mut self, key: [Endpoint; 2]) {
+        if let Some(Connection { closed_by: Some((_, Some(index))), .. }) = self.connections.remove(&key) {
+            self.unmended.push(index);
+        }
+    }
+
+    /// Notes that a host gets data from another one.
+    fn mend(&mut self, from: NodeId, to: NodeId, now: Time) {
+        self.unmended.retain(|index| {
+            let closing = &mut self.closings[*index];
+            if closing.closer == from && closing.survivor == to {
+                closing.mended_at = Some(now);
+            }
+            closing.mended_at.is_none()
+        });
+    }
+
+    /// Returns whether a closed connection may have failed a step of this host that has begun at this time.
+    pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
+        let can_affect_step = |closing: &&Closing| {
+            (closing.is_by_server || closing.survivor == host)
+                && closing.asked_at.is_none_or(|at| at <= began)
+        };
+        let to_recency = |closing: &Closing| match closing.mended_at {
+            Some(at) if at < began => Recency::Past,
+            Some(_) | None => Recency::Present,
+        };
+        self.closings.iter().filter(can_affect_step).map(to_recency).max()
+    }
+}
+
+impl Connection {
+    fn new(client: Endpoint, now: Time) -> Connection {
+        Connection {
+            client,
+            active_at: now,
+            asked_at: None,
+            has_answered: false,
+            was_idle: false,
+            is_kept: false,
+            closed_by: None,
+        }
+    }
+
+    fn note_sent_data(&mut self, sender: Endpoint, now: Time) {
+        if sender == self.client {
+            self.is_kept |= self.has_answered || now > self.active_at;
+            self.was_idle |= now.since(self.active_at) >= IDLE_TIME;
+        } else {
+            self.has_answered |= self.asked_at.take().is_some();
+            self.was_idle = false;
+        }
+        self.active_at = now;
+    }
+
+    fn note_arrival(&mut self, sender: Endpoint, now: Time) {
+        if sender == self.client {
+            self.asked_at = Some(now);
+        }
+        self.active_at = now;
+    }
+}

@@ -1,0 +1,34 @@
+//! The calls with which a test says that an error is expected.
+
+use serde::{Deserialize, Serialize};
+
+/// A call that may excuse a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Remedy {
+    /// It is tried only for errors that follow the end of a connection, or a wait without data.
+    OrUnknown,
+    Reconnect,
+    Timeout,
+    Restart,
+}
+
+impl Remedy {
+    pub(crate) fn describe(self) -> &'static str {
+        match self {
+            Remedy::OrUnknown => {
+                "the network has failed before this error. If it reports no more than that, add `.or_unknown()`"
+            }
+            Remedy::Reconnect => {
+                "a new client works. If this one is not meant to recover by itself, add `.reconnect()`"
+            }
+            Remedy::Timeout => {
+                "the hosts recover if the wait is cancelled. If this code leaves timeouts to its caller, add \
+                 `.timeout(time)`"
+            }
+            Remedy::Restart => {
+                "a new start works. If a supervisor would restart the program after this error, add `.restart()`"
+            }
+        }
+    }
+}

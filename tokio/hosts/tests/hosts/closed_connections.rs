@@ -1,0 +1,153 @@
+//! Which closed connections explain an unknown outcome, in runs without faults.
+
+use std::io;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use rumormill_hosts::internal::find_problem;
+use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, Test};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::excuses::{assert_passes_without_warning, report, rule_out_faults};
+use crate::{SECOND, assert_says, new_test};
+
+const SERVED: u8 = 0;
+const REFUSED: u8 = 1;
+
+/// What a server does with its connections.
+#[derive(Clone, Copy, Debug, Default)]
+struct Manners {
+    idle_timeout: Option<Duration>,
+    max_requests: Option<u32>,
+    /// It refuses one request after each such period.
+    refusal_period: Option<Duration>,
+    /// It refuses by hanging up, after this time.
+    hang_up_delay: Option<Duration>,
+}
+
+async fn answer(mut stream: TcpStream, manners: Manners, refused_at: Arc<Mutex<Instant>>) -> io::Result<()> {
+    for _ in 0..manners.max_requests.unwrap_or(u32::MAX) {
+        timeout(manners.idle_timeout.unwrap_or(Duration::MAX), stream.read_u8()).await??;
+        if manners.refusal_period.is_none_or(|period| refused_at.lock().unwrap().elapsed() < period) {
+            stream.write_u8(SERVED).await?;
+            continue;
+        }
+
+        *refused_at.lock().unwrap() = Instant::now();
+        if let Some(delay) = manners.hang_up_delay {
+            sleep(delay).await;
+            break;
+        }
+        stream.write_u8(REFUSED).await?;
+    }
+    Ok(())
+}
+
+fn add_server(sim: &mut Sim, manners: Manners) {
+    let server = rule_out_faults(sim).host::<()>("db", async move || {
+        let listener = TcpListener::bind("0.0.0.0:7").await?;
+        let refused_at = Arc::new(Mutex::new(Instant::now()));
+        loop {
+            tokio::spawn(answer(listener.accept().await?.0, manners, Arc::clone(&refused_at)));
+        }
+    });
+    server.without_faults([Fault::Pause]);
+}
+
+async fn ask(stream: &mut TcpStream) -> Result {
+    stream.write_u8(0).await.or_unknown()?;
+    if stream.read_u8().await.or_unknown()? == SERVED { Ok(()) } else { Err("refused").or_unknown() }
+}
+
+/// Adds clients that keep their connection to this address until an error.
+fn add_plain_clients<'a>(sim: &'a mut Sim, address: &'static str) -> Role<'a, TcpStream> {
+    sim.clients("app", 3, async move |_| TcpStream::connect(address).await.or_unknown())
+        .without_faults([Fault::Pause])
+        .reconnect()
+        .step("ask", async |stream, _| ask(stream).await)
+}
+
+#[test]
+fn a_server_may_close_connections_between_requests_with_any_seed() {
+    let idle = Manners { idle_timeout: Some(SECOND / 10), ..Manners::default() };
+    let limited = Manners { max_requests: Some(3), ..Manners::default() };
+    for (seed, manners) in (0..).zip([idle, limited, idle, limited]) {
+        let test = new_test("closes", move |sim| {
+            add_server(sim, manners);
+            add_plain_clients(sim, "db:7").timeout(Duration::from_millis(30));
+        });
+        assert_eq!(find_problem(test.seed(seed), Budget::Cases(1)), None, "{manners:?}");
+    }
+}
+
+#[test]
+fn a_connection_that_is_closed_behind_a_proxy_explains_its_error() {
+    let test = new_test("behind-proxy", |sim| {
+        add_server(sim, Manners { idle_timeout: Some(SECOND / 5), ..Manners::default() });
+        let proxy = sim.host::<()>("proxy", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                let mut client = listener.accept().await?.0;
+                tokio::spawn(async move {
+                    let mut db = TcpStream::connect("db:7").await?;
+                    while client.read_u8().await.is_ok() {
+                        client.write_u8(if ask(&mut db).await.is_ok() { SERVED } else { REFUSED }).await?;
+                    }
+                    io::Result::Ok(())
+                });
+            }
+        });
+        proxy.without_faults([Fault::Pause]);
+        add_plain_clients(sim, "proxy:7");
+    });
+    assert_passes_without_warning(&report(test, 2));
+}
+
+#[track_caller]
+fn assert_has_no_cause(test: Test) {
+    assert_says(find_problem(test, Budget::Cases(8)).as_deref(), &["`ask` on app", "before any fault"]);
+}
+
+#[test]
+fn a_rare_refusal_has_no_cause_however_idle_its_host_was() {
+    assert_has_no_cause(Test::new("each-minute", |sim| {
+        add_server(sim, Manners { refusal_period: Some(60 * SECOND), ..Manners::default() });
+        add_plain_clients(sim, "db:7");
+    }));
+}
+
+#[test]
+fn a_connection_for_each_request_explains_nothing() {
+    for max_requests in [None, Some(1)] {
+        assert_has_no_cause(Test::new("one-each", move |sim| {
+            add_server(
+                sim,
+                Manners { max_requests, refusal_period: Some(20 * SECOND), ..Manners::default() },
+            );
+            sim.clients("app", 2, async |_| Ok(()))
+                .without_faults([Fault::Pause])
+                .step("ask", async |(), _| ask(&mut TcpStream::connect("db:7").await.or_unknown()?).await);
+        }));
+    }
+}
+
+#[test]
+fn a_server_that_hangs_up_in_place_of_an_answer_has_no_excuse() {
+    assert_has_no_cause(Test::new("hangs-up", |sim| {
+        let refusal_period = Some(8 * SECOND);
+        add_server(sim, Manners { refusal_period, hang_up_delay: Some(SECOND / 50), ..Manners::default() });
+        add_plain_clients(sim, "db:7");
+    }));
+}
+
+#[test]
+fn closed_idle_connections_do_not_hide_a_refusal() {
+    let test = new_test("idle-and-refusing", |sim| {
+        let refusal_period = Some(8 * SECOND);
+        add_server(sim, Manners { idle_timeout: Some(SECOND), refusal_period, ..Manners::default() });
+        add_plain_clients(sim, "db:7");
+    });
+    assert_says(Some(&report(test, 4)), &["`ask` on app", ": refused"]);
+}
