@@ -4,8 +4,10 @@
 
 use std::any::Any;
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, Location, catch_unwind};
+use std::future::poll_fn;
+use std::panic::Location;
 use std::pin::pin;
+use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, LazyLock, mpsc};
 use std::task::{Context, Waker};
@@ -31,9 +33,9 @@ use closure_lag::ClosureLag;
 use order::Order;
 pub use panics::is_aborting;
 use panics::{
-    AllowedPanics, Method, MethodTask, PHASE, Phase, end_poll, install_panic_filter, propagate_panics,
+    AllowedPanics, PHASE, Phase, end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics,
 };
-use tasks::{Origin, Tasks};
+use tasks::{Method, Tasks};
 pub use threads::ClosureOwner;
 use threads::{Failure, Shared, check_blocking_task, control_threads};
 
@@ -102,8 +104,6 @@ pub(crate) struct Simulated {
     metrics: RuntimeMetrics,
     shared: Arc<Shared>,
     tasks: Tasks,
-    /// The methods that were unfinished when tokio shut down. They are dropped with the node.
-    orphans: Vec<Method>,
     now: Time,
     busy_milliseconds: u32,
     lag: Option<Lag>,
@@ -161,7 +161,6 @@ impl Simulated {
             metrics,
             shared,
             tasks: Tasks::default(),
-            orphans: Vec::new(),
             now,
             busy_milliseconds: 0,
             lag: None,
@@ -180,7 +179,7 @@ impl Simulated {
     /// the task by then, and never finishes it.
     fn hold_clock(&self) {
         if cfg!(panic = "unwind") {
-            _ = catch_unwind(AssertUnwindSafe(|| drop(self.tokio.handle().spawn_blocking(|| {}))));
+            ignore_panic(|| drop(self.tokio.handle().spawn_blocking(|| {})));
         } else {
             self.run_blocking_tasks();
         }
@@ -333,9 +332,7 @@ impl Simulated {
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
         let (poll_count, ()) = self.tasks.record(|| {
-            propagate_panics(self.shared.allowed_panics, &mut self.orphans, || {
-                self.tokio.tick_with(max_polls, begin)
-            })
+            propagate_panics(self.shared.allowed_panics, || self.tokio.tick_with(max_polls, begin))
         });
         if self.metrics.remote_schedule_count() != remote_wakes {
             Failure::Wake.raise();
@@ -369,25 +366,35 @@ impl Simulated {
         wait.set(None);
     }
 
-    /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.
-    pub(crate) fn crash(mut self, node: impl Sized) {
+    /// Drops the node, then its methods in the order of their starts, and then all other tasks. A real crash
+    /// runs no destructor, so their panics are ignored.
+    pub(crate) fn crash(self, node: impl Sized) {
+        let Simulated { permits, tokio, tasks, .. } = self;
         let phase = PHASE.replace(Phase::Crashing);
-        let orphans = std::mem::take(&mut self.orphans);
-        let context = self.enter();
-        _ = catch_unwind(AssertUnwindSafe(|| drop(node)));
-        for method in orphans {
-            _ = catch_unwind(AssertUnwindSafe(|| drop(method)));
+        // A destructor may wait for a closure of `spawn_blocking`.
+        drop(permits);
+
+        let context = tokio.enter();
+        ignore_panic(|| drop(node));
+        for method in tasks.into_methods() {
+            ignore_panic(|| method.cancel());
         }
         drop(context);
-        drop(self);
+
+        drop(tokio);
         PHASE.set(phase);
     }
 }
 
 /// Spawns the task of one of the node's methods.
-pub(crate) fn spawn(method: &'static str, task: impl Future<Output = ()> + 'static) {
-    let id = tokio::task::spawn_local(MethodTask::new(Box::pin(task))).id();
-    tasks::note_activity(id, Origin::Method(method));
+pub(crate) fn spawn(name: &'static str, future: impl Future<Output = ()> + 'static) {
+    spawn_method(name, Rc::new(Method::new(Box::pin(future))));
+}
+
+fn spawn_method(name: &'static str, method: Rc<Method>) {
+    let of_task = Rc::clone(&method);
+    let id = tokio::task::spawn_local(poll_fn(move |cx| poll_method(&of_task, cx))).id();
+    tasks::note_method(id, name, method);
 }
 
 fn advance_clock(elapsed: Span) {
@@ -401,7 +408,7 @@ fn advance_clock(elapsed: Span) {
 fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
     PHASE.set(Phase::InTask(id));
     LAST_TASK.set(Some(spawned_at));
-    tasks::note_activity(id, Origin::Spawn(spawned_at));
+    tasks::note_poll(id, spawned_at);
     order::begin_poll(id, || BUDGET.unwrap_or(0));
 }
 

@@ -4,12 +4,12 @@ use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
-use std::pin::Pin;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use rumormill_node::internal::PanicFilter;
 use tokio::runtime::UnhandledPanic;
 
+use super::tasks::Method;
 use super::threads::{Failure, find_owner};
 
 const NO_MESSAGE: &str = "without a message";
@@ -61,9 +61,6 @@ impl TaskPanic {
     }
 }
 
-/// The future of one of the node's methods.
-pub(super) type Method = Pin<Box<dyn Future<Output = ()>>>;
-
 /// What the thread of a simulation is doing.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Phase {
@@ -72,7 +69,7 @@ pub(super) enum Phase {
     InTask(tokio::task::Id),
     /// The task that is being polled has begun a panic that is not among the allowed ones.
     Unwinding,
-    /// A [`MethodTask`] has caught the panic of the task that is being polled.
+    /// [`poll_method`] has caught the panic of the task that is being polled.
     Panicked,
     Crashing,
     Aborting,
@@ -83,29 +80,15 @@ thread_local! {
     static ALLOWED: Cell<AllowedPanics> = const { Cell::new(AllowedPanics(&[])) };
     /// The panics of the present batch of tasks, about which tokio decides.
     static UNDECIDED: RefCell<Vec<TaskPanic>> = const { RefCell::new(Vec::new()) };
-    /// The methods whose tasks tokio has dropped in the present batch, each with its number.
-    static ORPHANS: RefCell<Vec<(u64, Method)>> = const { RefCell::new(Vec::new()) };
-    static METHOD_COUNT: Cell<u64> = const { Cell::new(0) };
     static PANIC_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 /// Calls `poll`, which polls tasks. If one of them panics, so does this, with its text.
-///
-/// If tokio has shut down at that panic, `orphans` gets the unfinished methods, the oldest first.
-pub(super) fn propagate_panics<T>(
-    allowed: AllowedPanics,
-    orphans: &mut Vec<Method>,
-    poll: impl FnOnce() -> T,
-) -> T {
+pub(super) fn propagate_panics<T>(allowed: AllowedPanics, poll: impl FnOnce() -> T) -> T {
     ALLOWED.set(allowed);
     PHASE.set(Phase::InScheduler);
     let result = catch_unwind(AssertUnwindSafe(poll));
     PHASE.set(Phase::Outside);
-    if result.is_err() {
-        let mut numbered = ORPHANS.take();
-        numbered.sort_by_key(|(number, _)| *number);
-        orphans.extend(numbered.into_iter().map(|(_, method)| method));
-    }
 
     let Some(text) = PANIC_TEXT.take() else { return result.unwrap_or_else(|panic| resume_unwind(panic)) };
     let undecided = UNDECIDED.take();
@@ -123,55 +106,20 @@ pub(super) fn end_poll() {
     }
 }
 
-/// The task of a method. It keeps both its panic and its destructors from tokio.
-///
-/// At a panic, tokio drops all other tasks while its scheduler is borrowed. Each wake-up panics then, and two
-/// in one destructor abort the process, as in that of a `JoinSet`. Only for the tasks that a node spawns
-/// itself is there no other way to tell whether they have caught their panic.
-pub(super) struct MethodTask {
-    number: u64,
-    /// `None` once it has returned.
-    method: Option<Method>,
+/// Polls a method, and keeps its panic from tokio. No list allows that panic, and it needs no shutdown.
+pub(super) fn poll_method(method: &Method, cx: &mut Context<'_>) -> Poll<()> {
+    catch_unwind(AssertUnwindSafe(|| method.poll(cx))).unwrap_or_else(|panic| {
+        let text = panic.downcast_ref::<String>().map(String::as_str);
+        let text = text.or_else(|| panic.downcast_ref().copied()).unwrap_or(NO_MESSAGE);
+        PANIC_TEXT.set(Some(text.to_owned()));
+        PHASE.set(Phase::Panicked);
+        Poll::Pending
+    })
 }
 
-impl MethodTask {
-    pub(super) fn new(method: Method) -> MethodTask {
-        METHOD_COUNT.set(METHOD_COUNT.get() + 1);
-        MethodTask { number: METHOD_COUNT.get(), method: Some(method) }
-    }
-
-    fn poll_method(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        if let Some(method) = &mut self.method {
-            ready!(method.as_mut().poll(cx));
-        }
-        self.method = None;
-        Poll::Ready(())
-    }
-}
-
-impl Future for MethodTask {
-    type Output = ();
-
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        catch_unwind(AssertUnwindSafe(|| self.poll_method(cx))).unwrap_or_else(|panic| {
-            let text = panic.downcast_ref::<String>().map(String::as_str);
-            let text = text.or_else(|| panic.downcast_ref().copied()).unwrap_or(NO_MESSAGE);
-            PANIC_TEXT.set(Some(text.to_owned()));
-            PHASE.set(Phase::Panicked);
-            Poll::Pending
-        })
-    }
-}
-
-impl Drop for MethodTask {
-    fn drop(&mut self) {
-        // Nothing can abort this task, so within a poll only a shutdown drops it early.
-        if let Phase::InTask(_) = PHASE.get()
-            && let Some(method) = self.method.take()
-        {
-            ORPHANS.with_borrow_mut(|orphans| orphans.push((self.number, method)));
-        }
-    }
+/// Calls `work`, and ignores its panic.
+pub(super) fn ignore_panic(work: impl FnOnce()) {
+    _ = catch_unwind(AssertUnwindSafe(work));
 }
 
 /// Returns whether this thread is about to abort the process. What it prints then is meant for the user.

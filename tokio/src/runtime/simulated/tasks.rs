@@ -1,11 +1,15 @@
-//! The tasks that have not ended: where each was spawned, and when it was polled last.
+//! The tasks that have not ended: where each was spawned, when it was polled last, and its method.
 //!
 //! tokio does not tell what a task waits for, so an idle task looks like one that is stuck.
 
 use std::cell::RefCell;
+use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
-use std::panic::Location;
+use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::{Context, Poll, ready};
 
 use rumormill_node::base::rounded::format_time;
 use rumormill_node::hash::BuildWordHasher;
@@ -49,9 +53,40 @@ fn shorten(file: &str) -> PathBuf {
     parts[source_folder.saturating_sub(1)..].iter().collect()
 }
 
+/// The future of one of the node's methods. `None` once it has returned.
+///
+/// Its task shares it with the table, so that tokio's shutdown does not drop it. At a panic, tokio drops all
+/// tasks while its scheduler is borrowed. Each wake-up panics then, and two in one destructor abort the process.
+pub(super) struct Method(RefCell<Option<Pin<Box<dyn Future<Output = ()>>>>>);
+
+impl Method {
+    pub(super) fn new(future: Pin<Box<dyn Future<Output = ()>>>) -> Method {
+        Method(RefCell::new(Some(future)))
+    }
+
+    pub(super) fn poll(&self, cx: &mut Context<'_>) -> Poll<()> {
+        if let Some(future) = &mut *self.0.borrow_mut() {
+            ready!(future.as_mut().poll(cx));
+        }
+        self.cancel();
+        Poll::Ready(())
+    }
+
+    /// Drops the future.
+    pub(super) fn cancel(&self) {
+        drop(self.0.take());
+    }
+
+    fn is_unfinished(&self) -> bool {
+        self.0.borrow().is_some()
+    }
+}
+
 struct Task {
     origin: Origin,
     polled_at: Time,
+    /// `None` if the program has spawned the task itself.
+    method: Option<Rc<Method>>,
 }
 
 /// The tasks that have one origin.
@@ -69,12 +104,18 @@ pub(super) struct Tasks {
 }
 
 impl Tasks {
-    /// Calls `poll`, during which [`note_activity`] and [`note_end`] change this table.
+    /// Calls `poll`, during which the functions below change this table.
     pub(super) fn record<T>(&mut self, poll: impl FnOnce() -> T) -> T {
         CURRENT.set(std::mem::take(self));
-        let result = poll();
+        let result = catch_unwind(AssertUnwindSafe(poll));
         *self = CURRENT.take();
-        result
+        result.unwrap_or_else(|panic| resume_unwind(panic))
+    }
+
+    /// Returns the methods that have not returned, the oldest first.
+    pub(super) fn into_methods(self) -> impl Iterator<Item = Rc<Method>> {
+        let methods = self.by_id.into_iter().filter_map(|(id, task)| Some((id, task.method?)));
+        methods.collect::<BTreeMap<_, _>>().into_values()
     }
 
     /// Returns a clause for each origin: first the node's methods, then its own code, then dependencies.
@@ -105,14 +146,28 @@ impl Tasks {
     }
 }
 
-/// Notes that a task is spawned or polled now. It keeps its first origin.
-pub(super) fn note_activity(id: Id, origin: Origin) {
+/// Notes that the task of the method with this name is spawned now.
+pub(super) fn note_method(id: Id, name: &'static str, method: Rc<Method>) {
     CURRENT.with_borrow_mut(|Tasks { now, by_id }| {
-        by_id.entry(id).or_insert(Task { origin, polled_at: *now }).polled_at = *now;
+        by_id.insert(id, Task { origin: Origin::Method(name), polled_at: *now, method: Some(method) });
     });
 }
 
-/// Forgets a task. That may happen while the thread ends.
+/// Notes that a task is polled now.
+pub(super) fn note_poll(id: Id, spawned_at: &'static Location<'static>) {
+    CURRENT.with_borrow_mut(|Tasks { now, by_id }| {
+        let task = Task { origin: Origin::Spawn(spawned_at), polled_at: *now, method: None };
+        by_id.entry(id).or_insert(task).polled_at = *now;
+    });
+}
+
+/// Forgets a task, unless its method is unfinished. That may happen while the thread ends.
 pub(super) fn note_end(id: Id) {
-    _ = CURRENT.try_with(|tasks| tasks.borrow_mut().by_id.remove(&id));
+    _ = CURRENT.try_with(|tasks| {
+        if let Entry::Occupied(task) = tasks.borrow_mut().by_id.entry(id)
+            && !task.get().method.as_deref().is_some_and(Method::is_unfinished)
+        {
+            task.remove();
+        }
+    });
 }
