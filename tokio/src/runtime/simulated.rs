@@ -37,7 +37,7 @@ use panics::{
 };
 use tasks::{Method, Tasks};
 pub use threads::ClosureOwner;
-use threads::{Failure, Shared, check_blocking_task, control_threads};
+use threads::{Failure, Permit, Shared, check_blocking_task, control_threads};
 
 /// Minimum time for which slow tasks wait.
 const MIN_LAG: Span = Span::from_nanos(100_000);
@@ -99,7 +99,7 @@ struct Lag {
 /// A runtime whose time and choices follow from its handlers.
 pub(crate) struct Simulated {
     /// This is dropped first, which releases the blocking thread, because the runtime waits for that.
-    permits: mpsc::Sender<()>,
+    permits: mpsc::Sender<Permit>,
     tokio: LocalEventLoop,
     metrics: RuntimeMetrics,
     shared: Arc<Shared>,
@@ -360,7 +360,7 @@ impl Simulated {
         let wait = BlockingWait::of_this_thread();
         wait.set(Some(self.shared.thread.clone()));
         self.shared.is_working.store(true, Ordering::Relaxed);
-        _ = self.permits.send(());
+        _ = self.permits.send(Permit::Now);
         _ = done.recv();
         self.shared.is_working.store(false, Ordering::Relaxed);
         wait.set(None);
@@ -371,8 +371,7 @@ impl Simulated {
     pub(crate) fn crash(self, node: impl Sized) {
         let Simulated { permits, tokio, tasks, .. } = self;
         let phase = PHASE.replace(Phase::Crashing);
-        // A destructor may wait for a closure of `spawn_blocking`.
-        drop(permits);
+        _ = permits.send(Permit::AfterDestructors);
 
         let context = tokio.enter();
         ignore_panic(|| drop(node));
@@ -381,6 +380,7 @@ impl Simulated {
         }
         drop(context);
 
+        drop(permits);
         drop(tokio);
         PHASE.set(phase);
     }

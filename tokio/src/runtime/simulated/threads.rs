@@ -5,11 +5,13 @@ use std::cell::{Cell, OnceCell};
 use std::panic::{Location, resume_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, mpsc};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
+use std::time::Duration;
 
 use rumormill_node::internal::{BlockingThread, find_exit_handler, forward_panic, set_exit_handler};
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Handle};
 
 use super::SocketHooks;
 use super::panics::AllowedPanics;
@@ -21,6 +23,9 @@ const FILES: &str = "`tokio::fs` cannot be simulated, and has used a real file. 
     `Host::disk` or `rumormill_node::fs`, and read fixed files with `std::fs`";
 const THREADS: &str = "another thread has woken a task, which cannot be simulated. Look for `thread::spawn`, \
     rayon, a timer that is not tokio's, or a channel or lock in a static. `spawn_blocking` works";
+
+/// Real time after which the destructors of a crashed node are taken to wait for a closure.
+const MAX_DESTRUCTOR_TIME: Duration = Duration::from_millis(2);
 
 thread_local! {
     /// Set on the thread that runs `spawn_blocking`.
@@ -38,6 +43,13 @@ pub enum ClosureOwner {
     Lookups,
     /// The node, or one of its other libraries.
     Program,
+}
+
+/// What lets the blocking thread work through its queue.
+pub(super) enum Permit {
+    Now,
+    /// The node has crashed, and the channel closes when its destructors have returned.
+    AfterDestructors,
 }
 
 /// What another thread has done, for which the run must fail.
@@ -68,7 +80,7 @@ pub(super) struct Shared {
     /// Whether a closure of the last batch has synced a file.
     pub(super) has_synced: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
-    permits: Mutex<mpsc::Receiver<()>>,
+    permits: Mutex<mpsc::Receiver<Permit>>,
     pub(super) allowed_panics: AllowedPanics,
     pub(super) sockets: Option<SocketHooks>,
     pub(super) thread: BlockingThread,
@@ -77,7 +89,7 @@ pub(super) struct Shared {
 
 impl Shared {
     pub(super) fn new(
-        permits: mpsc::Receiver<()>,
+        permits: mpsc::Receiver<Permit>,
         allowed_panics: AllowedPanics,
         sockets: Option<SocketHooks>,
     ) -> Shared {
@@ -93,10 +105,28 @@ impl Shared {
         }
     }
 
-    pub(super) fn wait_for_permit(&self) {
+    pub(super) fn wait_for_permit(self: &Arc<Self>) {
         SCOPE.set(None);
-        if lock(&self.permits).recv().is_ok() {
-            SCOPE.set(self.sockets.as_ref().map(|sockets| (sockets.begin_closures)()));
+        let permit = lock(&self.permits).recv();
+        match permit {
+            Ok(Permit::Now) => SCOPE.set(self.sockets.as_ref().map(|sockets| (sockets.begin_closures)())),
+            Ok(Permit::AfterDestructors) => self.wait_for_destructors(),
+            Err(_) => {}
+        }
+    }
+
+    /// Holds back the closures that destructors spawn, unless a destructor waits for one, as with `block_on`.
+    ///
+    /// The thread then comes back here. It must not become idle, because `hold_clock` has poisoned the lock
+    /// on which it would wait.
+    fn wait_for_destructors(self: &Arc<Self>) {
+        let runtime = Handle::current();
+        while lock(&self.permits).recv_timeout(MAX_DESTRUCTOR_TIME).err() == Some(RecvTimeoutError::Timeout) {
+            if runtime.metrics().blocking_queue_depth() > 0 {
+                let shared = Arc::clone(self);
+                runtime.spawn_blocking(move || shared.wait_for_destructors());
+                return;
+            }
         }
     }
 }
