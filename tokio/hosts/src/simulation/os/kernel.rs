@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use libc::{EAGAIN, EBADF, ENOTCONN, ENOTSOCK, EPERM};
+use libc::{EAGAIN, ENOTCONN, ENOTSOCK, EPERM};
 use rumormill_core::internal::write_without_lock;
 use rumormill_node::NodeId;
 use rumormill_node::internal::ambient_values_at;
@@ -73,8 +73,8 @@ pub(crate) enum Phase {
     /// tokio builds the runtime of the host.
     Booting,
     Running,
-    /// Only destructors run, on a copy of the files. They have no effect, and nothing that they try is
-    /// reported.
+    /// Only destructors run, on a copy of the files, and with sockets that reach no peer. Their calls succeed
+    /// without an effect, and nothing that they try is reported.
     Ended,
 }
 
@@ -208,6 +208,10 @@ impl Kernel {
         self.phase == Phase::Booting
     }
 
+    fn has_ended(&self) -> bool {
+        self.phase == Phase::Ended
+    }
+
     /// # Panics
     /// If tokio has not called our functions, because the host would then use the real network.
     pub(crate) fn finish_boot(&mut self) {
@@ -293,7 +297,7 @@ impl Kernel {
 
     /// Ends the test after the present handler, and returns the error for the call.
     pub(crate) fn refuse(&mut self, refusal: Refusal) -> i32 {
-        if self.phase != Phase::Ended {
+        if !self.has_ended() {
             let stop = self.session.stop.get_or_init(|| Stop::refuse_call(self.host().name, refusal));
             self.refusal_count += 1;
             if self.refusal_count == ENDLESS_REFUSALS {
@@ -316,7 +320,6 @@ impl Kernel {
 
     fn find_descriptor(&mut self, fd: RawFd) -> Errno<Descriptor> {
         match self.descriptors.get(&fd) {
-            _ if self.phase == Phase::Ended => Err(EBADF),
             Some(descriptor) => Ok(*descriptor),
             None if fd < FIRST_FD => Err(self.refuse(Refusal::RealDescriptor)),
             None => Err(self.refuse(Refusal::ForeignSocket)),
@@ -389,7 +392,7 @@ impl Kernel {
         let socket = self.socket_mut(key);
         socket.watch.remove(fd);
         socket.descriptor_count -= 1;
-        if socket.descriptor_count == 0 && self.phase != Phase::Ended {
+        if socket.descriptor_count == 0 && !self.has_ended() {
             self.remove_socket(key);
         }
     }
@@ -427,6 +430,11 @@ impl Kernel {
     /// Connects a socket. `None` stands for AF_UNSPEC.
     pub(crate) fn connect(&mut self, fd: RawFd, peer: Option<SocketAddr>) -> Errno<()> {
         let key = self.find_socket(fd)?;
+        if self.has_ended() {
+            self.socket_mut(key).peer = peer;
+            return Ok(());
+        }
+
         match self.sockets[&key].state {
             State::Unconnected => self.connect_tcp(key, peer.ok_or(libc::EAFNOSUPPORT)?),
             State::Listening(_) => Err(libc::EISCONN),
@@ -443,6 +451,9 @@ impl Kernel {
         flags: i32,
     ) -> Errno<usize> {
         let key = self.find_socket(fd)?;
+        if self.has_ended() {
+            return Ok(data.len());
+        }
         if flags & (libc::MSG_OOB | libc::MSG_FASTOPEN) != 0 {
             return Err(self.refuse(Refusal::Missing("MSG_OOB or MSG_FASTOPEN")));
         }
@@ -467,6 +478,10 @@ impl Kernel {
 
     pub(crate) fn receive(&mut self, fd: RawFd, max_bytes: usize, flags: i32) -> Errno<Received> {
         let key = self.find_socket(fd)?;
+        if self.has_ended() {
+            // Nothing arrives any more, so a call that would wait gets the end of the data.
+            return if self.is_blocking(key, flags) { Ok(Received::default()) } else { Err(EAGAIN) };
+        }
         if flags & (libc::MSG_ERRQUEUE | libc::MSG_OOB) != 0 {
             return Err(EAGAIN);
         }
@@ -509,6 +524,10 @@ impl Kernel {
 
     /// Returns and clears the pending error of a socket, as SO_ERROR does.
     fn take_error(&mut self, key: SocketKey) -> Option<i32> {
+        if self.has_ended() {
+            return None;
+        }
+
         let error = match &mut self.socket_mut(key).state {
             State::Unconnected | State::Listening(_) => None,
             State::Connected(_) => self.take_tcp_error(key),

@@ -259,7 +259,7 @@ impl Kernel {
     pub(super) fn check_conflicts(&self, key: SocketKey) -> Errno<()> {
         let socket = &self.sockets[&key];
         let mut others = self.ports.list_all(socket.port()).filter(|other| *other != key);
-        if others.any(|other| socket.conflicts_with(&self.sockets[&other])) {
+        if !self.has_ended() && others.any(|other| socket.conflicts_with(&self.sockets[&other])) {
             Err(EADDRINUSE)
         } else {
             Ok(())
@@ -322,7 +322,9 @@ impl Kernel {
         let key = self.find_socket(fd)?;
         let socket = &self.sockets[&key];
         match socket.peer {
-            Some(peer) if socket.is_udp() || self.is_established(key) => Ok(self.show(key, peer)),
+            Some(peer) if socket.is_udp() || self.has_ended() || self.is_established(key) => {
+                Ok(self.show(key, peer))
+            }
             Some(_) | None => Err(ENOTCONN),
         }
     }

@@ -2,14 +2,14 @@
 
 use rumormill_node::internal::files::is_over_limit;
 
-use super::{Kernel, Phase};
+use super::Kernel;
 use crate::simulation::session::limit::Limit;
 use crate::simulation::session::stop::Stop;
 
 impl Kernel {
     /// Ends the test after the present handler.
     pub(crate) fn stop_at(&self, limit: Limit) {
-        if self.phase != Phase::Ended {
+        if !self.has_ended() {
             self.session.stop.get_or_init(|| Stop::Limit { host: self.host().name, limit });
         }
     }

@@ -319,6 +319,7 @@ impl Kernel {
         let key = self.find_socket(fd)?;
         let mut connection = match self.sockets[&key].state {
             _ if !(libc::SHUT_RD..=libc::SHUT_RDWR).contains(&how) => return Err(EINVAL),
+            _ if self.has_ended() => return Ok(()),
             State::Connected(connection) if self.is_established(key) => connection,
             State::Connected(_) | State::Unconnected => return Err(ENOTCONN),
             State::Listening(_) | State::Udp(_) => {
