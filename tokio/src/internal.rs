@@ -7,7 +7,7 @@ use rumormill_node::time::Span;
 pub use crate::runtime::MAX_LAG;
 use crate::runtime::Turn;
 use crate::runtime::simulated::{self, Simulated};
-pub use crate::runtime::simulated::{ClosureOwner, SocketHooks, is_aborting};
+pub use crate::runtime::simulated::{AllocatorHooks, ClosureOwner, SocketHooks, is_aborting, note_unwinding};
 
 /// A simulated runtime whose tasks may use `tokio::net`.
 pub struct HostRuntime(Simulated);
@@ -67,8 +67,8 @@ impl HostRuntime {
         self.0.describe_tasks()
     }
 
-    /// Runs the closures of `spawn_blocking` that wait. Call it before [`crash`](HostRuntime::crash), in
-    /// which tokio would run them alongside the destructors.
+    /// Runs the closures of `spawn_blocking` that wait. Call it before [`crash`](HostRuntime::crash), which
+    /// would run them after the destructors.
     pub fn finish_closures(&self) {
         self.0.finish_closures();
     }

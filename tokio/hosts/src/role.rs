@@ -257,7 +257,7 @@ impl<S: 'static> Role<'_, S> {
     }
 
     /// Lets spawned tasks panic with a message that has one of these beginnings.
-    /// By default the panic of any task fails the test. A second call replaces the list.
+    /// By default any panic that a task does not catch fails the test. A second call replaces the list.
     pub fn allow_panics(self, beginnings: &'static [&'static str]) -> Self {
         self.plan.allowed_panics = beginnings;
         self

@@ -18,6 +18,7 @@ use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics};
+use tokio::task::AbortHandle;
 
 use super::Turn;
 
@@ -26,16 +27,18 @@ mod closure_lag;
 mod order;
 mod panics;
 mod tasks;
+mod teardown;
 mod threads;
 
 use budget::{MAX_LEFT, lower_budget, spend_budget};
 use closure_lag::ClosureLag;
 use order::Order;
-pub use panics::is_aborting;
 use panics::{
-    AllowedPanics, PHASE, Phase, end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics,
+    PHASE, PanicRules, Phase, end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics,
 };
+pub use panics::{is_aborting, note_unwinding};
 use tasks::{Method, Tasks};
+use teardown::TaskHandles;
 pub use threads::ClosureOwner;
 use threads::{Failure, Permit, Shared, check_blocking_task, control_threads};
 
@@ -75,6 +78,16 @@ pub struct SocketHooks {
     pub begin_closures: fn() -> Box<dyn Any>,
     /// Is called on that thread after each closure, and returns whether that has synced a file.
     pub end_closure: fn(ClosureOwner) -> bool,
+    /// `None` if the program does not allocate its memory through the C library.
+    pub allocator: Option<AllocatorHooks>,
+}
+
+/// What an allocator tells about tasks. It also calls [`note_unwinding`].
+#[derive(Clone, Copy)]
+pub struct AllocatorHooks {
+    /// Returns a handle of the task that this thread has just spawned. It may be called only from tokio's
+    /// hook for spawns, and only while the runtime accepts tasks.
+    pub find_new_task: fn() -> AbortHandle,
 }
 
 /// What a handler does with its ready tasks.
@@ -98,12 +111,15 @@ struct Lag {
 
 /// A runtime whose time and choices follow from its handlers.
 pub(crate) struct Simulated {
-    /// This is dropped first, which releases the blocking thread, because the runtime waits for that.
+    /// `None` without [`AllocatorHooks`]. This is dropped before the runtime closes.
+    handles: Option<TaskHandles>,
+    /// So is this, which releases the blocking thread, because the runtime waits for that.
     permits: mpsc::Sender<Permit>,
     tokio: LocalEventLoop,
     metrics: RuntimeMetrics,
     shared: Arc<Shared>,
     tasks: Tasks,
+    last_panic_text: Option<String>,
     now: Time,
     busy_milliseconds: u32,
     lag: Option<Lag>,
@@ -126,19 +142,27 @@ impl Simulated {
         );
         install_panic_filter();
         assert!(BUDGET.is_some(), "{MISFIT}");
-        Simulated::new(now, seed, AllowedPanics(allowed_panics), sockets)
+        Simulated::new(now, seed, allowed_panics, sockets)
     }
 
-    fn new(now: Time, seed: u64, allowed_panics: AllowedPanics, sockets: Option<SocketHooks>) -> Simulated {
+    fn new(
+        now: Time,
+        seed: u64,
+        allowed_panics: &'static [&'static str],
+        sockets: Option<SocketHooks>,
+    ) -> Simulated {
         let (permits, receiver) = mpsc::channel();
-        let shared = Arc::new(Shared::new(receiver, allowed_panics, sockets));
+        let allocator = sockets.as_ref().and_then(|sockets| sockets.allocator);
+        let panic_rules = PanicRules::new(allowed_panics, allocator);
+        let shared = Arc::new(Shared::new(receiver, panic_rules, sockets));
 
         let mut builder = Builder::new_current_thread();
+        let handles = allocator.map(|allocator| TaskHandles::collect(&mut builder, allocator));
         builder
             .enable_time()
             .start_paused(true)
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
-            .unhandled_panic(allowed_panics.to_policy())
+            .unhandled_panic(panic_rules.to_policy())
             .on_before_task_poll(|task| begin_poll(task.id(), task.spawned_at()))
             .on_after_task_poll(|task| {
                 order::end_poll(task.id());
@@ -156,11 +180,13 @@ impl Simulated {
 
         let metrics = tokio.handle().metrics();
         let runtime = Simulated {
+            handles,
             permits,
             tokio,
             metrics,
             shared,
             tasks: Tasks::default(),
+            last_panic_text: None,
             now,
             busy_milliseconds: 0,
             lag: None,
@@ -332,7 +358,9 @@ impl Simulated {
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
         let (poll_count, ()) = self.tasks.record(|| {
-            propagate_panics(self.shared.allowed_panics, || self.tokio.tick_with(max_polls, begin))
+            propagate_panics(self.shared.panic_rules, &mut self.last_panic_text, || {
+                self.tokio.tick_with(max_polls, begin)
+            })
         });
         if self.metrics.remote_schedule_count() != remote_wakes {
             Failure::Wake.raise();
@@ -369,7 +397,7 @@ impl Simulated {
     /// Drops the node, then its methods in the order of their starts, and then all other tasks. A real crash
     /// runs no destructor, so their panics are ignored.
     pub(crate) fn crash(self, node: impl Sized) {
-        let Simulated { permits, tokio, tasks, .. } = self;
+        let Simulated { handles, permits, mut tokio, tasks, .. } = self;
         let phase = PHASE.replace(Phase::Crashing);
         _ = permits.send(Permit::AfterDestructors);
 
@@ -380,6 +408,9 @@ impl Simulated {
         }
         drop(context);
 
+        if let Some(handles) = handles {
+            ignore_panic(|| handles.drop_tasks(&mut tokio));
+        }
         drop(permits);
         drop(tokio);
         PHASE.set(phase);
@@ -406,6 +437,10 @@ fn advance_clock(elapsed: Span) {
 
 /// Notes that a task is polled, and may lower its cooperative budget.
 fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
+    if PHASE.get() == Phase::Crashing {
+        return;
+    }
+
     PHASE.set(Phase::InTask(id));
     LAST_TASK.set(Some(spawned_at));
     tasks::note_poll(id, spawned_at);
@@ -417,7 +452,7 @@ fn probe_tokio() -> Option<u64> {
     const MAX_BUDGET: u64 = 10_000;
     const SLEEP: Duration = Duration::from_millis(10);
 
-    let mut runtime = Simulated::new(Time::ZERO, 0, AllowedPanics(&[]), None);
+    let mut runtime = Simulated::new(Time::ZERO, 0, &[], None);
     let (sender, budget) = mpsc::channel();
     runtime.tokio.spawn_local(tokio::task::coop::unconstrained(async { tokio::time::sleep(SLEEP).await }));
     runtime.tokio.spawn_local(async move {

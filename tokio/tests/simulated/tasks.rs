@@ -1,6 +1,6 @@
 //! tokio's clock and scheduler, and what a crash does with tasks.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -186,6 +186,27 @@ fn a_crash_drops_every_task_and_destructors_have_no_effect() {
     assert_eq!(token.strong_count(), 0);
     assert!(cluster.nodes().all(|node| node.host().disk(|disk| *disk == 0)));
     assert!(cluster.notes().is_empty());
+}
+
+#[test]
+fn a_crash_drops_the_methods_in_the_order_of_their_starts() {
+    thread_local!(static DROPPED: RefCell<Vec<Instant>> = const { RefCell::new(Vec::new()) });
+    struct Start(Instant);
+    impl Drop for Start {
+        fn drop(&mut self) {
+            DROPPED.with_borrow_mut(|dropped| dropped.push(self.0));
+        }
+    }
+
+    let mut cluster = three_nodes().start();
+    for _ in 0..20 {
+        begin(&mut cluster, 0, async |_| {
+            let _start = Start(Instant::now());
+            sleep_ms(1_000).await;
+        });
+    }
+    cluster.crash(0);
+    assert!(DROPPED.with_borrow(|dropped| dropped.len() == 20 && dropped.is_sorted()));
 }
 
 #[test]

@@ -2,12 +2,19 @@
 
 use std::cell::Cell;
 use std::fs::{self, File};
+use std::future::pending;
 use std::io::Write as _;
+use std::net::Shutdown;
+use std::panic::{catch_unwind, resume_unwind};
 use std::rc::Rc;
+use std::sync::{Arc, Mutex};
 
 use rumormill_hosts::internal::run_calmly;
 use rumormill_hosts::{Result, Test};
-use tokio::task::JoinSet;
+use tokio::net::TcpStream;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+use tokio::task::{JoinSet, LocalSet, spawn_blocking, spawn_local};
 use tokio::time::sleep;
 
 use crate::{SECOND, assert_says, is_in_own_process, run_in_own_process};
@@ -36,7 +43,7 @@ fn open_segments() -> Result {
 
     tokio::spawn(async move {
         let _segments = segments;
-        std::future::pending::<()>().await;
+        pending::<()>().await;
     });
     Ok(())
 }
@@ -68,25 +75,170 @@ fn the_destructors_of_an_ended_host_succeed_on_files_and_change_none() {
     });
 }
 
-#[test]
-fn a_panic_in_a_join_set_of_main_fails_only_its_run() {
-    // The order in which tokio drops tasks depends on their ids, so each run has other ones.
-    for task_count in 8..16 {
-        let main = async move || -> Result {
-            let mut tasks = JoinSet::new();
-            for _ in 0..task_count {
-                tasks.spawn(std::future::pending());
-            }
-            tasks.spawn(async {
-                sleep(SECOND).await;
-                panic!("the cause");
-            });
-            tasks.join_next().await;
-            std::future::pending().await
+/// A value whose destructor calls a closure.
+struct OnDrop<F: FnMut()>(F);
+
+impl<F: FnMut()> Drop for OnDrop<F> {
+    fn drop(&mut self) {
+        self.0();
+    }
+}
+
+/// Returns the problem of a host that runs some code, and then waits for a second.
+fn find_problem(
+    allowed: &'static [&'static str],
+    code: impl AsyncFn() + Copy + Send + Sync + 'static,
+) -> Option<String> {
+    run_calmly(Test::new("panics", move |sim| {
+        let main = async move || {
+            code().await;
+            sleep(SECOND).await;
+            Ok(())
         };
-        let problem = run_calmly(Test::new("join-set", move |sim| _ = sim.host("db", main)));
+        sim.host("db", main).allow_panics(allowed).eventually(async |()| Ok(()));
+    }))
+}
+
+#[test]
+fn a_panic_among_tasks_that_wake_each_other_fails_only_its_run() {
+    let problem = find_problem(&[], async || {
+        for _ in 0..20 {
+            let (first, first_end) = oneshot::channel::<()>();
+            let (second, second_end) = oneshot::channel::<()>();
+            tokio::spawn(async move {
+                let _senders = (first, second);
+                let mut tasks = JoinSet::new();
+                tasks.spawn(pending::<()>());
+                tasks.spawn(pending());
+                tasks.join_next().await
+            });
+            tokio::spawn(first_end);
+            tokio::spawn(second_end);
+        }
+        sleep(SECOND).await;
+        tokio::spawn(async { panic!("the cause") });
+    });
+    assert_says(problem.as_deref(), &["the cause", "panics.rs"]);
+}
+
+#[test]
+fn a_task_that_catches_its_panic_passes() {
+    for allowed in [&[][..], &["another"]] {
+        let problem = find_problem(allowed, async || {
+            let task = tokio::spawn(async { catch_unwind(|| panic!("caught")).unwrap_err() });
+            assert_eq!(task.await.unwrap().downcast_ref(), Some(&"caught"));
+
+            let local = async { spawn_local(async { catch_unwind(|| panic!("caught")).is_err() }).await };
+            assert!(LocalSet::new().run_until(local).await.unwrap());
+            assert!(spawn_blocking(|| catch_unwind(|| panic!("caught")).is_err()).await.unwrap());
+        });
+        assert_eq!(problem, None);
+    }
+}
+
+#[test]
+fn a_panic_that_tokio_swallows_is_seen() {
+    let resumed = find_problem(&[], async || {
+        tokio::spawn(async {
+            let panic = catch_unwind(|| panic!("the cause")).unwrap_err();
+            sleep(SECOND / 2).await;
+            resume_unwind(panic)
+        });
+    });
+    let in_local_set = find_problem(&[], async || {
+        LocalSet::new().run_until(async { _ = spawn_local(async { panic!("the cause") }).await }).await;
+    });
+    let after_abort = find_problem(&[], async || {
+        let guard = OnDrop(|| panic!("the cause"));
+        tokio::spawn(async move { (pending::<()>().await, guard) }).abort();
+    });
+    let in_closure = find_problem(&["another"], async || _ = spawn_blocking(|| panic!("the cause")).await);
+
+    for problem in [resumed, in_local_set, after_abort, in_closure] {
         assert_says(problem.as_deref(), &["the cause", "panics.rs"]);
     }
+}
+
+#[test]
+fn an_ended_host_drops_its_main_and_then_its_tasks_in_the_order_of_their_spawns() {
+    let dropped = Arc::new(Mutex::new(Vec::new()));
+    let log = Arc::clone(&dropped);
+    let new_guard = move |number| {
+        let log = Arc::clone(&log);
+        OnDrop(move || log.lock().unwrap().push(number))
+    };
+
+    let test = Test::new("order", move |sim| {
+        let new_guard = new_guard.clone();
+        sim.host::<()>("db", async move || {
+            let _guard = new_guard(0);
+            for guard in (1..10).map(&new_guard) {
+                tokio::spawn(async move { (pending::<()>().await, guard) });
+            }
+            pending().await
+        });
+    });
+    test.assert_script(async |script| {
+        script.kill("db");
+        script.restart("db");
+        sleep(SECOND).await;
+        Ok(())
+    });
+    let dropped = dropped.lock().unwrap();
+    assert!(dropped.len() >= 20 && dropped.chunks(10).all(|it| it.iter().copied().eq(0..10)), "{dropped:?}");
+}
+
+/// Says farewell on a connection that it has, on a new one, and by UDP.
+fn say_farewell(mut stream: &std::net::TcpStream) -> std::io::Result<()> {
+    stream.set_nodelay(true)?;
+    stream.write_all(b"farewell")?;
+    stream.shutdown(Shutdown::Both)?;
+    std::net::TcpStream::connect(stream.peer_addr()?)?.write_all(b"farewell")?;
+    std::net::UdpSocket::bind("0.0.0.0:0")?.send_to(b"farewell", "script:7")?;
+    Ok(())
+}
+
+#[test]
+fn the_destructors_of_an_ended_host_succeed_on_sockets_and_send_nothing() {
+    let results = Arc::new(Mutex::new(Vec::new()));
+    let log = Arc::clone(&results);
+    let test = Test::new("farewell", move |sim| {
+        let log = Arc::clone(&log);
+        sim.host("db", async move || {
+            sleep(SECOND).await;
+            let stream = TcpStream::connect("script:7").await?.into_std()?;
+            let log = Arc::clone(&log);
+            Ok(OnDrop(move || log.lock().unwrap().push(say_farewell(&stream).map_err(|it| it.to_string()))))
+        });
+    });
+
+    test.assert_script(async |script| {
+        let listener = tokio::net::TcpListener::bind("0.0.0.0:7").await?;
+        let (stream, _) = listener.accept().await?;
+        script.kill("db");
+        assert_eq!(stream.peek(&mut [0]).await?, 0);
+        assert!(tokio::time::timeout(SECOND, listener.accept()).await.is_err());
+        Ok(())
+    });
+    assert_eq!(*results.lock().unwrap(), [Ok(())]);
+}
+
+#[test]
+fn the_destructors_of_an_ended_host_may_panic_spawn_and_wait_for_closures() {
+    let main = async || {
+        for _ in 0..2 {
+            let guard = OnDrop(|| {
+                tokio::spawn(async { unreachable!("an ended host polls no task") });
+                spawn_blocking(|| panic!("in a closure"));
+                panic!("in a destructor");
+            });
+            tokio::spawn(async move { (pending::<()>().await, guard) });
+        }
+        let flush = || Handle::current().block_on(tokio::fs::write("clean", "yes")).unwrap();
+        Ok([OnDrop(flush), OnDrop(flush)])
+    };
+    let test = Test::new("destructors", move |sim| _ = sim.host("db", main).eventually(async |_| Ok(())));
+    assert_eq!(run_calmly(test), None);
 }
 
 fn set_own_hook() {
@@ -100,13 +252,13 @@ fn list_problems(prepare: fn()) -> [Option<String>; 2] {
             let main = async move || {
                 prepare();
                 if is_blocking {
-                    tokio::task::spawn_blocking(|| panic!("the compaction is broken"));
+                    spawn_blocking(|| panic!("the compaction is broken"));
                 } else {
                     tokio::spawn(async { panic!("the compaction is broken") });
                 }
                 Ok(())
             };
-            sim.host("db", main).allow_panics(&["none"]).eventually(async |()| Ok(()));
+            sim.host("db", main).eventually(async |()| Ok(()));
         }))
     })
 }
@@ -126,5 +278,5 @@ fn a_hook_of_a_host_or_of_another_test_hides_no_panic_and_gets_the_others() {
     for problem in [with_hook_of_host, with_default_hook, list_problems(|| {})].as_flattened() {
         assert_says(problem.as_deref(), &["the compaction is broken", "panics.rs"]);
     }
-    _ = std::panic::catch_unwind(|| panic!("outside a host"));
+    _ = catch_unwind(|| panic!("outside a host"));
 }

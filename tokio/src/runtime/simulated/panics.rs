@@ -1,4 +1,6 @@
 //! Turns the panic of a task into one of the handler, with its own text and line.
+//!
+//! A hook sees a panic begin, but not whether the task catches it. An [`Arbiter`] decides that.
 
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
@@ -8,7 +10,9 @@ use std::task::{Context, Poll};
 
 use rumormill_node::internal::PanicFilter;
 use tokio::runtime::UnhandledPanic;
+use tokio::task::{Id, try_id};
 
+use super::AllocatorHooks;
 use super::tasks::Method;
 use super::threads::{Failure, find_owner};
 
@@ -18,24 +22,52 @@ const SOCKETS: &str = "`tokio::net`, `tokio::process` and `tokio::signal` cannot
 
 /// The message of the panic after which Rust aborts, because a destructor has panicked twice.
 const LAST_PANIC: &str = "panic in a destructor during cleanup";
-const ABORT_REMEDY: &str = "note: a spawned task has panicked, so tokio drops the other tasks, and that aborts the \
-    program if they wake each other. To get a diagram, allow any other panic: `.allow_panics(&[\"none\"])` on \
-    hosts, or `ALLOWED_PANICS` in an async node";
+const ABORT_REMEDY: &str = "note: a spawned task has panicked, so tokio drops the other tasks, and that aborts \
+    the program if they wake each other. To get a diagram, put any entry into the `ALLOWED_PANICS` of an \
+    async node, or test hosts without a `#[global_allocator]`";
 
-/// The beginnings of the messages of panics that a node handles.
+/// What decides whether the panic of a spawned task is a failure.
+#[derive(Clone, Copy, PartialEq)]
+enum Arbiter {
+    /// [`note_unwinding`] sees the panic leave its task. That is exact, but needs the C library's allocator.
+    Allocator,
+    /// tokio shuts down unless the task catches it. It drops all tasks while its scheduler is borrowed, so
+    /// each wake-up panics, and two in one destructor abort the process.
+    Tokio,
+    /// Some panics are allowed, so tokio must not shut down. Any other fails at once, even if it is caught.
+    Hook,
+}
+
+/// The panics that a node may have.
 #[derive(Clone, Copy)]
-pub(super) struct AllowedPanics(pub(super) &'static [&'static str]);
+pub(super) struct PanicRules {
+    /// The beginnings of the messages of panics that the node handles.
+    allowed: &'static [&'static str],
+    arbiter: Arbiter,
+}
 
-impl AllowedPanics {
-    /// tokio tells that a task has not caught its panic only by shutting down. If some tasks may panic, the
-    /// hook must decide instead.
+impl PanicRules {
+    pub(super) const DEFAULT: PanicRules = PanicRules { allowed: &[], arbiter: Arbiter::Tokio };
+
+    pub(super) fn new(allowed: &'static [&'static str], allocator: Option<AllocatorHooks>) -> PanicRules {
+        let arbiter = match (allocator, allowed) {
+            (Some(_), _) => Arbiter::Allocator,
+            (None, []) => Arbiter::Tokio,
+            (None, [_, ..]) => Arbiter::Hook,
+        };
+        PanicRules { allowed, arbiter }
+    }
+
     pub(super) fn to_policy(self) -> UnhandledPanic {
-        if self.0.is_empty() { UnhandledPanic::ShutdownRuntime } else { UnhandledPanic::Ignore }
+        match self.arbiter {
+            Arbiter::Tokio => UnhandledPanic::ShutdownRuntime,
+            Arbiter::Allocator | Arbiter::Hook => UnhandledPanic::Ignore,
+        }
     }
 
     /// Only the beginning counts, because the `unwrap` of a `JoinError` quotes the first panic.
-    fn contains(self, text: &str) -> bool {
-        self.0.iter().any(|beginning| text.starts_with(beginning))
+    fn allows(self, text: &str) -> bool {
+        self.allowed.iter().any(|beginning| text.starts_with(beginning))
     }
 }
 
@@ -66,29 +98,45 @@ impl TaskPanic {
 pub(super) enum Phase {
     Outside,
     InScheduler,
-    InTask(tokio::task::Id),
-    /// The task that is being polled has begun a panic that is not among the allowed ones.
+    InTask(Id),
+    /// Within the poll of this task, another one has begun a panic, such as a task of a `LocalSet`.
+    InInnerPanic(Id),
+    /// The task that is being polled has a panic that fails the run.
     Unwinding,
     /// [`poll_method`] has caught the panic of the task that is being polled.
     Panicked,
+    /// This is the blocking thread, and one of its closures has begun a panic.
+    InClosures,
     Crashing,
     Aborting,
 }
 
 thread_local! {
     pub(super) static PHASE: Cell<Phase> = const { Cell::new(Phase::Outside) };
-    static ALLOWED: Cell<AllowedPanics> = const { Cell::new(AllowedPanics(&[])) };
+    static RULES: Cell<PanicRules> = const { Cell::new(PanicRules::DEFAULT) };
+    /// The text of the last panic in the present runtime. `resume_unwind` continues it without any hook.
+    static LAST_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
+    /// The last panic of the blocking thread, unless it is allowed.
+    static CLOSURE_PANIC: Cell<Option<Failure>> = const { Cell::new(None) };
     /// The panics of the present batch of tasks, about which tokio decides.
     static UNDECIDED: RefCell<Vec<TaskPanic>> = const { RefCell::new(Vec::new()) };
     static PANIC_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 /// Calls `poll`, which polls tasks. If one of them panics, so does this, with its text.
-pub(super) fn propagate_panics<T>(allowed: AllowedPanics, poll: impl FnOnce() -> T) -> T {
-    ALLOWED.set(allowed);
+///
+/// `last_text` keeps the text of the runtime's last panic until the next call.
+pub(super) fn propagate_panics<T>(
+    rules: PanicRules,
+    last_text: &mut Option<String>,
+    poll: impl FnOnce() -> T,
+) -> T {
+    RULES.set(rules);
+    LAST_TEXT.set(last_text.take());
     PHASE.set(Phase::InScheduler);
     let result = catch_unwind(AssertUnwindSafe(poll));
     PHASE.set(Phase::Outside);
+    *last_text = LAST_TEXT.take();
 
     let Some(text) = PANIC_TEXT.take() else { return result.unwrap_or_else(|panic| resume_unwind(panic)) };
     let undecided = UNDECIDED.take();
@@ -101,8 +149,49 @@ pub(super) fn propagate_panics<T>(allowed: AllowedPanics, poll: impl FnOnce() ->
 
 /// Notes that a poll has ended. After a panic it unwinds to `tick`, so that no other task is polled.
 pub(super) fn end_poll() {
-    if matches!(PHASE.replace(Phase::InScheduler), Phase::Unwinding | Phase::Panicked) {
+    if PHASE.get() != Phase::Crashing
+        && matches!(PHASE.replace(Phase::InScheduler), Phase::Unwinding | Phase::Panicked)
+    {
         resume_unwind(Box::new(()));
+    }
+}
+
+/// Notes whether a panic has left its task. The allocator calls this whenever a thread frees memory during a
+/// panic.
+///
+/// Catching a panic frees its exception, while the thread still counts as panicking. If a task catches it,
+/// tokio still has the id of that task as the current one. If tokio itself catches it, that id is gone.
+pub fn note_unwinding() {
+    match PHASE.get() {
+        Phase::InTask(id) | Phase::InInnerPanic(id) if try_id().is_none() => judge_uncaught_panic(id),
+        Phase::InInnerPanic(id) if try_id() == Some(id) => judge_uncaught_panic(id),
+        Phase::InClosures if try_id().is_none() => report_closure_panic(),
+        Phase::InTask(_) | Phase::InInnerPanic(_) | Phase::InClosures => {}
+        Phase::Outside | Phase::InScheduler | Phase::Unwinding | Phase::Panicked => {}
+        Phase::Crashing | Phase::Aborting => {}
+    }
+}
+
+/// Fails the poll of this task, unless the last panic is allowed. Without a text, the task has resumed the
+/// panic of a closure, which only a list can have allowed.
+fn judge_uncaught_panic(polled: Id) {
+    let rules = RULES.get();
+    let is_allowed = LAST_TEXT
+        .with_borrow(|text| text.as_ref().map_or(!rules.allowed.is_empty(), |text| rules.allows(text)));
+
+    if is_allowed || rules.arbiter != Arbiter::Allocator {
+        PHASE.set(Phase::InTask(polled));
+    } else {
+        PHASE.set(Phase::Unwinding);
+        PANIC_TEXT.set(LAST_TEXT.take().or_else(|| Some(NO_MESSAGE.to_owned())));
+    }
+}
+
+fn report_closure_panic() {
+    if let Ok(Some(failure)) = CLOSURE_PANIC.try_with(Cell::take)
+        && let Some(owner) = find_owner()
+    {
+        _ = owner.failure.set(failure);
     }
 }
 
@@ -142,20 +231,23 @@ pub(super) fn install_panic_filter() {
 fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
     let text = info.payload_as_str().unwrap_or(NO_MESSAGE);
     if let Some(owner) = find_owner() {
-        if !owner.allowed_panics.contains(text) {
-            let place = info.location().map(ToString::to_string).unwrap_or_default();
-            _ = owner.failure.set(Failure::Panic { place, text: text.to_owned() });
-        }
+        note_closure_panic(owner.panic_rules, text, info);
         return true;
     }
 
     match PHASE.get() {
-        Phase::Outside | Phase::Unwinding => false,
-        Phase::InTask(id) if tokio::task::try_id() == Some(id) => {
+        Phase::Outside | Phase::Unwinding | Phase::InClosures => false,
+        Phase::InTask(id) | Phase::InInnerPanic(id) if RULES.get().arbiter == Arbiter::Allocator => {
+            PHASE.set(if try_id() == Some(id) { Phase::InTask(id) } else { Phase::InInnerPanic(id) });
+            // Freeing the old text may read the new one, so that must not happen under the borrow.
+            drop(LAST_TEXT.replace(Some(text.to_owned())));
+            false
+        }
+        Phase::InTask(id) if try_id() == Some(id) => {
             note_task_panic(text);
             false
         }
-        Phase::InTask(_) | Phase::InScheduler => {
+        Phase::InTask(_) | Phase::InInnerPanic(_) | Phase::InScheduler => {
             let is_shutting_down = PANIC_TEXT.with_borrow(Option::is_some);
             if is_shutting_down && text == LAST_PANIC {
                 PHASE.set(Phase::Aborting);
@@ -168,14 +260,25 @@ fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
     }
 }
 
+/// Notes the panic of a closure. Only the allocator tells whether the closure catches it.
+fn note_closure_panic(rules: PanicRules, text: &str, info: &PanicHookInfo<'_>) {
+    let place = info.location().map(ToString::to_string).unwrap_or_default();
+    let failure = (!rules.allows(text)).then(|| Failure::Panic { place, text: text.to_owned() });
+    _ = CLOSURE_PANIC.try_with(|last| last.set(failure));
+    match rules.arbiter {
+        Arbiter::Allocator => PHASE.set(Phase::InClosures),
+        Arbiter::Tokio | Arbiter::Hook => report_closure_panic(),
+    }
+}
+
 fn note_task_panic(text: &str) {
-    let allowed = ALLOWED.get();
-    if allowed.contains(text) {
+    let rules = RULES.get();
+    if rules.allows(text) {
         return;
     }
 
     PANIC_TEXT.set(Some(text.to_owned()));
-    if allowed.0.is_empty() {
+    if rules.arbiter == Arbiter::Tokio {
         let panic = TaskPanic { text: text.to_owned(), stack: Backtrace::force_capture() };
         UNDECIDED.with_borrow_mut(|panics| panics.push(panic));
     } else {

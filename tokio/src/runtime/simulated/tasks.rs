@@ -55,8 +55,8 @@ fn shorten(file: &str) -> PathBuf {
 
 /// The future of one of the node's methods. `None` once it has returned.
 ///
-/// Its task shares it with the table, so that tokio's shutdown does not drop it. At a panic, tokio drops all
-/// tasks while its scheduler is borrowed. Each wake-up panics then, and two in one destructor abort the process.
+/// Its task shares it with the table, so that tokio's shutdown does not drop it. That has no fixed order,
+/// and after a panic it can abort the process.
 pub(super) struct Method(RefCell<Option<Pin<Box<dyn Future<Output = ()>>>>>);
 
 impl Method {

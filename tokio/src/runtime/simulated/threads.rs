@@ -14,7 +14,7 @@ use rumormill_node::internal::{BlockingThread, find_exit_handler, forward_panic,
 use tokio::runtime::{Builder, Handle};
 
 use super::SocketHooks;
-use super::panics::AllowedPanics;
+use super::panics::PanicRules;
 use crate::lock;
 use crate::runtime::share_files;
 
@@ -81,7 +81,7 @@ pub(super) struct Shared {
     pub(super) has_synced: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<Permit>>,
-    pub(super) allowed_panics: AllowedPanics,
+    pub(super) panic_rules: PanicRules,
     pub(super) sockets: Option<SocketHooks>,
     pub(super) thread: BlockingThread,
     pub(super) failure: OnceLock<Failure>,
@@ -90,7 +90,7 @@ pub(super) struct Shared {
 impl Shared {
     pub(super) fn new(
         permits: mpsc::Receiver<Permit>,
-        allowed_panics: AllowedPanics,
+        panic_rules: PanicRules,
         sockets: Option<SocketHooks>,
     ) -> Shared {
         Shared {
@@ -98,7 +98,7 @@ impl Shared {
             is_working: AtomicBool::new(false),
             has_synced: AtomicBool::new(false),
             permits: Mutex::new(permits),
-            allowed_panics,
+            panic_rules,
             sockets,
             thread: BlockingThread::default(),
             failure: OnceLock::new(),

@@ -33,6 +33,7 @@ use crate::simulation::os::current::{
     HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel,
 };
 use crate::simulation::os::kernel::{Inheritance, Kernel};
+use crate::simulation::os::libc_functions::allocator::ALLOCATOR_HOOKS;
 use crate::simulation::os::output;
 use crate::simulation::os::variables::Variables;
 use crate::simulation::session::Session;
@@ -98,6 +99,7 @@ impl Program {
             adopt_thread: Box::new(move || adopt_thread(&of_thread)),
             begin_closures,
             end_closure,
+            allocator: *ALLOCATOR_HOOKS,
         };
         let scope = HostScope::enter(&kernel);
         let runtime = HostRuntime::start(hooks, process.role().allowed_panics, ctx);

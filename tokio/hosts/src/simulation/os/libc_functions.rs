@@ -105,6 +105,7 @@ macro_rules! real_function {
     };
 }
 
+pub(crate) mod allocator;
 mod descriptors;
 mod files;
 mod listings;
