@@ -23,9 +23,19 @@ type Router = unsafe fn(c_long, [c_long; 6]) -> Option<c_long>;
 
 static ROUTER: OnceLock<Router> = OnceLock::new();
 
-/// Offers each later call of `syscall` to a function, apart from those for random numbers and timed waits.
+/// Offers each later call of `syscall` to a function, apart from those for random numbers and futexes.
 pub fn route_system_calls_with(router: Router) {
     _ = ROUTER.set(router);
+}
+
+/// A function that gets the arguments of a call of `futex`, which must be valid, and a closure that makes it.
+type FutexWatcher = unsafe fn([c_long; 6], &dyn Fn() -> c_long) -> c_long;
+
+static FUTEX_WATCHER: OnceLock<FutexWatcher> = OnceLock::new();
+
+/// Lets a function make each later call of `syscall` for a futex, on any thread.
+pub fn watch_futexes_with(watcher: FutexWatcher) {
+    _ = FUTEX_WATCHER.set(watcher);
 }
 
 // SAFETY: the loader calls each function of this section before `main`, and this one needs nothing of std's
@@ -194,25 +204,40 @@ unsafe extern "C" fn syscall(
     e: c_long,
     f: c_long,
 ) -> c_long {
-    // SAFETY: the call is passed on as it is, or with another deadline that outlives it.
+    let arguments = [a, b, c, d, e, f];
+    // SAFETY: the call is passed on as it is.
     unsafe {
         if number == libc::SYS_getrandom {
             getrandom(std::ptr::with_exposed_provenance_mut(a as usize), b as usize, c as c_uint) as c_long
-        } else if number == libc::SYS_futex
-            && let Some((deadline, length)) =
-                to_real_deadline(b as c_int, std::ptr::with_exposed_provenance(d as usize))
-        {
-            let result =
-                call_kernel(number, [a, b, c, (&raw const deadline).expose_provenance() as c_long, e, f]);
-            if result < 0 && *libc::__errno_location() == libc::ETIMEDOUT {
-                super::clock_loops::note_wait(length);
-            }
-            result
+        } else if number == libc::SYS_futex {
+            let call = || call_futex(arguments);
+            FUTEX_WATCHER.get().map_or_else(call, |watch| watch(arguments, &call))
         } else {
-            let arguments = [a, b, c, d, e, f];
             let routed = ROUTER.get().and_then(|route| route(number, arguments));
             routed.unwrap_or_else(|| call_kernel(number, arguments))
         }
+    }
+}
+
+/// Makes a call of `futex`, whose deadline may be on a virtual clock.
+///
+/// # Safety
+/// The arguments must be valid for the call.
+unsafe fn call_futex([a, b, c, d, e, f]: [c_long; 6]) -> c_long {
+    // SAFETY: the call is passed on as it is, or with another deadline that outlives it.
+    unsafe {
+        let Some((deadline, length)) =
+            to_real_deadline(b as c_int, std::ptr::with_exposed_provenance(d as usize))
+        else {
+            return call_kernel(libc::SYS_futex, [a, b, c, d, e, f]);
+        };
+
+        let deadline = (&raw const deadline).expose_provenance() as c_long;
+        let result = call_kernel(libc::SYS_futex, [a, b, c, deadline, e, f]);
+        if result < 0 && *libc::__errno_location() == libc::ETIMEDOUT {
+            super::clock_loops::note_wait(length);
+        }
+        result
     }
 }
 
