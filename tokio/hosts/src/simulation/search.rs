@@ -111,6 +111,7 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
         run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
     });
 
+    let result = result.map(|note| note + &session.sharing.describe_for_pass());
     let broken = lock(&session.deliveries).last_broken.filter(|_| session.stop.get().is_none());
     (Report::conclude(&session, result), broken)
 }

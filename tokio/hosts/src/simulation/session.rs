@@ -1,6 +1,7 @@
 //! What all runs of a test share. A scenario can hold no closure, so its runs find the session by name.
 //!
-//! Runs write what they observe here. Only a [`Stop`] flows back, and ends all further runs.
+//! Runs write what they observe here. Only two things flow back: a [`Stop`], which ends all further runs, and
+//! which paths are real, so that all runs agree on that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Deref, RangeInclusive};
@@ -19,13 +20,16 @@ use crate::sim::HostPlan;
 use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
 
 pub(crate) mod limit;
+pub(crate) mod linked_crates;
 pub(crate) mod refusal;
 pub(crate) mod remedy;
+pub(crate) mod sharing;
 pub(crate) mod step_counts;
 pub(crate) mod stop;
 
 use refusal::Hint;
 use remedy::Remedy;
+use sharing::Sharing;
 use step_counts::StepCounts;
 use stop::Stop;
 
@@ -47,6 +51,7 @@ pub(crate) struct Session {
     pub(crate) hints: Mutex<BTreeSet<Hint>>,
     /// The call that could excuse the failure of the latest run.
     pub(crate) last_remedy: Mutex<Option<Remedy>>,
+    pub(crate) sharing: Arc<Sharing>,
     /// What the latest of the first runs has measured.
     pub(crate) measured_idle_cost: Mutex<Option<IdleCost>>,
     /// The cost by which the search chooses its scenarios. Its first run decides it.
@@ -159,6 +164,7 @@ impl Session {
             first_failure: Mutex::default(),
             hints: Mutex::default(),
             last_remedy: Mutex::default(),
+            sharing: Arc::new(Sharing::new()),
             measured_idle_cost: Mutex::default(),
             idle_cost: OnceLock::new(),
             deliveries: Mutex::default(),

@@ -18,6 +18,7 @@ pub(crate) type SharedKernel = Arc<Mutex<Kernel>>;
 thread_local! {
     /// This has no destructor, so any thread can read it at any time, even in a signal handler.
     static IS_IN_HOST: Cell<bool> = const { Cell::new(false) };
+    static HAS_WORKED_FOR_HOST: Cell<bool> = const { Cell::new(false) };
     static KERNEL: Cell<Option<SharedKernel>> = const { Cell::new(None) };
     static IS_THREAD_ANNOUNCED: Cell<bool> = const { Cell::new(false) };
 }
@@ -59,11 +60,17 @@ impl Drop for OutsideHost {
 /// Lets the calling thread work for a host from now on.
 pub(crate) fn adopt_thread(kernel: &SharedKernel) {
     KERNEL.set(Some(Arc::clone(kernel)));
+    HAS_WORKED_FOR_HOST.set(true);
     IS_IN_HOST.set(true);
 }
 
 pub(crate) fn is_in_host() -> bool {
     IS_IN_HOST.get()
+}
+
+/// Returns whether the calling thread is one of the simulator, even if it works for no host now.
+pub(super) fn has_worked_for_host() -> bool {
+    HAS_WORKED_FOR_HOST.get()
 }
 
 /// Calls the kernel of the present host. Returns `None` if there is none, or if the thread is ending.

@@ -4,9 +4,11 @@
 //! No call here knows a pointer, or what a crash keeps.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::os::fd::RawFd;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -17,6 +19,7 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_node::fs::{self, File, Metadata};
 
 use crate::simulation::session::refusal::Refusal;
+use crate::simulation::session::sharing::Sharing;
 
 mod attributes;
 mod open_file;
@@ -27,7 +30,7 @@ use attributes::find_inode;
 pub(crate) use attributes::{Attributes, Status};
 pub(crate) use open_file::OpenFile;
 use paths::Resolver;
-pub(crate) use paths::{Entry, OwnPath, Place};
+pub(crate) use paths::{Contents, Entry, OwnPath, Place};
 pub(crate) use range_locks::RangeLock;
 
 /// The descriptors of simulated files. They lie below those of sockets, and above any that Linux gives out.
@@ -36,6 +39,9 @@ const FD_COUNT: u64 = 1 << 29;
 
 /// The permissions that new files and folders do not get.
 const UMASK: u32 = 0o022;
+
+/// What Linux appends to the path of a descriptor whose file has been removed.
+const REMOVED_MARK: &[u8] = b" (deleted)";
 
 /// How many descriptors and devices all processes have used.
 static USED_FD_COUNT: AtomicU64 = AtomicU64::new(0);
@@ -89,20 +95,26 @@ pub(crate) struct FileSystem {
     /// SQLite keeps the locks of all files in a static, by device and inode. So each process has a device.
     device: u64,
     attributes: Arc<Mutex<Attributes>>,
-    resolver: Resolver,
+    sharing: Arc<Sharing>,
+    working_folder: PathBuf,
     open_files: BTreeMap<RawFd, OpenFile>,
 }
 
 impl FileSystem {
     /// Returns the files of a new process. `attributes` are those of its host.
-    pub(crate) fn new(attributes: Arc<Mutex<Attributes>>) -> FileSystem {
+    pub(crate) fn new(attributes: Arc<Mutex<Attributes>>, sharing: Arc<Sharing>) -> FileSystem {
         FileSystem {
             now: Duration::ZERO,
             device: (1 << 31) | USED_DEVICE_COUNT.fetch_add(1, Ordering::Relaxed),
             attributes,
-            resolver: Resolver::default(),
+            working_folder: sharing.real_paths.top.clone(),
+            sharing,
             open_files: BTreeMap::new(),
         }
+    }
+
+    fn to_resolver(&self) -> Resolver<'_> {
+        Resolver { real_paths: &self.sharing.real_paths, attributes: &self.attributes }
     }
 
     /// Returns where a path leads that is relative to an open folder, or to `AT_FDCWD`.
@@ -110,23 +122,25 @@ impl FileSystem {
         if path.as_os_str().is_empty() {
             Err(libc::ENOENT.into())
         } else if folder == libc::AT_FDCWD || path.is_absolute() {
-            self.resolver.resolve(path)
+            self.to_resolver().resolve(&self.working_folder.join(path))
         } else {
-            self.resolver.resolve(&self.find_path(folder)?.join(path))
+            self.to_resolver().resolve(&self.working_folder.join(self.find_path(folder)?).join(path))
         }
     }
 
     /// Returns the absolute path of a simulated or a real descriptor.
     pub(crate) fn find_path(&self, fd: RawFd) -> FileResult<PathBuf> {
         if is_file(fd) {
-            Ok(self.file(fd)?.path.clone())
-        } else {
-            std::fs::read_link(format!("/proc/self/fd/{fd}")).or(Err(EBADF.into()))
+            return Ok(self.file(fd)?.path.clone());
         }
+
+        let target = std::fs::read_link(format!("/proc/self/fd/{fd}")).or(Err(EBADF))?;
+        let bytes = target.as_os_str().as_bytes();
+        Ok(OsStr::from_bytes(bytes.strip_suffix(REMOVED_MARK).unwrap_or(bytes)).into())
     }
 
-    pub(crate) fn find_working_folder(&self) -> FileResult<PathBuf> {
-        self.resolver.find_working_folder()
+    pub(crate) fn working_folder(&self) -> &Path {
+        &self.working_folder
     }
 
     pub(crate) fn change_working_folder(&mut self, place: Place) -> FileResult<()> {
@@ -137,7 +151,7 @@ impl FileSystem {
         if !is_folder {
             return Err(ENOTDIR.into());
         }
-        self.resolver.working_folder = Some(path);
+        self.working_folder = path;
         Ok(())
     }
 
@@ -236,21 +250,20 @@ impl FileSystem {
         let path = self.find_path(fd)?;
         let changed = &lock(&self.attributes).changed_real_folders;
         // `rumormill_node::fs` changes the folder of the test without our knowledge.
-        if changed.contains(&path) || (changed.is_empty() && self.resolver.is_top(&path)) {
+        if changed.contains(&path) || (changed.is_empty() && path == self.sharing.real_paths.top) {
             File::open(".")?.sync_all()?;
         }
         Ok(())
     }
 
-    /// Returns whether a real file lies in a folder in which the host keeps files, other than that of the
-    /// test.
-    pub(crate) fn is_among_own_files(&self, real: &Path) -> bool {
-        let folders = &lock(&self.attributes).changed_real_folders;
-        real.parent().is_some_and(|folder| folders.contains(folder) && !self.resolver.is_top(folder))
-    }
-
     pub(crate) fn create_folder(&self, place: &Place, mode: u32) -> FileResult<()> {
-        let Place::Own(own) = place else { return Err(EEXIST.into()) };
+        let own = match place {
+            Place::Real(path) => {
+                self.sharing.real_paths.note_wanted_folder(path);
+                return Err(EEXIST.into());
+            }
+            Place::Own(own) => own,
+        };
         fs::create_dir(&own.on_disk)?;
         self.note_creation(own, &fs::metadata(&own.on_disk)?, mode);
         Ok(())
@@ -278,7 +291,7 @@ impl FileSystem {
         }
 
         let open_paths = self.open_files.values_mut().map(|file| &mut file.path);
-        for path in open_paths.chain(&mut self.resolver.working_folder) {
+        for path in open_paths.chain([&mut self.working_folder]) {
             if let Ok(rest) = path.strip_prefix(&from.absolute) {
                 *path = to.absolute.components().chain(rest.components()).collect();
             }
@@ -288,9 +301,8 @@ impl FileSystem {
         Ok(())
     }
 
-    /// Returns the host's own entries of a folder, which may be a real one.
-    pub(crate) fn list_own(&self, place: &Place) -> FileResult<Vec<Entry>> {
-        self.resolver.list_own(place)
+    pub(crate) fn list(&self, folder: &Place) -> FileResult<Contents> {
+        self.to_resolver().list(folder)
     }
 
     /// Gives a new file or folder its permissions. Returns false if it is not new.
@@ -307,7 +319,10 @@ impl FileSystem {
         match own.on_disk.parent().filter(|parent| !parent.as_os_str().is_empty()) {
             Some(parent) => _ = fs::metadata(parent).inspect(|folder| self.set_time(folder, self.now)),
             None => {
-                lock(&self.attributes).changed_real_folders.extend(own.absolute.parent().map(Path::to_owned))
+                self.sharing.real_paths.note_own_entry(&own.absolute);
+                let mut attributes = lock(&self.attributes);
+                attributes.changed_real_folders.extend(own.absolute.parent().map(Path::to_owned));
+                attributes.own_entries.insert(own.absolute.clone());
             }
         }
     }

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::os::fd::RawFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -173,6 +172,7 @@ impl Kernel {
     pub(crate) fn new(me: NodeId, session: Arc<Session>, inherited: Inheritance, seed: u64) -> Kernel {
         let Inheritance { stack, file_attributes, variables } = inherited;
         stack.lock().expect_datagrams();
+        let files = FileSystem::new(file_attributes, Arc::clone(&session.sharing));
         Kernel {
             me,
             session,
@@ -181,7 +181,7 @@ impl Kernel {
             now: Time::ZERO,
             wall_time: Time::ZERO,
             rng: Key::new(seed, "kernel").stream(),
-            files: FileSystem::new(file_attributes),
+            files,
             variables,
             descriptors: BTreeMap::new(),
             sockets: BTreeMap::new(),
@@ -253,12 +253,6 @@ impl Kernel {
                 self.check_file_size();
                 Err(self.refuse(Refusal::RareFileCall("a call at which its simulated disk has panicked")))
             }
-        }
-    }
-
-    pub(crate) fn note_real_read(&self, path: &Path) {
-        if self.files.is_among_own_files(path) && path.is_file() {
-            self.session.add_hint(Hint::LeftoverFile(self.host().name, path.to_owned()));
         }
     }
 

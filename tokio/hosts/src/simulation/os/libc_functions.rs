@@ -118,6 +118,7 @@ mod status;
 mod streams;
 pub(crate) mod system_calls;
 mod variables;
+mod wake_ups;
 
 /// A function of the C library. It is looked up before `main`, because a signal handler or the child of a
 /// fork must not do that. Only an even earlier call looks it up by itself.

@@ -181,7 +181,11 @@ impl Report {
     pub(super) fn conclude<T>(session: &Session, result: Result<T, TestError>) -> Result<T, Report> {
         let (error, hints) = match (session.stop.get(), result) {
             (Some(stop), _) => (TestError::Stop(stop.clone()), BTreeSet::new()),
-            (None, Err(error)) => (error, std::mem::take(&mut *lock(&session.hints))),
+            (None, Err(error)) => {
+                let mut hints = std::mem::take(&mut *lock(&session.hints));
+                hints.extend(session.sharing.list_for_failure().into_iter().map(Hint::Sharing));
+                (error, hints)
+            }
             (None, Ok(pass)) => return Ok(pass),
         };
         Err(Report { error: Box::new(error), hints, further: Vec::new(), seed: None })

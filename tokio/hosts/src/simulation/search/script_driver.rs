@@ -76,7 +76,13 @@ fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
     test.script = Some(plan);
     let session = Session::open(test);
     let result = run_uncaptured(|| run_quietly(|| run_and_report(&session)));
-    Report::conclude(&session, result.map(|()| notes))
+    Report::conclude(&session, result)?;
+
+    let caveats = session.sharing.describe_for_pass();
+    if !caveats.is_empty() {
+        notes.push(format!("the script of `{}` has passed{caveats}", session.test.name));
+    }
+    Ok(notes)
 }
 
 fn run_and_report(session: &Session) -> Result<(), TestError> {

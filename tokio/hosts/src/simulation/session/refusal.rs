@@ -10,6 +10,7 @@ use rumormill_ambient::internal::MAX_CLOCK_READINGS;
 use rumormill_core::text::{format_thousands, printable};
 
 use super::remedy::Remedy;
+use super::sharing::Finding;
 
 /// Maximum number of functions that a refusal names.
 const MAX_CALLERS: usize = 10;
@@ -21,8 +22,13 @@ const MAX_CALLERS_PER_CRATE: usize = 2;
 const OTHER_RUNTIMES: [&str; 3] = ["async_io", "async_std", "futures_timer"];
 
 const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
-const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` \
-    to the rustflags";
+/// The advice for a call that bypasses us. It is empty if the build has the flag, and else begins a sentence.
+const RUSTIX: &str = if cfg!(rustix_use_libc) {
+    ""
+} else {
+    ". If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` to the \
+     rustflags"
+};
 
 /// Something that ends a test without a verdict.
 #[derive(Clone)]
@@ -104,7 +110,7 @@ impl Refusal {
             Refusal::ForeignFile => "open files inside their host, and keep none in a static. Log to stderr",
             Refusal::Blocking(_) => "use `tokio::net`, or call `set_nonblocking(true)` first",
             Refusal::RealDescriptor => {
-                return format!("open sockets inside the host that uses them. {RUSTIX}");
+                return format!("open sockets inside the host that uses them{RUSTIX}");
             }
             Refusal::ForeignSocket => "create clients and pools inside their host, and keep none in a static",
             Refusal::ForeignTask => {
@@ -135,12 +141,16 @@ impl Refusal {
 }
 
 /// Returns the innermost functions on the stack that belong to the user or to a library, with their lines if
-/// the build has any. The standard library offers the frames only as text.
+/// the build has any.
 pub(crate) fn list_callers() -> Vec<String> {
+    list_callers_in(&Backtrace::force_capture().to_string())
+}
+
+/// Like [`list_callers`], for any stack. The standard library offers the frames only as text.
+pub(super) fn list_callers_in(stack: &str) -> Vec<String> {
     const PLUMBING: [&str; 8] =
         ["std::", "core::", "alloc::", "tokio::", "mio::", "socket2::", "rumormill_", "__rust"];
 
-    let stack = Backtrace::force_capture().to_string();
     let mut lines = stack.lines().map(str::trim).peekable();
     let mut callers = Vec::new();
     while let Some(line) = lines.next() {
@@ -174,8 +184,7 @@ pub(crate) enum Hint {
     LocalListener(&'static str, SocketAddr),
     /// A host, and a port of its own `localhost` on which nothing listens.
     ClosedLocalPort(&'static str, u16),
-    /// A host, and a real file that it has read in a folder where it keeps files of its own.
-    LeftoverFile(&'static str, PathBuf),
+    Sharing(Finding),
     /// A run has failed without any fault.
     SharedState,
     LeakedSocket(&'static str),
@@ -205,10 +214,7 @@ impl Hint {
                 "{host} has used the port {port} of its own localhost, where nothing listens. If it means \
                  another host, give that one the port with `local_port`"
             ),
-            Hint::LeftoverFile(host, path) => format!(
-                "{host} keeps files in a real folder, and has read the real file {path:?} there. If that is \
-                 left from a real run, move it away"
-            ),
+            Hint::Sharing(finding) => finding.describe(),
             Hint::SharedState => "this needs no fault. If the code works as separate processes, look for a \
                 static or a thread-local, because all hosts share those"
                 .to_owned(),
@@ -219,7 +225,9 @@ impl Hint {
             Hint::Remedy(remedy) => remedy.describe().to_owned(),
             Hint::Reader(step, place) => format!("the step `{step}` is at {place}"),
             Hint::BadDescriptor => {
-                format!("a call on a socket or a file was not simulated. {RUSTIX}. Or {TRACER}")
+                format!(
+                    "a call on a socket or a file was not simulated{RUSTIX}. If nothing else helps, {TRACER}"
+                )
             }
         }
     }

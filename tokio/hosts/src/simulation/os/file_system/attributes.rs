@@ -15,6 +15,8 @@ pub(crate) struct Attributes {
     by_inode: BTreeMap<u64, FileAttributes>,
     /// The real folders in which the host has created, renamed or removed an entry of its own.
     pub(super) changed_real_folders: BTreeSet<PathBuf>,
+    /// Those entries. They stay the host's own, whatever appears on the real disk.
+    pub(super) own_entries: BTreeSet<PathBuf>,
 }
 
 /// The attributes of a file or a folder. Times count from 1970.

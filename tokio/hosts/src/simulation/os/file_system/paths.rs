@@ -1,23 +1,31 @@
 //! Decides whether a path is on the real disk or on that of the host. It changes neither.
 //!
-//! A path is real for as long as its components exist there. The host's disk has no real folders, because a
-//! crash must not lose those. So its top folder has the host's entries of all real folders, and their names
-//! begin with the path of that folder, in which a similar character replaces each slash.
+//! A path is real for as long as its components exist there, and no host has created them first. The host's
+//! disk has no real folders, because a crash must not lose those. So its top folder has the host's entries of
+//! all real folders, and their names begin with the path of that folder, in which a similar character
+//! replaces each slash. Those in the working folder of the test have their plain names.
 
-use std::cell::OnceCell;
 use std::ffi::{OsStr, OsString};
+use std::fs::FileType;
 use std::io::ErrorKind;
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
+use std::os::unix::fs::DirEntryExt as _;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Mutex;
 
+use rumormill_core::base::thread_pool::lock;
 use rumormill_node::fs;
 use rumormill_node::hash::stable_hash;
 
 use super::FileResult;
-use super::attributes::find_inode;
+use super::attributes::{Attributes, find_inode};
 use crate::simulation::session::refusal::Refusal;
+use crate::simulation::session::sharing::real_paths::{RealEntry, RealPaths, View};
 
 const FOLDED_SLASH: &str = "\u{2215}";
+
+/// The top folder of the host's disk. It also stands in for a real folder that has been removed.
+const DISK_TOP: &str = ".";
 
 /// Maximum length of the path of a real folder within a name, in bytes. A longer one is replaced by its hash.
 const MAX_PREFIX_BYTES: usize = 100;
@@ -45,6 +53,13 @@ pub(crate) struct Entry {
     pub(crate) kind: u8,
 }
 
+/// The entries of a folder, the host's own first.
+pub(crate) struct Contents {
+    pub(crate) entries: Vec<Entry>,
+    /// Whether the listing of the real disk has exactly these.
+    pub(crate) is_all_real: bool,
+}
+
 impl Place {
     /// Returns the path for a call that changes it, and refuses a real one.
     pub(crate) fn into_own(self, call: &'static str) -> FileResult<OwnPath> {
@@ -55,43 +70,35 @@ impl Place {
     }
 }
 
-#[derive(Default)]
-pub(super) struct Resolver {
-    /// The working folder of the test program. The host's entries in it have their plain names.
-    top: OnceCell<PathBuf>,
-    /// `Some` if the host has chosen another one.
-    pub(super) working_folder: Option<PathBuf>,
+/// How far a path has led. Only the last component of each path here may be a link.
+enum Position {
+    Folder(PathBuf),
+    RemovedFolder(PathBuf),
+    /// A real file or link.
+    Leaf(PathBuf),
+    Own(OwnPath),
 }
 
-impl Resolver {
-    fn find_top(&self) -> FileResult<&Path> {
-        if let Some(top) = self.top.get() {
-            return Ok(top);
-        }
-        let top = std::env::current_dir()?;
-        Ok(self.top.get_or_init(|| top))
-    }
+pub(super) struct Resolver<'a> {
+    pub(super) real_paths: &'a RealPaths,
+    pub(super) attributes: &'a Mutex<Attributes>,
+}
 
-    pub(super) fn is_top(&self, folder: &Path) -> bool {
-        self.find_top().is_ok_and(|top| top == folder)
-    }
+impl Resolver<'_> {
+    /// Returns where an absolute path leads.
+    pub(super) fn resolve(&self, whole: &Path) -> FileResult<Place> {
+        let top = &*self.real_paths.top;
+        let (start, rest) = whole.strip_prefix(top).map_or((Path::new("/"), whole), |rest| (top, rest));
 
-    pub(super) fn find_working_folder(&self) -> FileResult<PathBuf> {
-        self.working_folder.clone().map_or_else(|| self.find_top().map(Path::to_owned), Ok)
-    }
-
-    pub(super) fn resolve(&self, path: &Path) -> FileResult<Place> {
-        let top = self.find_top()?;
-        let whole = self.working_folder.as_deref().unwrap_or(top).join(path);
-        let (start, rest) = whole.strip_prefix(top).map_or((Path::new(""), &*whole), |rest| (top, rest));
-
-        let mut place = Place::Real(start.to_owned());
+        let mut position = Position::Folder(start.to_owned());
         for component in rest.components() {
-            place = match place {
-                Place::Real(folder) => self.follow_real(folder, component)?,
-                Place::Own(own) => follow_own(own, component)?,
-            };
+            position = self.follow(position, component)?;
         }
+        let mut place = match position {
+            Position::Folder(path) | Position::Leaf(path) => Place::Real(path),
+            Position::RemovedFolder(absolute) => Place::Own(OwnPath { absolute, on_disk: DISK_TOP.into() }),
+            Position::Own(own) => Place::Own(own),
+        };
 
         // `components` leaves out these endings, with which a path must lead to a folder.
         let bytes = whole.as_os_str().as_bytes();
@@ -108,69 +115,139 @@ impl Resolver {
         Ok(place)
     }
 
-    fn follow_real(&self, folder: PathBuf, component: Component<'_>) -> FileResult<Place> {
-        let path = folder.join(component);
-        match path.symlink_metadata() {
-            Ok(_) => Ok(Place::Real(path)),
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                let folder = if self.is_top(&folder) { folder } else { folder.canonicalize()? };
-                let name = [&self.to_prefix(&folder)?, component.as_os_str().as_bytes()].concat();
-                Ok(Place::Own(OwnPath {
-                    absolute: folder.join(component),
-                    on_disk: OsString::from_vec(name).into(),
-                }))
-            }
-            Err(error) => Err(error.into()),
+    fn follow(&self, position: Position, component: Component<'_>) -> FileResult<Position> {
+        if !matches!(component, Component::Normal(_) | Component::ParentDir) {
+            return Ok(position);
         }
+
+        let mut path = match position {
+            Position::Folder(folder) | Position::RemovedFolder(folder) => folder,
+            Position::Leaf(path) if path.metadata()?.is_dir() => path.canonicalize()?,
+            Position::Leaf(_) => return Err(libc::ENOTDIR.into()),
+            Position::Own(own) => return self.follow_own(own, component),
+        };
+        if component == Component::ParentDir {
+            path.pop();
+        } else {
+            path.push(component);
+        }
+        self.look_up(path)
+    }
+
+    fn follow_own(&self, mut own: OwnPath, component: Component<'_>) -> FileResult<Position> {
+        if component != Component::ParentDir {
+            own.absolute.push(component);
+            own.on_disk.push(component);
+            return Ok(Position::Own(own));
+        }
+
+        if !fs::metadata(&own.on_disk)?.is_dir() {
+            return Err(libc::ENOTDIR.into());
+        }
+        own.absolute.pop();
+        own.on_disk.pop();
+        if own.on_disk.as_os_str().is_empty() { self.look_up(own.absolute) } else { Ok(Position::Own(own)) }
+    }
+
+    /// Returns what an entry of a real folder is.
+    fn look_up(&self, path: PathBuf) -> FileResult<Position> {
+        let view = self.find_view(&path, || match path.symlink_metadata() {
+            Ok(metadata) => Ok(to_real_entry(&path, metadata.file_type())),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(RealEntry::Missing),
+            Err(error) => Err(error.into()),
+        })?;
+
+        Ok(match view {
+            View::Real(RealEntry::Folder) => Position::Folder(path),
+            View::Real(RealEntry::File | RealEntry::LinkToFolder) => Position::Leaf(path),
+            View::RemovedFolder => Position::RemovedFolder(path),
+            View::Real(RealEntry::Missing) | View::Own => {
+                let (folder, name) = path.parent().zip(path.file_name()).expect("the root exists");
+                let on_disk = OsString::from_vec([&self.to_prefix(folder), name.as_bytes()].concat()).into();
+                Position::Own(OwnPath { absolute: path, on_disk })
+            }
+        })
+    }
+
+    /// Returns how the host sees an entry of a real folder. Its own disk comes first.
+    fn find_view(&self, path: &Path, find_real: impl FnOnce() -> FileResult<RealEntry>) -> FileResult<View> {
+        if lock(self.attributes).own_entries.contains(path) {
+            return Ok(View::Own);
+        }
+        Ok(self.real_paths.observe(path, find_real()?))
     }
 
     /// Returns the beginning of the names that the entries of a real folder have on the host's disk.
-    fn to_prefix(&self, folder: &Path) -> FileResult<Vec<u8>> {
-        let path = folder.strip_prefix(self.find_top()?).unwrap_or(folder).join("");
+    fn to_prefix(&self, folder: &Path) -> Vec<u8> {
+        let path = folder.strip_prefix(&self.real_paths.top).unwrap_or(folder).join("");
         let parts: Vec<_> = path.as_os_str().as_bytes().split(|byte| *byte == b'/').collect();
         let prefix = parts.join(FOLDED_SLASH.as_bytes());
         if prefix.len() <= MAX_PREFIX_BYTES {
-            return Ok(prefix);
+            return prefix;
         }
-        Ok(format!("{:016x}{FOLDED_SLASH}", stable_hash(&path.to_string_lossy())).into_bytes())
+        format!("{:016x}{FOLDED_SLASH}", stable_hash(&path.to_string_lossy())).into_bytes()
     }
 
-    pub(super) fn list_own(&self, place: &Place) -> FileResult<Vec<Entry>> {
-        let (folder, prefix) = match place {
-            Place::Real(path) => (Path::new("."), Some(self.to_prefix(&path.canonicalize()?)?)),
-            Place::Own(own) => (&*own.on_disk, None),
+    pub(super) fn list(&self, place: &Place) -> FileResult<Contents> {
+        let entries = match place {
+            Place::Real(path) => return self.list_real(&path.canonicalize()?),
+            Place::Own(own) if own.on_disk == Path::new(DISK_TOP) => self.list_own_in_real(&own.absolute)?,
+            Place::Own(own) => list_on_disk(&own.on_disk, |name| Some(name.to_owned()))?,
         };
+        Ok(Contents { entries, is_all_real: false })
+    }
 
-        let mut entries = Vec::new();
-        for entry in fs::read_dir(folder)? {
-            let entry = entry?;
-            let name = match &prefix {
-                Some(prefix) => unfold(&entry.file_name(), prefix),
-                None => Some(entry.file_name()),
+    fn list_own_in_real(&self, folder: &Path) -> FileResult<Vec<Entry>> {
+        let prefix = self.to_prefix(folder);
+        list_on_disk(Path::new(DISK_TOP), |name| unfold(name, &prefix))
+    }
+
+    fn list_real(&self, folder: &Path) -> FileResult<Contents> {
+        let mut entries = self.list_own_in_real(folder)?;
+        let mut is_all_real = entries.is_empty();
+
+        let mut real_entries = std::fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
+        real_entries.sort_by_cached_key(std::fs::DirEntry::file_name);
+        for entry in real_entries {
+            let path = entry.path();
+            let file_type = entry.file_type()?;
+            let kind = match self.find_view(&path, || Ok(to_real_entry(&path, file_type)))? {
+                View::Own => {
+                    is_all_real = false;
+                    continue;
+                }
+                View::Real(RealEntry::Folder) | View::RemovedFolder => libc::DT_DIR,
+                View::Real(_) if file_type.is_file() => libc::DT_REG,
+                View::Real(_) => libc::DT_UNKNOWN,
             };
-            if let Some(name) = name {
-                let metadata = entry.metadata()?;
-                let kind = if metadata.is_dir() { libc::DT_DIR } else { libc::DT_REG };
-                entries.push(Entry { name, inode: find_inode(&metadata), kind });
-            }
+            entries.push(Entry { name: entry.file_name(), inode: entry.ino(), kind });
         }
-        Ok(entries)
+        Ok(Contents { entries, is_all_real })
     }
 }
 
-fn follow_own(mut own: OwnPath, component: Component<'_>) -> FileResult<Place> {
-    if component != Component::ParentDir {
-        own.absolute.push(component);
-        own.on_disk.push(component);
-        return Ok(Place::Own(own));
+fn to_real_entry(path: &Path, file_type: FileType) -> RealEntry {
+    if file_type.is_dir() {
+        RealEntry::Folder
+    } else if file_type.is_symlink() && path.is_dir() {
+        RealEntry::LinkToFolder
+    } else {
+        RealEntry::File
     }
+}
 
-    if !fs::metadata(&own.on_disk)?.is_dir() {
-        return Err(libc::ENOTDIR.into());
+/// Returns those entries of a folder on the host's disk to which `to_name` gives a name.
+fn list_on_disk(folder: &Path, to_name: impl Fn(&OsStr) -> Option<OsString>) -> FileResult<Vec<Entry>> {
+    let mut entries = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if let Some(name) = to_name(&entry.file_name()) {
+            let metadata = entry.metadata()?;
+            let kind = if metadata.is_dir() { libc::DT_DIR } else { libc::DT_REG };
+            entries.push(Entry { name, inode: find_inode(&metadata), kind });
+        }
     }
-    own.absolute.pop();
-    own.on_disk.pop();
-    Ok(if own.on_disk.as_os_str().is_empty() { Place::Real(own.absolute) } else { Place::Own(own) })
+    Ok(entries)
 }
 
 /// Returns the name that an entry of the top folder has in the real folder with this prefix, if it is there.

@@ -12,7 +12,8 @@ use super::files::{control_file, read_file, write_file};
 use super::memory::{as_parts, as_slice, to_parts};
 use super::refused::{is_network, is_real_file};
 use super::sockets::{control_device, receive_parts, send_parts};
-use super::{DONE, is_ours, on_files, on_host};
+use super::wake_ups::{is_real_eventfd, note_woken_event_loop};
+use super::{DONE, is_ours, on_files, on_host, to_errno};
 use crate::simulation::os::current::with_kernel;
 use crate::simulation::os::file_system::is_file;
 use crate::simulation::os::kernel::{Descriptor, Errno, is_of_runtime};
@@ -69,7 +70,7 @@ unsafe fn control(fd: c_int, command: c_int, argument: c_long) -> Errno<c_int> {
 }
 
 fn takes_writes(fd: c_int) -> bool {
-    is_file(fd) || is_network(fd) || is_real_file(fd) || is_output(fd)
+    is_file(fd) || is_network(fd) || is_real_file(fd) || is_output(fd) || is_real_eventfd(fd)
 }
 
 unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
@@ -84,6 +85,9 @@ unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
             send_parts(fd, parts, 0, null(), 0)
         } else if is_output(fd) {
             print_parts(parts)
+        } else if !is_file(fd) && is_real_eventfd(fd) {
+            note_woken_event_loop();
+            to_errno(real::writev(fd, parts.as_ptr(), parts.len() as c_int)).map(isize::cast_unsigned)
         } else {
             write_file(fd, parts, None)
         }

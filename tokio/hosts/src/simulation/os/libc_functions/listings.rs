@@ -5,7 +5,6 @@
 
 use std::ffi::{c_char, c_int, c_long};
 use std::os::unix::ffi::OsStrExt as _;
-use std::os::unix::fs::DirEntryExt as _;
 use std::ptr::null_mut;
 
 use libc::dirent64;
@@ -15,7 +14,7 @@ use super::memory::write_value;
 use super::paths::open_at;
 use super::{DONE, Nullable, Opaque, Path, check_pointer, on_files};
 use crate::simulation::os::current::is_in_host;
-use crate::simulation::os::file_system::{Entry, FileResult, FileSystem, Place};
+use crate::simulation::os::file_system::Entry;
 use crate::simulation::os::kernel::Errno;
 
 /// The bit that marks a `DIR*` as a [`Listing`]. A real one is aligned, so it lacks this bit.
@@ -58,8 +57,8 @@ struct Listing {
 impl Listing {
     fn rewind(&mut self) {
         self.position = 0;
-        if let Ok(entries) = on_files(|files| list_entries(files, &files.locate(self.fd, ".".as_ref())?)) {
-            self.entries = entries;
+        if let Ok(contents) = on_files(|files| files.list(&files.locate(self.fd, ".".as_ref())?)) {
+            self.entries = add_dots(contents.entries);
         }
     }
 }
@@ -74,9 +73,8 @@ fn to_listing(stream: Opaque) -> *mut Listing {
 
 unsafe fn begin(fd: c_int) -> Errno<Nullable> {
     let entries = on_files(|files| {
-        let place = files.locate(fd, ".".as_ref())?;
-        let is_all_real = matches!(place, Place::Real(_)) && files.list_own(&place)?.is_empty();
-        if is_all_real { Ok(None) } else { list_entries(files, &place).map(Some) }
+        let contents = files.list(&files.locate(fd, ".".as_ref())?)?;
+        Ok((!contents.is_all_real).then(|| add_dots(contents.entries)))
     });
     let Some(entries) = entries? else {
         // SAFETY: the caller gives the descriptor away.
@@ -88,29 +86,9 @@ unsafe fn begin(fd: c_int) -> Errno<Nullable> {
     Ok(Box::into_raw(Box::new(listing)).map_addr(|address| address | MARK).cast())
 }
 
-fn list_entries(files: &FileSystem, folder: &Place) -> FileResult<Vec<Entry>> {
+fn add_dots(entries: Vec<Entry>) -> Vec<Entry> {
     let dots = [".", ".."].map(|name| Entry { name: name.into(), inode: 1, kind: libc::DT_DIR });
-    let mut entries = Vec::from(dots);
-    entries.extend(files.list_own(folder)?);
-    if let Place::Real(path) = folder {
-        entries.extend(list_real(path)?);
-    }
-    Ok(entries)
-}
-
-fn list_real(folder: &std::path::Path) -> FileResult<Vec<Entry>> {
-    let mut entries = Vec::new();
-    for entry in std::fs::read_dir(folder)? {
-        let entry = entry?;
-        let kind = match entry.file_type()? {
-            kind if kind.is_dir() => libc::DT_DIR,
-            kind if kind.is_file() => libc::DT_REG,
-            _ => libc::DT_UNKNOWN,
-        };
-        entries.push(Entry { name: entry.file_name(), inode: entry.ino(), kind });
-    }
-    entries.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok(entries)
+    dots.into_iter().chain(entries).collect()
 }
 
 /// Returns the next entry, which is valid until the next call, or null at the end.

@@ -5,6 +5,7 @@
 
 use std::ffi::{CString, c_char, c_int, c_uint};
 use std::os::unix::ffi::OsStrExt as _;
+use std::ptr::null_mut;
 
 use libc::{AT_FDCWD, O_CREAT, O_TRUNC, O_WRONLY, mode_t, off_t};
 use rumormill_node::fs;
@@ -62,14 +63,23 @@ functions! {
         if is_in_host() => resolve(path, result);
     fn __realpath_chk(path: Path, result: *mut c_char, room: usize) -> Nullable,
         if is_in_host() && room >= libc::PATH_MAX as usize => resolve(path, result);
+    fn canonicalize_file_name(path: Path) -> Nullable,
+        if is_in_host() => resolve(path, null_mut());
     fn readlink(path: Path, buffer: *mut c_char, length: usize) -> isize,
         if is_in_host() => read_link(AT_FDCWD, path, buffer, length);
     fn readlinkat(folder: c_int, path: Path, buffer: *mut c_char, length: usize) -> isize,
         if is_in_host() => read_link(folder, path, buffer, length);
+    fn __readlink_chk(path: Path, buffer: *mut c_char, length: usize, room: usize) -> isize,
+        if is_in_host() && length <= room => read_link(AT_FDCWD, path, buffer, length);
+    fn __readlinkat_chk(folder: c_int, path: Path, buffer: *mut c_char, length: usize, room: usize) -> isize,
+        if is_in_host() && length <= room => read_link(folder, path, buffer, length);
 
     fn getcwd(buffer: *mut c_char, length: usize) -> Nullable,
-        if is_in_host() =>
-            on_files(|files| files.find_working_folder()).and_then(|path| write_path(&path, buffer, length));
+        if is_in_host() => write_working_folder(buffer, length);
+    fn __getcwd_chk(buffer: *mut c_char, length: usize, room: usize) -> Nullable,
+        if is_in_host() && length <= room => write_working_folder(buffer, length);
+    fn get_current_dir_name() -> Nullable,
+        if is_in_host() => write_working_folder(null_mut(), 0);
     fn chdir(path: Path) -> c_int,
         if is_in_host() => change_folder(AT_FDCWD, path);
     fn fchdir(fd: c_int) -> c_int,
@@ -126,11 +136,9 @@ fn open_real(path: &std::path::Path, flags: c_int) -> Errno<c_int> {
     let flags = if may_change { (flags & !(O_CREAT | O_TRUNC)) | libc::O_APPEND } else { flags };
     // SAFETY: the path is a string of C.
     let result = to_errno(unsafe { real::open64(to_c_path(path).as_ptr(), flags, 0) });
-    with_kernel(|kernel| match result {
-        Ok(_) => kernel.note_real_read(path),
-        Err(libc::EMFILE | libc::ENFILE) => kernel.stop_at(Limit::OpenFiles),
-        Err(_) => {}
-    });
+    if matches!(result, Err(libc::EMFILE | libc::ENFILE)) {
+        with_kernel(|kernel| kernel.stop_at(Limit::OpenFiles));
+    }
     result
 }
 
@@ -178,6 +186,12 @@ unsafe fn resolve(path: Path, result: *mut c_char) -> Errno<Nullable> {
         Err(libc::ERANGE) => Err(libc::ENAMETOOLONG),
         result => result,
     }
+}
+
+unsafe fn write_working_folder(buffer: *mut c_char, length: usize) -> Errno<Nullable> {
+    let path = on_files(|files| Ok(files.working_folder().to_owned()))?;
+    // SAFETY: the buffer is null, or has this length.
+    unsafe { write_path(&path, buffer, length) }
 }
 
 /// Writes a path as getcwd(3) does: without a buffer it allocates one, of the given length unless that is 0.

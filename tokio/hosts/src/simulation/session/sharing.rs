@@ -1,0 +1,129 @@
+//! What hosts share with the test program and the real machine, and the words for it in a report.
+//!
+//! A correct test may do all of this, so nothing here fails a test. But each can hide a bug, so a pass
+//! names it.
+
+use std::path::PathBuf;
+
+use rumormill_core::text::printable;
+
+use super::linked_crates::is_linked;
+
+pub(crate) mod handoffs;
+pub(crate) mod real_paths;
+
+use handoffs::Handoffs;
+use real_paths::RealPaths;
+
+/// Maximum number of paths that a finding lists.
+const MAX_LISTED_PATHS: usize = 5;
+
+pub(crate) struct Sharing {
+    pub(crate) real_paths: RealPaths,
+    pub(crate) handoffs: Handoffs,
+}
+
+/// Something outside the simulation on which the runs of a test have depended.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Finding {
+    /// A host works with a thread that belongs to no host. One of the two has done so in this function.
+    OutsideThread { host: &'static str, function: Option<String> },
+    /// Real files that hosts have looked at, in folders in which they keep files of their own.
+    LeftoverFiles(Vec<PathBuf>),
+    /// The other real files that hosts have looked at, apart from those of the operating system.
+    OtherFiles(Vec<PathBuf>),
+    /// Real folders in which hosts keep files, and which a first start would probably have to create.
+    LeftoverFolders(Vec<PathBuf>),
+    /// Real paths that hosts have seen appear or disappear.
+    ChangedPaths(Vec<PathBuf>),
+    /// Real folders that have disappeared, and that hosts still see.
+    RemovedFolders(Vec<PathBuf>),
+    /// The program contains rustix, and was built without the flag that makes it call the C library.
+    RawRustix,
+}
+
+impl Sharing {
+    pub(super) fn new() -> Sharing {
+        Sharing { real_paths: RealPaths::new(), handoffs: Handoffs::default() }
+    }
+
+    fn list_findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::from_iter(self.handoffs.find_outside_thread());
+        findings.extend(self.real_paths.list_findings());
+        if cfg!(not(rustix_use_libc)) && is_linked("rustix") {
+            findings.push(Finding::RawRustix);
+        }
+        findings
+    }
+
+    /// Returns the lines that a pass adds. Each begins with a line break.
+    pub(crate) fn describe_for_pass(&self) -> String {
+        let mut text = String::new();
+        for finding in self.list_findings() {
+            let label = match finding {
+                Finding::OutsideThread { .. }
+                | Finding::LeftoverFiles(_)
+                | Finding::ChangedPaths(_)
+                | Finding::RawRustix => "warning",
+                Finding::OtherFiles(_) | Finding::LeftoverFolders(_) => "note",
+                Finding::RemovedFolders(_) => continue,
+            };
+            text += &format!("\n{label}: {}", finding.describe());
+        }
+        text
+    }
+
+    /// Returns the findings that may explain a failure.
+    pub(crate) fn list_for_failure(&self) -> Vec<Finding> {
+        let mut findings = self.list_findings();
+        findings.retain(|finding| !matches!(finding, Finding::OtherFiles(_) | Finding::LeftoverFolders(_)));
+        findings
+    }
+}
+
+impl Finding {
+    pub(super) fn describe(&self) -> String {
+        match self {
+            Finding::OutsideThread { host, function } => format!(
+                "{host} hands work to a thread that was started outside it, such as a global pool{}. That \
+                 thread has the real disk, network and clock, and no fault reaches it. Unless it only logs \
+                 or computes, do its work in `spawn_blocking`",
+                function.as_ref().map(|name| format!(" (see {})", printable(name))).unwrap_or_default()
+            ),
+            Finding::LeftoverFiles(paths) => format!(
+                "a host keeps files in a real folder, and has found {} there, which no crash can lose. Move \
+                 away what is left from a real run",
+                list_paths("file", paths)
+            ),
+            Finding::OtherFiles(paths) => format!("its hosts have found {}", list_paths("file", paths)),
+            Finding::LeftoverFolders(paths) => format!(
+                "its hosts keep files in {}, which no run has had to create",
+                list_paths("folder", paths)
+            ),
+            Finding::ChangedPaths(paths) => format!(
+                "something outside the hosts, such as another test, has created or removed {} during this \
+                 test. So its runs have not all seen the same files",
+                list_paths("path", paths)
+            ),
+            Finding::RemovedFolders(paths) => format!(
+                "something outside the hosts, such as another test, has removed {} during this test",
+                list_paths("folder", paths)
+            ),
+            Finding::RawRustix => "this program contains the crate rustix, which tempfile and others use, \
+                and was built without `--cfg rustix_use_libc`. So its calls miss the files and sockets of a \
+                host, and reach the real ones. Put that flag next to `--cfg tokio_unstable`"
+                .to_owned(),
+        }
+    }
+}
+
+/// Returns a text such as `the real files "a", "b" and 3 more`.
+fn list_paths(noun: &str, paths: &[PathBuf]) -> String {
+    let plural = if paths.len() == 1 { "" } else { "s" };
+    let names: Vec<_> = paths.iter().take(MAX_LISTED_PATHS).map(|path| format!("{path:?}")).collect();
+    let mut text = format!("the real {noun}{plural} {}", names.join(", "));
+    if paths.len() > names.len() {
+        text += &format!(" and {} more", paths.len() - names.len());
+    }
+    text
+}

@@ -1,0 +1,86 @@
+//! The wake-ups between a host and a thread outside it, and which of them hand over work.
+//!
+//! Any two threads may contend for a lock in a static, by chance. A futex does not tell that from a wait for
+//! work or for its result, but the stack of the waiting thread does. Stacks get their names only when the
+//! test ends, because that is slow.
+
+use std::backtrace::Backtrace;
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use rumormill_core::base::thread_pool::lock;
+
+use super::Finding;
+use crate::simulation::session::refusal::list_callers_in;
+
+/// Parts of the names of the functions in which a thread waits for a signal: condition variables of std and
+/// parking_lot, and `thread::park`, on which channels and executors build.
+const SIGNAL_WAITS: [&str; 5] = [
+    "::condvar::",
+    "std::thread::park",
+    "std::thread::functions::park",
+    "thread::Thread::park",
+    "thread::Thread>::park",
+];
+/// The same for locks. Those may be taken within the functions above, or use them.
+const LOCK_WAITS: [&str; 3] = ["lock_contended", "lock_slow", "once_cell::imp::initialize_or_wait"];
+
+/// The crates whose functions say nothing about the purpose of a wait.
+const SYNC_CRATES: [&str; 2] = ["crossbeam", "parking_lot"];
+
+/// The innermost return addresses of a stack.
+pub(crate) type StackKey = [usize; 24];
+
+/// What was woken. Each kind says whose stack is noted. A report prefers the earlier kinds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum WakeUp {
+    /// It works for a host, and an outside thread has woken it.
+    Host,
+    /// It works for a host, and has woken an event loop outside it.
+    EventLoop,
+    /// It is an outside thread, and a host has woken it.
+    OutsideThread,
+}
+
+#[derive(Default)]
+pub(crate) struct Handoffs {
+    stacks: Mutex<BTreeMap<(WakeUp, StackKey), Sample>>,
+}
+
+/// The first wake-up with a certain stack.
+struct Sample {
+    host: &'static str,
+    stack: Backtrace,
+}
+
+impl Handoffs {
+    /// Notes a wake-up with the stack of the calling thread.
+    pub(crate) fn note(&self, host: &'static str, wake_up: WakeUp, key: StackKey) {
+        lock(&self.stacks)
+            .entry((wake_up, key))
+            .or_insert_with(|| Sample { host, stack: Backtrace::force_capture() });
+    }
+
+    /// Returns the first wake-up that has handed over work, and forgets all.
+    pub(super) fn find_outside_thread(&self) -> Option<Finding> {
+        let stacks = std::mem::take(&mut *lock(&self.stacks));
+        stacks.into_iter().find_map(|((wake_up, _), Sample { host, stack })| {
+            let stack = stack.to_string();
+            if wake_up != WakeUp::EventLoop && !is_waiting_for_signal(&stack) {
+                return None;
+            }
+
+            let mut callers = list_callers_in(&stack).into_iter();
+            let function = callers.find(|caller| !has_any(caller, &SYNC_CRATES));
+            Some(Finding::OutsideThread { host, function })
+        })
+    }
+}
+
+fn is_waiting_for_signal(stack: &str) -> bool {
+    has_any(stack, &SIGNAL_WAITS) && !has_any(stack, &LOCK_WAITS)
+}
+
+fn has_any(text: &str, names: &[&str]) -> bool {
+    names.iter().any(|name| text.contains(name))
+}
