@@ -32,6 +32,7 @@ mod sabotage;
 mod scripts;
 mod sockets;
 mod std_files;
+mod stdout;
 mod store;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

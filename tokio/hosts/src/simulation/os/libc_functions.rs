@@ -115,6 +115,7 @@ pub(crate) mod plain_thread;
 mod refused;
 mod sockets;
 mod status;
+mod stdout_buffer;
 mod streams;
 pub(crate) mod system_calls;
 mod variables;
