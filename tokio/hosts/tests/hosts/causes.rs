@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::store::{Bug, add_store};
-use crate::{SECOND, assert_says, check, echo, new_test};
+use crate::{SECOND, assert_says, check, echo, new_test, skip_without};
 
 /// Returns the path at the end of the row with this label.
 fn find_path<'a>(message: &'a str, label: &str) -> &'a str {
@@ -127,21 +127,9 @@ async fn serve_exchanges() -> Result {
     Ok(())
 }
 
-/// Returns whether the test must be skipped. With `RUMORMILL_NO_SKIP`, as in the gate, it fails instead.
-fn skip_without_tshark() -> bool {
-    if Command::new("tshark").arg("--version").output().is_ok() {
-        return false;
-    }
-
-    let notice = "a test of captures needs tshark. To run it, install that program, and add it to PATH.";
-    assert!(std::env::var_os("RUMORMILL_NO_SKIP").is_none(), "RUMORMILL_NO_SKIP is set, and {notice}");
-    _ = writeln!(std::io::stderr(), "skipped: {notice}");
-    true
-}
-
 #[test]
 fn wireshark_decodes_a_capture_with_lost_packets() {
-    if skip_without_tshark() {
+    if skip_without("tshark") {
         return;
     }
 

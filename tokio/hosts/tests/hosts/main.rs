@@ -21,6 +21,7 @@ mod one_machine;
 mod outages;
 mod outside_threads;
 mod panics;
+mod path_functions;
 mod races;
 mod real_changes;
 mod real_files;
@@ -35,6 +36,7 @@ mod std_files;
 mod stdout;
 mod store;
 
+use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -98,6 +100,19 @@ fn run_in_own_process(name: &str, variables: &[(&str, &str)]) -> Output {
     let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
     command.args(["--exact", name, "--nocapture"]).env("OWN_PROCESS", "1").envs(variables.iter().copied());
     command.output().expect("the program can start itself")
+}
+
+/// Returns whether a test must be skipped, because it lacks a program. With `RUMORMILL_NO_SKIP`, as in the
+/// gate, it fails instead.
+fn skip_without(program: &str) -> bool {
+    if Command::new(program).arg("--version").output().is_ok() {
+        return false;
+    }
+
+    let notice = format!("a test needs {program}. To run it, install that program, and add it to PATH.");
+    assert!(std::env::var_os("RUMORMILL_NO_SKIP").is_none(), "RUMORMILL_NO_SKIP is set, and {notice}");
+    _ = writeln!(std::io::stderr(), "skipped: {notice}");
+    true
 }
 
 /// Returns the canonical path of an empty folder on the real disk.

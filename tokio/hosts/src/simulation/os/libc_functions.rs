@@ -112,6 +112,7 @@ mod listings;
 mod memory;
 mod paths;
 pub(crate) mod plain_thread;
+mod rare_paths;
 mod refused;
 mod sockets;
 mod status;
@@ -157,6 +158,7 @@ impl RealFunction {
         let versions = match self.name.to_bytes() {
             b"posix_spawn" | b"posix_spawnp" => Some((c"GLIBC_2.2.5", c"GLIBC_2.15")),
             b"realpath" => Some((c"GLIBC_2.2.5", c"GLIBC_2.3")),
+            b"nftw" | b"nftw64" => Some((c"GLIBC_2.2.5", c"GLIBC_2.3.3")),
             b"quick_exit" => Some((c"GLIBC_2.10", c"GLIBC_2.24")),
             _ => None,
         };

@@ -76,12 +76,16 @@ functions! {
         if is_in_host() => refuse(RareFileCall("extended attributes (`fremovexattr`)"));
     fn [utime, utimes, lutimes](path: Path, times: Opaque) -> c_int,
         if is_in_host() => refuse(RareFileCall("an old function for the times of files (`utimes`)"));
+    fn futimesat(folder: c_int, path: Path, times: Opaque) -> c_int,
+        if is_in_host() => refuse(RareFileCall("an old function for the times of files (`futimesat`)"));
     fn futimes(fd: c_int, times: Opaque) -> c_int,
         if is_in_host() => refuse(RareFileCall("an old function for the times of files (`futimes`)"));
     fn [tmpfile, tmpfile64]() -> Nullable,
         if is_in_host() => refuse(RareFileCall("`tmpfile`")).and(Ok(null_mut()));
     fn [freopen, freopen64](path: Path, mode: Path, stream: Opaque) -> Nullable,
         if is_in_host() => refuse(RareFileCall("`freopen`")).and(Ok(null_mut()));
+    fn chroot(path: Path) -> c_int,
+        if is_in_host() => refuse(RareFileCall("another root folder (`chroot`)"));
     fn sync() -> (),
         if is_in_host() => _ = refuse(RareFileCall("a sync of all files (`sync`)"));
     fn syncfs(fd: c_int) -> c_int,

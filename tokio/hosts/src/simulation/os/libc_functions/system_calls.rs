@@ -8,7 +8,7 @@ use crate::simulation::os::current::is_in_host;
 use crate::simulation::os::file_system::is_file;
 use crate::simulation::session::refusal::Refusal;
 
-/// The system call `fchmodat` has one argument less than its function.
+/// The system calls `faccessat` and `fchmodat` have one argument less than their functions.
 const NO_FLAGS: c_long = 0;
 
 /// Makes a call with the result and the `errno` of syscall(2). Returns `None` if Linux must make it.
@@ -78,6 +78,11 @@ pub(crate) unsafe fn route_system_call(number: c_long, arguments: [c_long; 6]) -
         libc::SYS_linkat => call!(linkat(a, b, c, d, e)),
         libc::SYS_symlink => call!(symlink(a, b)),
         libc::SYS_symlinkat => call!(symlinkat(a, b, c)),
+        libc::SYS_mknod => call!(mknod(a, b, c)),
+        libc::SYS_mknodat => call!(mknodat(a, b, c, d)),
+        libc::SYS_chdir => call!(chdir(a)),
+        libc::SYS_fchdir => call!(fchdir(a)),
+        libc::SYS_chroot => call!(chroot(a)),
         libc::SYS_getdents64 if is_file(a as _) => {
             refuse(Refusal::RareFileCall("`getdents64`")).map_or_else(fail, c_long::from)
         }
@@ -92,11 +97,18 @@ pub(crate) unsafe fn route_system_call(number: c_long, arguments: [c_long; 6]) -
         libc::SYS_setxattr => call!(setxattr(a, b, c, d, e)),
         libc::SYS_lsetxattr => call!(lsetxattr(a, b, c, d, e)),
         libc::SYS_fsetxattr => call!(fsetxattr(a, b, c, d, e)),
+        libc::SYS_removexattr => call!(removexattr(a, b)),
+        libc::SYS_lremovexattr => call!(lremovexattr(a, b)),
+        libc::SYS_fremovexattr => call!(fremovexattr(a, b)),
         libc::SYS_utime => call!(utime(a, b)),
         libc::SYS_utimes => call!(utimes(a, b)),
 
         libc::SYS_access => call!(access(a, b)),
+        libc::SYS_faccessat => call!(faccessat(a, b, c, NO_FLAGS)),
+        libc::SYS_faccessat2 => call!(faccessat(a, b, c, d)),
         libc::SYS_readlink => call!(readlink(a, b, c)),
+        libc::SYS_readlinkat => call!(readlinkat(a, b, c, d)),
+        libc::SYS_statfs => call!(statfs(a, b)),
         libc::SYS_stat => call!(stat(a, b)),
         libc::SYS_lstat => call!(lstat(a, b)),
         libc::SYS_fstat => call!(fstat(a, b)),
