@@ -7,6 +7,7 @@
 use rumormill_node::internal::AmbientKind;
 
 use super::Summary;
+use super::late_power_loss::LatePowerLoss;
 use super::order::{self, Repeater};
 use super::patience::wait::{Round, Wait, WaitError};
 use super::patience::{Limit, is_only_late};
@@ -89,6 +90,12 @@ pub(crate) trait SettledCluster {
 
     /// Reads and writes once more.
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery;
+
+    fn find_late_power_loss(&self) -> Option<LatePowerLoss>;
+
+    /// Makes all requests so far a part of the load, cuts the power, lets the nodes settle, and repeats the
+    /// final request. Returns the time of that request.
+    fn lose_power(&mut self, loss: &LatePowerLoss) -> Result<Time, WaitError>;
 
     /// Returns what repeats the run with other ends, if the nodes are replicas.
     fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>>;
@@ -200,8 +207,23 @@ fn check_order(cluster: &dyn SettledCluster, scenario: &Scenario, summary: &mut 
     }
 }
 
-/// Checks that the cluster serves again, and waits for the events that its judge then expects.
+/// Checks that the cluster serves again, both before and after a late power loss.
+/// The check before the loss also makes the write that builds on a dropped page.
 fn check_recovery(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Recovery {
+    let Some(loss) = cluster.find_late_power_loss() else { return check_service(cluster, scenario) };
+    if !loss.has_check_with_duplicates {
+        let before = check_service(cluster, scenario);
+        if before.prevents_pass() {
+            return before;
+        }
+    }
+
+    let after = Wait { cluster, scenario, figures: None }.judge_power_loss(&loss);
+    if after.has_failed() { after } else { check_service(cluster, scenario) }
+}
+
+/// Checks that the cluster serves now, and waits for the events that its judge then expects.
+fn check_service(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Recovery {
     let past = cluster.list_past_faults();
     let recovery = cluster.check_recovery(&past);
     if recovery.awaits_events {

@@ -214,11 +214,7 @@ impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
     fn settle(&mut self) {
         let SimulatedCluster { sim, scenario, load, .. } = self;
         let mut extender = LoadExtender::<N>::attach(scenario, load, sim);
-        let mut power_loss = LatePowerLoss::default();
-        self.ending = run_to_end(sim, scenario.max_events, None, &mut |sim| {
-            extender.go_on(sim) || (const { has_files::<N>() } && power_loss.go_on::<N>(scenario, load, sim))
-        });
-        self.plan.settled = power_loss.settled.unwrap_or(self.plan.settled);
+        self.ending = run_to_end(sim, scenario.max_events, None, &mut |sim| extender.go_on(sim));
         self.load_limit = extender.limit;
         self.missed_count = self.sim.missed_deviations().len();
         self.serialization_check = self.sim.serialization_check();
@@ -321,17 +317,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
             let targets = to_targets(&readers, cluster.now());
             played = cluster.repeat_final_request(&read, read_or_write::<N::Workload>(&read), &targets);
         }
-        if played.is_some() {
-            return Ok(());
-        }
-
-        // The simulation has stopped early. If no problem has stopped it, its events are used up.
-        let recovery = cluster.finish(Recovery::default());
-        Err(if recovery.has_failed() {
-            WaitError::Failed(Box::new(recovery))
-        } else {
-            WaitError::OutOfEvents
-        })
+        played.ok_or_else(|| to_wait_error(cluster.finish(Recovery::default())))
     }
 
     fn find_unmet_invariant(&mut self) -> Option<Violation> {
@@ -377,6 +363,25 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         let mut cluster = EndedSim::new(&mut self.sim, None).with_control(&start_anew);
         let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
+    }
+
+    fn find_late_power_loss(&self) -> Option<LatePowerLoss> {
+        if const { has_files::<N>() } { LatePowerLoss::find::<N>(self.load, &self.sim) } else { None }
+    }
+
+    fn lose_power(&mut self, loss: &LatePowerLoss) -> Result<Time, WaitError> {
+        if const { !has_files::<N>() } {
+            unreachable!("only a node with files has a late power loss");
+        }
+
+        let mut cluster = EndedSim::new(&mut self.sim, None);
+        let mut played = cluster.interrupt_power(&loss.victims, self.scenario.settle);
+        let settled = cluster.now();
+        if let (Some(()), Some(read)) = (played, N::Workload::final_request()) {
+            let targets = to_targets(&loss.readers, settled);
+            played = cluster.repeat_final_request(&read, read_or_write::<N::Workload>(&read), &targets);
+        }
+        played.map(|()| settled).ok_or_else(|| to_wait_error(cluster.finish(Recovery::default())))
     }
 
     fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>> {
@@ -451,6 +456,11 @@ fn play_round<Q: Clone, A: Clone>(
         cluster.ask(&write, ReadOrWrite::Changes, &to_targets(round.writers, cluster.now()), timeout)?;
     }
     cluster.run_until(round.until)
+}
+
+/// Returns why a simulation has stopped early. If no problem has stopped it, its events are used up.
+fn to_wait_error(recovery: Recovery) -> WaitError {
+    if recovery.has_failed() { WaitError::Failed(Box::new(recovery)) } else { WaitError::OutOfEvents }
 }
 
 /// Returns a time for each node, just after `now` and 1 ns apart.

@@ -7,6 +7,7 @@ use crate::base::time::{Span, Time};
 use crate::node::Violation;
 use crate::run::execution::run_to_end::to_problem;
 use crate::run::judging::Summary;
+use crate::run::judging::late_power_loss::LatePowerLoss;
 use crate::run::judging::pipeline::{Entries, SettledCluster};
 use crate::run::judging::recovery::{PastFaults, Recovery};
 use crate::run::judging::warnings::{WarningKind, add_warnings};
@@ -164,6 +165,29 @@ impl Wait<'_> {
         }
     }
 
+    /// Cuts the power, and judges the run again with the same patience. Returns a failed check if it fails.
+    pub(crate) fn judge_power_loss(&mut self, loss: &LatePowerLoss) -> Recovery {
+        let settled = match self.cluster.lose_power(loss) {
+            Ok(settled) => settled,
+            Err(WaitError::Failed(recovery)) => return *recovery,
+            Err(WaitError::OutOfEvents) => return Recovery::default(),
+        };
+
+        let Assessment { mut summary, unmet, .. } = self.assess(settled);
+        summary.settled = settled;
+        if is_only_late(&summary) {
+            let recovery = self.extend_settling(&mut summary, unmet);
+            if recovery.has_failed() {
+                return recovery;
+            }
+        }
+        if summary.verdict == Verdict::Fail {
+            to_failure_at(&summary, summary.ended)
+        } else {
+            Recovery::default()
+        }
+    }
+
     /// Judges the run again after longer and longer pauses, for as long as more time may remove its problems.
     /// `latest` is the assessment before the first pause. Each pause begins with a write to the `writers`.
     fn retry(&mut self, mut latest: Assessment, writers: &[NodeId]) -> WaitEnd {
@@ -254,17 +278,7 @@ impl Wait<'_> {
 
     /// Returns the problems of a later summary as a failed check, which makes the wait a part of the run.
     fn to_failure(&self, late: &Summary) -> Recovery {
-        let now = self.cluster.now();
-        let mut problems = Vec::new();
-        for finding in late.list_findings() {
-            let evidence = finding.evidence.unwrap_or_else(|| Evidence::at(now, Vec::new()));
-            problems.push((finding.problem, evidence));
-        }
-
-        let mut recovery = Recovery::default();
-        recovery.add_certain(problems, now, Some(late.digest));
-        recovery.eventual.extend(late.evidence_table.eventual.iter().cloned());
-        recovery
+        to_failure_at(late, self.cluster.now())
     }
 }
 
@@ -288,4 +302,18 @@ fn to_unfinished(summary: Summary) -> Summary {
         problems: vec![Problem::new(ProblemKind::MaxEvents, text)],
         ..summary
     }
+}
+
+/// Returns the problems of a summary as a failed check that ends at this time.
+fn to_failure_at(late: &Summary, ended: Time) -> Recovery {
+    let mut problems = Vec::new();
+    for finding in late.list_findings() {
+        let evidence = finding.evidence.unwrap_or_else(|| Evidence::at(ended, Vec::new()));
+        problems.push((finding.problem, evidence));
+    }
+
+    let mut recovery = Recovery::default();
+    recovery.add_certain(problems, ended, Some(late.digest));
+    recovery.eventual.extend(late.evidence_table.eventual.iter().cloned());
+    recovery
 }

@@ -82,21 +82,37 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
         self.advance_to(self.sim.end())
     }
 
+    /// Waits for the end of the faults, and makes all operations so far a part of the load.
+    /// Then these nodes lose power and start again, and the cluster settles.
+    pub(crate) fn interrupt_power(&mut self, victims: &[NodeId], settle: Span) -> Option<()> {
+        self.await_nodes()?;
+        self.sim.extend_load();
+        self.advance_after(self.now() + settle, &mut |sim| {
+            for victim in victims {
+                sim.interrupt_power(*victim);
+            }
+        })
+    }
+
     /// Runs until `end`, and until all operations have ended.
     /// Returns `None` if the simulation stops before that.
     /// Then `problem` says why, unless the events are used up.
     fn advance_to(&mut self, end: Time) -> Option<()> {
+        self.advance_after(end, &mut |_| {})
+    }
+
+    /// Like `advance_to`, but first calls `begin`, in which a node may panic, too.
+    fn advance_after(&mut self, end: Time, begin: &mut dyn FnMut(&mut Sim<'a, N, W>)) -> Option<()> {
         let EndedSim { sim, abort, problem, .. } = self;
         sim.postpone_end(end);
-        let outcome = catch_node_panic(|| match abort {
-            None => sim.run(),
-            Some(abort) => {
-                let may_go_on = |sim: &Sim<'a, N, W>| {
-                    *problem = abort(sim);
-                    problem.is_none()
-                };
-                sim.run_with_checks(may_go_on).unwrap_or(RunOutcome::Done)
-            }
+        let outcome = catch_node_panic(|| {
+            begin(sim);
+            let Some(abort) = abort else { return sim.run() };
+            let may_go_on = |sim: &Sim<'a, N, W>| {
+                *problem = abort(sim);
+                problem.is_none()
+            };
+            sim.run_with_checks(may_go_on).unwrap_or(RunOutcome::Done)
         });
 
         sim.report_logs();
