@@ -26,7 +26,7 @@ pub enum Bug {
     CutsLogFirst,
     /// The recovery removes a torn record by writing the log anew.
     RepairsInPlace,
-    /// The recovery does not sync what it has read.
+    /// The recovery does not write and sync what it has read.
     TrustsCache,
     RemovesBeforeRename,
     ForgetsFlush,
@@ -120,6 +120,7 @@ impl LogStore {
         }
 
         if !config.has(Bug::TrustsCache) {
+            File::options().write(true).open("log")?.write_all(&bytes[..end])?;
             log.sync_all()?;
         }
         if !config.has(Bug::LeavesCreationUnsynced) {

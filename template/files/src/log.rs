@@ -29,10 +29,13 @@ impl Log {
 
         // A power loss may have torn the last record. New ones must not follow it.
         let file = File::options().append(true).create(true).open(LOG)?;
-        let (logged, end) = decode(&fs::read(LOG)?);
+        let bytes = fs::read(LOG)?;
+        let (logged, end) = decode(&bytes);
         file.set_len(end as u64)?;
 
-        // After a kill, what we have just read may not be on the disk yet.
+        // What we have just read may be only in the page cache. If a sync has failed, no later one writes
+        // those pages, so we write the same bytes again. That cannot damage what is on the disk already.
+        File::options().write(true).open(LOG)?.write_all(&bytes[..end])?;
         file.sync_all()?;
         sync_names()?;
 

@@ -122,7 +122,7 @@ pub struct Screening {
     /// The nodes that have not answered a read while another one has served. `None` if no node has served.
     silent_count: Option<usize>,
     has_read_wall_clock: bool,
-    /// Whether a node has kept running after a failed sync. Only a whole run has the power loss after that.
+    /// Whether a node has kept its power after a failed sync. Only a whole run has the power loss after that.
     awaits_power_loss: bool,
 }
 

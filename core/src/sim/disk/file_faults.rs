@@ -30,11 +30,11 @@ pub(in crate::sim) struct NodeFiles {
     pub(in crate::sim) disk: FileDisk,
     /// The last fault that has filled the disk, with the bytes that still fit.
     space: Option<(FaultIndex, u64)>,
-    /// The fault that has failed a sync of this incarnation. The node loses power at its end.
+    /// The fault that has failed a sync since the last power loss. The node loses power at its end.
     failed_by: Option<FaultIndex>,
     /// The fault during which the node has exited. It starts again at its end.
     stopped_by: Option<FaultIndex>,
-    /// Whether a sync of this incarnation has failed, and the power loss after that is still to come.
+    /// Whether that fault has ended, and its power loss is postponed to the end of the run.
     awaits_power_loss: bool,
     /// The fault that has caused the last error, until it ends.
     hit_by: Option<FaultIndex>,
@@ -159,9 +159,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 files.excused_until = self.now + MAX_EXIT_DELAY;
             }
 
-            if files.stopped_by.take_if(|index| *index == fault).is_some() {
-                self.restart_node(id);
-            } else if files.failed_by.take_if(|index| *index == fault).is_some() {
+            let has_exited = files.stopped_by.take_if(|index| *index == fault).is_some();
+            if files.failed_by.take_if(|index| *index == fault).is_some() {
                 let word = self.disks.key(id, self.now).stream().next_word();
                 if self.rare_paths.as_ref().is_some_and(|paths| postpones_power_loss(paths, self.now, word)) {
                     files.awaits_power_loss = true;
@@ -169,16 +168,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     self.interrupt_power(id);
                 }
             }
+            if has_exited {
+                self.restart_node(id);
+            }
         }
     }
 
-    /// Returns the nodes that have kept running after a failed sync.
+    /// Returns the nodes that have kept their power after a failed sync.
     pub(crate) fn list_postponed_power_losses(&self) -> Vec<NodeId> {
         let awaits = |id: &NodeId| self.hosts.files(*id).is_some_and(|files| files.awaits_power_loss);
         self.env.members.iter().filter(awaits).collect()
     }
 
-    /// Lets a node lose power, and starts it at once.
+    /// Lets a node lose power, and starts it at once unless something else keeps it down.
     pub(crate) fn interrupt_power(&mut self, id: NodeId) {
         self.take_down(id, DataLoss::SomeUnsynced);
         self.restart_node(id);
@@ -198,8 +200,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Applies a loss to the files of a node that is down, and returns it in words.
     pub(super) fn take_files_down(&mut self, id: NodeId, loss: DataLoss) -> Option<String> {
         let files = self.hosts.files_mut(id)?;
-        files.failed_by = None;
-        files.awaits_power_loss = false;
+        // The page cache outlives a process, and so do the pages that a failed sync has dropped.
+        if loss != DataLoss::Nothing {
+            files.failed_by = None;
+            files.awaits_power_loss = false;
+        }
         files.disk.take_down(loss, &mut self.disks.key(id, self.now).stream())
     }
 }

@@ -249,9 +249,6 @@ impl FileDisk {
     /// Returns what a loss means for the volume, and makes durable what it is certain to keep.
     fn prepare_loss(&mut self, loss: DataLoss) -> DataLoss {
         match loss {
-            // After a failed sync the cache has data that no later sync writes. No store can tell that at its
-            // start, so its machine must be restarted, too.
-            DataLoss::Nothing if self.volume.has_failed_sync() => DataLoss::SomeUnsynced,
             DataLoss::AllButState(ALL_KEPT) => {
                 self.volume.abandon_syncs(DataLoss::Nothing);
                 self.volume.begin_sync(&SyncTarget::Everything).expect(IN_MEMORY);

@@ -50,6 +50,9 @@ impl Store {
         let is_new = !fs::exists("db")?;
         let path = if is_new { "db.new" } else { "db" };
         let file = File::options().read(true).write(true).create(is_new).truncate(is_new).open(path)?;
+
+        // redb trusts the page cache, from which no sync writes the pages that a failed one has dropped.
+        file.write_all_at(&fs::read(path)?, 0)?;
         let store = Store(Database::builder().create_with_backend(Backend(file))?);
 
         if is_new {
