@@ -28,6 +28,8 @@ pub(super) enum Work {
         timing: CallTiming,
     },
     Close(Inode),
+    /// The program wants to read this file from the disk, and not from the page cache.
+    Evict(Inode),
     /// The disk was full.
     Refusal,
     Read(Finding),
@@ -69,7 +71,9 @@ impl Call {
         match self.work {
             Work::Edit(_) if self.name.is_some() => CallTiming::Change,
             Work::Sync { timing, .. } => timing,
-            Work::Edit(_) | Work::Close(_) | Work::Refusal | Work::Read(_) => CallTiming::Instant,
+            Work::Edit(_) | Work::Close(_) | Work::Evict(_) | Work::Refusal | Work::Read(_) => {
+                CallTiming::Instant
+            }
         }
     }
 
@@ -87,7 +91,11 @@ impl Call {
             }
             Work::Read(Finding::Nothing) => operation.error = Some(MISSING_FILE.to_owned()),
             Work::Refusal => operation.error = Some("ENOSPC".to_owned()),
-            Work::Edit(_) | Work::Sync { .. } | Work::Close(_) | Work::Read(Finding::Folder) => {}
+            Work::Edit(_)
+            | Work::Sync { .. }
+            | Work::Close(_)
+            | Work::Evict(_)
+            | Work::Read(Finding::Folder) => {}
         }
         Some(operation)
     }

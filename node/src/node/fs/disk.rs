@@ -141,6 +141,7 @@ impl FileDisk {
                 self.unfinished_syncs.push_back(call);
             }
             Work::Close(file) => self.volume.close(file).expect(IN_MEMORY),
+            Work::Evict(file) => self.volume.revive_dropped_pages(file),
             Work::Refusal | Work::Read(_) => {}
         }
 

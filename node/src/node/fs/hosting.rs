@@ -68,6 +68,13 @@ pub fn end_process(drop_process: impl FnOnce()) {
     });
 }
 
+/// Drops the clean pages of a file from the page cache, so that the next sync covers all that a read finds.
+pub fn evict_pages(metadata: &Metadata) {
+    if let Some(file) = metadata.inode {
+        with_view(|view| view.evict(file));
+    }
+}
+
 /// Returns whether a call has panicked because the files exceed their limit in memory.
 pub fn is_over_limit() -> bool {
     with_view(|view| view.is_over_limit).unwrap_or(false)

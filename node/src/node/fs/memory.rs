@@ -156,6 +156,13 @@ impl View {
         }
     }
 
+    /// Tells the disk that the clean pages of a file have left the page cache.
+    pub(super) fn evict(&mut self, file: Inode) {
+        let Some(usage) = self.usages.get_mut(&file) else { return };
+        usage.has_dropped_writes = false;
+        self.record(Call { name: None, path: self.path_of(file), new_path: None, work: Work::Evict(file) });
+    }
+
     pub(super) fn excuses_panic(&self) -> bool {
         self.has_met_fault && !self.is_over_limit
     }

@@ -127,6 +127,13 @@ impl Content {
         self.extents.add(&to_pages(bytes));
     }
 
+    /// Marks each page as dirty that has a version which is not durable.
+    pub(super) fn mark_versions_dirty(&mut self, step: u64) {
+        for number in self.versions.keys() {
+            self.dirty.entry(*number).or_insert(step);
+        }
+    }
+
     /// Returns the size that reaches the journal ahead of its data, if these bytes are appended to a block
     /// that has been written.
     pub(super) fn find_size_ahead(&self, bytes: &Range<u64>, old_size: u64) -> Option<u64> {

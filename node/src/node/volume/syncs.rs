@@ -133,6 +133,15 @@ impl<C: Cache> Volume<C> {
         SyncOutcome::Durable
     }
 
+    /// Lets the next sync of a file write the pages that a failed one has dropped.
+    ///
+    /// This stands in for their removal from the cache. A read then finds what the disk has, which may be the
+    /// new data, because a write that has reported an error may still have arrived.
+    pub fn revive_dropped_pages(&mut self, file: Inode) {
+        let step = self.journal.next_step();
+        self.change_content(file, |content| content.mark_versions_dirty(step));
+    }
+
     /// Returns whether a sync has failed since the node started.
     pub fn has_failed_sync(&self) -> bool {
         !self.syncs.failed.is_empty()

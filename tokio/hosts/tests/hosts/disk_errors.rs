@@ -1,10 +1,13 @@
 //! Failing and full disks. A host may stop at their errors, but must keep what it has acknowledged.
 
 use std::cell::Cell;
+use std::future::pending;
 use std::io::{self, Write as _};
+use std::os::fd::AsRawFd as _;
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::rc::Rc;
 
-use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, address, internal};
+use rumormill_hosts::{Budget, Fault, Files, OrUnknown as _, Result, Role, Sim, address, internal};
 use rumormill_node::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -152,4 +155,87 @@ fn the_checks_are_repeated_after_a_late_power_loss() {
                 if *is_late { Err("the process has started after the first check".into()) } else { Ok(()) }
             });
     });
+}
+
+#[test]
+fn a_host_that_only_the_power_loss_would_free_fails() {
+    assert_finds("hangs", &["`set` on db", "does not return"], |sim| {
+        sim.host("db", async || Ok(())).with_faults([Fault::FailingDisk]).step("set", async |(), _| {
+            if store(1).is_err() {
+                pending::<()>().await;
+            }
+            Ok(())
+        });
+    });
+    assert_finds("refuses", &["`set` on db", "keeps failing"], |sim| {
+        sim.host("db", async || Ok(Ok(()))).with_faults([Fault::FailingDisk]).step(
+            "set",
+            async |health, _| {
+                *health = health.and_then(|()| store(1).map_err(|error| error.kind()));
+                health.map_err(io::Error::from).or_unknown()
+            },
+        );
+    });
+}
+
+/// The length of a record in bytes. It fills a page, so that the next one does not write it again.
+const RECORD_BYTES: usize = 4_096;
+
+/// What a start does with the log before it syncs it.
+#[derive(Clone, Copy)]
+enum Restart {
+    TrustsCache,
+    Rewrites,
+    DropsCache,
+    BypassesCache,
+}
+
+/// Returns the log, and the value of the last record before the first hole.
+#[expect(unsafe_code, reason = "std does not call `posix_fadvise`")]
+fn open_log(restart: Restart) -> io::Result<(std::fs::File, Option<u64>)> {
+    let options = std::fs::File::options;
+    let log = options().append(true).create(true).open("log")?;
+    match restart {
+        Restart::TrustsCache => {}
+        Restart::Rewrites => options().write(true).open("log")?.write_all(&std::fs::read("log")?)?,
+        // SAFETY: The call takes no pointer.
+        Restart::DropsCache => {
+            _ = unsafe { libc::posix_fadvise(log.as_raw_fd(), 0, 0, libc::POSIX_FADV_DONTNEED) }
+        }
+        Restart::BypassesCache => _ = options().read(true).custom_flags(libc::O_DIRECT).open("log")?,
+    }
+
+    let bytes = std::fs::read("log")?;
+    let parse = |record| str::from_utf8(record).ok()?.trim().parse().ok();
+    let values: Vec<u64> = bytes.chunks_exact(RECORD_BYTES).map_while(parse).collect();
+    log.set_len((values.len() * RECORD_BYTES) as u64)?;
+    log.sync_all()?;
+    File::open(".")?.sync_all()?;
+    Ok((log, values.last().copied()))
+}
+
+/// Adds a register in a log, which stops at an error of its disk.
+fn add_log(sim: &mut Sim, restart: Restart) {
+    sim.files(Files::STRICT.sector(RECORD_BYTES))
+        .host("db", async move || Ok(open_log(restart)?))
+        .with_faults([Fault::FailingDisk, Fault::Kill])
+        .step("set", async |(log, latest), step| {
+            let value = step.register("k").begin_write();
+            log.write_all(format!("{value:>RECORD_BYTES$}").as_bytes())?;
+            log.sync_data().expect("the disk works");
+            *latest = Some(value);
+            Ok(())
+        })
+        .step("get", async |(_, latest), step| {
+            step.register("k").record_read(*latest);
+            Ok(())
+        });
+}
+
+#[test]
+fn a_restart_must_not_trust_the_pages_that_a_failed_sync_has_dropped() {
+    assert_finds("trusts", &["\"k\""], |sim| add_log(sim, Restart::TrustsCache));
+    assert_passes("rewrites", |sim| add_log(sim, Restart::Rewrites));
+    assert_passes("drops-cache", |sim| add_log(sim, Restart::DropsCache));
+    assert_passes("bypasses-cache", |sim| add_log(sim, Restart::BypassesCache));
 }

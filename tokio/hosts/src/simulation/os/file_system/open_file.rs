@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use libc::{EBADF, EINVAL, O_ACCMODE, O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_TRUNC, O_WRONLY};
 use rumormill_node::fs::{File, Metadata};
+use rumormill_node::internal::files::evict_pages;
 
 use super::range_locks::RangeLocks;
 use super::{FileResult, OwnPath};
@@ -43,6 +44,9 @@ impl OpenFile {
         // A new file must not count as truncated, because ext4 writes those back sooner.
         if has(O_TRUNC) && appends && file.metadata()?.len() > 0 {
             file.set_len(0)?;
+        }
+        if has(libc::O_DIRECT) {
+            evict_pages(&file.metadata()?);
         }
         Ok(OpenFile { file, path: own.absolute.clone(), flags, range_locks: Arc::default() })
     }
@@ -123,6 +127,14 @@ impl OpenFile {
             0 | libc::FALLOC_FL_KEEP_SIZE => Ok(()),
             _ => Err(Refusal::RareFileCall("a rare mode of `fallocate`").into()),
         }
+    }
+
+    /// Does what posix_fadvise(2) does, but for the whole file.
+    pub(crate) fn advise(&self, advice: i32) -> FileResult<()> {
+        if advice == libc::POSIX_FADV_DONTNEED {
+            evict_pages(&self.metadata()?);
+        }
+        Ok(())
     }
 
     pub(crate) fn sync_all(&self) -> FileResult<()> {

@@ -41,7 +41,7 @@ functions! {
     fn [posix_fallocate, posix_fallocate64](fd: c_int, offset: off_t, length: off_t) -> c_int,
         if is_for_host(fd) => Errno::Ok(allocate(fd, 0, offset, length).unwrap_or_else(|error| error));
     fn [posix_fadvise, posix_fadvise64](fd: c_int, offset: off_t, length: off_t, advice: c_int) -> c_int,
-        if is_file(fd) => DONE;
+        if is_file(fd) => Errno::Ok(on_files(|files| files.file(fd)?.advise(advice)).err().unwrap_or(0));
 
     fn fsync(fd: c_int) -> c_int,
         if is_for_host(fd) => sync(fd, OpenFile::sync_all);
