@@ -38,7 +38,7 @@ pub use crate::workload::convergence::random_data::with_key_count;
 pub mod files {
     pub use crate::node::file_support::order::{OrderedEffects, offer_sync_timer, pin_calls};
     pub use crate::node::file_support::{
-        FileDisk, PREVENTED, Root, Scope, count_calls, enter, has_files, has_waiting_writers, wait_for_calls,
+        FileDisk, PREVENTED, Root, Scope, count_calls, enter, has_disk_waiters, has_files, wait_for_calls,
         wake_tasks,
     };
     #[cfg(feature = "fs")]

@@ -201,7 +201,7 @@ impl<A: AsyncNode> Async<A> {
         }
 
         if const { has_files::<Self>() } {
-            // Deadlines do not wait for the disk, and streams take no bytes after the first call on a file.
+            // Deadlines do not wait for the disk, and the stack holds back the bytes that follow a call on a file.
             files::offer_sync_timer(ctx, Timer::Files);
             files::pin_calls(ctx, Some(0));
             self.set_deadline(delay, ctx);
@@ -271,7 +271,7 @@ impl<A: AsyncNode> Async<A> {
         if const { has_files::<Self>() } {
             send_held(&mut held, usize::MAX, ctx);
             files::pin_calls(ctx, None);
-            if files::has_waiting_writers() {
+            if files::has_disk_waiters() {
                 ctx.set_timer(Timer::Files, Span::ZERO);
             }
         } else if let Some(streams) = self.host.used_streams() {

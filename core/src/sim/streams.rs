@@ -3,7 +3,9 @@
 //!
 //! This module runs no code of a node, and is compiled only for nodes that can have streams.
 
-use rumormill_node::internal::streams::{KernelOf, Output, SharedStack, Stack, StreamKernel, find_kernel};
+use rumormill_node::internal::streams::{
+    KernelOf, Output, Segment, SharedStack, Stack, StreamKernel, find_kernel,
+};
 use rumormill_node::internal::tcp::Peer;
 
 use super::fault::program::FaultTiming;
@@ -50,6 +52,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Closes the sockets of a node that is about to be killed, and returns what outlives it.
     pub(super) fn take_orphans(&self, id: NodeId) -> Option<KernelOf<N>> {
         let kernel = self.find_stream_kernel(id)?;
+        kernel.stack.lock().discard_held_writes();
         let stack = SharedStack::new(kernel.stack.lock().take_orphans());
         Some(StreamKernel { stack, ..kernel })
     }
@@ -85,7 +88,30 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         Some(QueuedInput::Timer { timer: kernel.timer, generation: self.timer_generation })
     }
 
-    fn step_kernel(&mut self, id: NodeId, kernel: &KernelOf<N>, input: &mut dyn FnMut(&mut Stack, Time)) {
+    /// Sends the bytes that a handler has written before it made more than so many calls on files.
+    /// Returns whether there are any.
+    pub(super) fn release_writes(&mut self, id: NodeId, performed_count: usize) -> bool {
+        let Some(kernel) = self.find_stream_kernel(id) else { return false };
+        if !kernel.stack.lock().release_writes(performed_count) {
+            return false;
+        }
+
+        for (to, segment) in self.flush_kernel(id, &kernel, &mut Stack::handle_timer) {
+            let message = (kernel.to_message)(segment);
+            if to == id { self.send_to_itself(id, message) } else { self.send_owned(id, to, message) }
+        }
+        // The flush has replaced any timer that was meant to wake the tasks.
+        self.wake_streams(id);
+        true
+    }
+
+    /// Gives the kernel an input, sets its timer, and returns what it sends.
+    fn flush_kernel(
+        &mut self,
+        id: NodeId,
+        kernel: &KernelOf<N>,
+        input: &mut dyn FnMut(&mut Stack, Time),
+    ) -> Vec<(NodeId, Segment)> {
         let now = self.now + self.env.clocks.drift(id, self.now);
         input(&mut kernel.stack.lock(), now);
         let Output { segments, delay } = kernel.stack.lock().flush(now);
@@ -93,6 +119,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(delay) = delay {
             self.set_timer(id, kernel.timer, delay);
         }
+        segments
+    }
+
+    fn step_kernel(&mut self, id: NodeId, kernel: &KernelOf<N>, input: &mut dyn FnMut(&mut Stack, Time)) {
+        let segments = self.flush_kernel(id, kernel, input);
         if !segments.is_empty() {
             let may_repeat = self.hosts[id.index()].record_input_time(self.now);
             self.network.begin_sends(self.now, may_repeat);

@@ -13,7 +13,7 @@ pub(crate) mod order;
 #[cfg(feature = "fs")]
 pub use super::fs::{
     disk::FileDisk,
-    hosting::{count_calls, has_waiting_writers, wait_for_calls, wake_tasks},
+    hosting::{count_calls, has_disk_waiters, wait_for_calls, wake_tasks},
     root::{Root, Scope, enter},
 };
 #[cfg(feature = "fs")]
@@ -21,9 +21,7 @@ use super::{fs::settings::Settings, machine_settings::DiskModel};
 #[cfg(not(feature = "fs"))]
 use absent::Settings;
 #[cfg(not(feature = "fs"))]
-pub use absent::{
-    FileDisk, Root, Scope, count_calls, enter, has_waiting_writers, wait_for_calls, wake_tasks,
-};
+pub use absent::{FileDisk, Root, Scope, count_calls, enter, has_disk_waiters, wait_for_calls, wake_tasks};
 
 /// The `error` of the operation that a node would have made next, had it not gone down.
 pub const PREVENTED: &str = "ECANCELED";

@@ -15,6 +15,7 @@ use crate::node::owned_node::OwnedNode;
 use crate::node::program_disks::DataLoss;
 use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Service};
+use crate::node::streams::find_kernel;
 use crate::node::{
     self, Call, EarlierInputs, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
     RequestOf, RngScope, Source,
@@ -244,6 +245,11 @@ impl<N: Node> Solo<N> {
         let mut effects = outbox.effects();
         if self.files.as_mut().is_some_and(FileDisk::finish_calls) {
             effects.extend(file_timer.map(|timer| Effect::SetTimer(timer, Span::ZERO)));
+        }
+        if let Some(kernel) = find_kernel(&*self.node)
+            && kernel.stack.lock().release_writes(usize::MAX)
+        {
+            effects.push(Effect::SetTimer(kernel.timer, Span::ZERO));
         }
 
         for effect in &effects {

@@ -142,6 +142,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 handler.needs_gap |= !part.effects.is_empty();
                 self.drain_outbox(id, part);
             }
+            if const { Self::HAS_STREAMS } {
+                handler.needs_gap |= self.release_writes(id, handler.performed_count);
+            }
 
             let Some(call) = self.file_disk(id).queued_calls().front() else {
                 self.disks.file_step = handler.to_step(None);

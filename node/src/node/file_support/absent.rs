@@ -60,7 +60,7 @@ pub fn wait_for_calls(_: &Waker) -> Poll<()> {
     Poll::Ready(())
 }
 
-pub fn has_waiting_writers() -> bool {
+pub fn has_disk_waiters() -> bool {
     false
 }
 

@@ -18,25 +18,24 @@ pub fn count_syncs() -> u64 {
 
 /// Makes a task wait for a later handler, if the disk has yet to perform any calls.
 ///
-/// A write to a stream needs this. Its bytes cannot be held back like a message, because the kernel sends
-/// them even during a sync, and after a kill.
+/// An async node needs this before it opens a stream, because its stack chooses the port only later.
 pub fn wait_for_calls(waker: &Waker) -> Poll<()> {
     if count_calls() == 0 {
         return Poll::Ready(());
     }
-    with_view(|view| view.writers.push(waker.clone()));
+    with_view(|view| view.disk_waiters.push(waker.clone()));
     Poll::Pending
 }
 
 /// Returns whether [`wait_for_calls`] has left a task waiting, so that the node needs another handler.
-pub fn has_waiting_writers() -> bool {
-    with_view(|view| !view.writers.is_empty()).unwrap_or(false)
+pub fn has_disk_waiters() -> bool {
+    with_view(|view| !view.disk_waiters.is_empty()).unwrap_or(false)
 }
 
 /// Wakes the tasks whose calls or syncs have finished. Call it when a handler begins.
 pub fn wake_tasks() {
     let wakers = with_view(|view| {
-        let mut wakers = std::mem::take(&mut view.writers);
+        let mut wakers = std::mem::take(&mut view.disk_waiters);
         let synced = view.sync_waiters.extract_if(..=view.finished_syncs, |_, _| true);
         wakers.extend(synced.map(|(_, waker)| waker));
         wakers

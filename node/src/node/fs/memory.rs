@@ -58,8 +58,8 @@ pub(super) struct View {
     pub(super) finished_syncs: u64,
     /// The tasks that wait for a sync, by its number from 1.
     pub(super) sync_waiters: BTreeMap<u64, Waker>,
-    /// The tasks that write to a stream once the disk has performed all calls.
-    pub(super) writers: Vec<Waker>,
+    /// The tasks that open a stream once the disk has performed all calls.
+    pub(super) disk_waiters: Vec<Waker>,
 }
 
 /// What the view knows of a file or a folder besides its content.
@@ -103,7 +103,7 @@ impl View {
             begun_syncs: 0,
             finished_syncs: 0,
             sync_waiters: BTreeMap::new(),
-            writers: Vec::new(),
+            disk_waiters: Vec::new(),
         }
     }
 

@@ -1,9 +1,9 @@
 //! Keeps the beginning and the end of a connection in order with a handler's calls on files.
 //!
-//! The end of a stream may tell the peer that a sync has finished. A write waits for the disk in its task,
-//! but `close` cannot wait, so its segment does. This module does not know when the disk has finished.
+//! The end of a stream may tell the peer that a sync has finished. So its segment waits, unless the end
+//! waits in its pipe, behind bytes that do. This module does not know when the disk has finished.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
 use super::segment::Segment;
@@ -27,6 +27,8 @@ pub(super) struct Holds {
     /// the next handler.
     previous: BTreeMap<(Endpoints, PacketType), usize>,
     segments: Vec<HeldSegment>,
+    /// The connections whose pipes have bytes that wait for calls.
+    pub(super) pipes: BTreeSet<Endpoints>,
 }
 
 impl Holds {

@@ -9,23 +9,64 @@ pub(super) struct Pipe {
     /// What the task has not read.
     pub(super) incoming: VecDeque<u8>,
     /// What the connection has not sent. No segment has bytes of two of these chunks.
-    outgoing: VecDeque<Vec<u8>>,
+    outgoing: VecDeque<Chunk>,
+    /// Like [`Chunk::call_count`], for the end of the stream. It is set only behind a chunk that waits.
+    end_call_count: usize,
     pub(super) has_peer_ended: bool,
     pub(super) is_shut_down: bool,
     pub(super) is_dropped: bool,
 }
 
+#[derive(Debug)]
+struct Chunk {
+    bytes: Vec<u8>,
+    /// The number of its handler's calls on files that precede it. It is 0 once the disk has performed them.
+    call_count: usize,
+}
+
 impl Pipe {
     /// Adds bytes to the last segment if they fit, so that a diagram has one arrow for consecutive writes.
-    pub(super) fn append(&mut self, bytes: &[u8]) {
-        match self.outgoing.back_mut() {
-            Some(last) if last.len() + bytes.len() <= MAX_SEGMENT_BYTES => last.extend_from_slice(bytes),
-            Some(_) | None => self.begin_segment(bytes),
+    pub(super) fn append(&mut self, bytes: &[u8], call_count: usize) {
+        match self.outgoing.back_mut().filter(|last| last.call_count == call_count) {
+            Some(last) if last.bytes.len() + bytes.len() <= MAX_SEGMENT_BYTES => {
+                last.bytes.extend_from_slice(bytes)
+            }
+            Some(_) | None => self.begin_segment(bytes, call_count),
         }
     }
 
-    pub(super) fn begin_segment(&mut self, bytes: &[u8]) {
-        self.outgoing.push_back(bytes.to_vec());
+    pub(super) fn begin_segment(&mut self, bytes: &[u8], call_count: usize) {
+        self.outgoing.push_back(Chunk { bytes: bytes.to_vec(), call_count });
+    }
+
+    /// Returns whether some bytes or the end wait for calls on files.
+    pub(super) fn is_held(&self) -> bool {
+        self.end_call_count > 0 || self.outgoing.back().is_some_and(|last| last.call_count > 0)
+    }
+
+    /// Makes the end wait for so many calls, if it follows bytes that wait and has not been written before.
+    pub(super) fn hold_end(&mut self, call_count: usize) {
+        if self.is_held() && !self.is_shut_down && !self.is_dropped {
+            self.end_call_count = call_count;
+        }
+    }
+
+    /// Lets the connection have all that waits for at most so many calls. Returns whether there is any.
+    pub(super) fn release(&mut self, performed_count: usize) -> bool {
+        let counts = self.outgoing.iter_mut().map(|chunk| &mut chunk.call_count);
+        let mut has_released = false;
+        for count in counts.chain([&mut self.end_call_count]) {
+            if (1..=performed_count).contains(count) {
+                *count = 0;
+                has_released = true;
+            }
+        }
+        has_released
+    }
+
+    pub(super) fn discard_held(&mut self) {
+        self.outgoing.retain(|chunk| chunk.call_count == 0);
+        self.end_call_count = 0;
     }
 }
 
@@ -35,7 +76,7 @@ impl SocketEnd for Pipe {
     }
 
     fn has_hung_up(&self) -> bool {
-        self.is_dropped
+        self.is_dropped && !self.is_held()
     }
 
     fn has_left_data_unread(&self) -> bool {
@@ -43,13 +84,16 @@ impl SocketEnd for Pipe {
     }
 
     fn unread_bytes(&self) -> usize {
-        self.outgoing.iter().map(Vec::len).sum()
+        self.outgoing.iter().map(|chunk| chunk.bytes.len()).sum()
     }
 
     fn read(&mut self) -> Written {
+        if self.outgoing.front().is_some_and(|first| first.call_count > 0) {
+            return Written::Nothing;
+        }
         match self.outgoing.pop_front() {
-            Some(chunk) => Written::Bytes(chunk),
-            None if self.is_shut_down => Written::End,
+            Some(chunk) => Written::Bytes(chunk.bytes),
+            None if self.is_shut_down && !self.is_held() => Written::End,
             None => Written::Nothing,
         }
     }

@@ -2,7 +2,7 @@
 //! This module knows no packet.
 
 use std::io::{self, ErrorKind, Read as _};
-use std::task::{Poll, Waker, ready};
+use std::task::{Poll, Waker};
 
 use super::holds::Holds;
 use super::pipe::Pipe;
@@ -10,7 +10,7 @@ use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
 use crate::node::adapters::{DetachedContext, SMALL_BUFFERS, SPLIT_SEGMENTS, TakenPath};
-use crate::node::file_support::wait_for_calls;
+use crate::node::file_support::count_calls;
 use crate::node::tcp::{Connection, Failure, Flow, MAX_SEGMENT_BYTES, PacketType, Phase, Slot};
 use crate::node::{Context, Node};
 
@@ -214,13 +214,13 @@ impl SocketCall<'_> {
         Poll::Ready(Ok(length))
     }
 
+    /// Takes bytes at once, as Linux does. They leave after the handler's calls on files so far.
     pub fn poll_write(mut self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        ready!(wait_for_calls(waker));
         if self.connection.is_none() {
             self.note_failed_write();
         }
 
-        let SocketCall { socket, mut connection, disturbance, .. } = self;
+        let SocketCall { socket, mut connection, disturbance, holds } = self;
         let Some(connection) = connection.take_if(|connection| !pipe_of(connection).is_shut_down) else {
             return Poll::Ready(Err(socket.to_error(socket.error.unwrap_or(ErrorKind::BrokenPipe))));
         };
@@ -259,9 +259,13 @@ impl SocketCall<'_> {
             }
         }
 
-        pipe_of(connection).append(&bytes[..cut.unwrap_or(length)]);
+        let call_count = count_calls();
+        if call_count > 0 {
+            holds.pipes.insert(connection.endpoints);
+        }
+        pipe_of(connection).append(&bytes[..cut.unwrap_or(length)], call_count);
         if let Some(cut) = cut {
-            pipe_of(connection).begin_segment(&bytes[cut..length]);
+            pipe_of(connection).begin_segment(&bytes[cut..length], call_count);
         }
         flow_of(connection).note_write(length);
         Poll::Ready(Ok(length))
@@ -276,7 +280,7 @@ impl SocketCall<'_> {
         Ok(())
     }
 
-    /// Gives the socket up. A reset that this causes does not wait for the disk, because it confirms nothing.
+    /// Gives the socket up. A reset that this causes confirms nothing, so it waits only behind bytes.
     pub(super) fn close(mut self) {
         self.hold_end();
         self.pipe().is_dropped = true;
@@ -284,7 +288,9 @@ impl SocketCall<'_> {
 
     /// Makes the end of the stream wait for the calls on files so far, unless it has been written before.
     fn hold_end(&mut self) {
-        if !self.pipe().is_shut_down
+        if self.pipe().is_held() {
+            self.pipe().hold_end(count_calls());
+        } else if !self.pipe().is_shut_down
             && let Some(connection) = &self.connection
         {
             self.holds.add(connection.endpoints, PacketType::Close);

@@ -14,6 +14,7 @@ use super::socket::{Disturbance, Socket, SocketCall, wait};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
+use crate::node::file_support::count_calls;
 use crate::node::machine_settings::ResetMoment;
 use crate::node::tcp::{
     Arrival, Connection, ConnectionFaults, Connections, Endpoints, Failure, Flow, Packet, PacketType, Peer,
@@ -96,6 +97,10 @@ fn to_address(node: NodeId, port: u16) -> SocketAddr {
 fn to_node(address: IpAddr) -> NodeId {
     let IpAddr::V4(address) = address else { unreachable!("nodes have addresses of IPv4") };
     NodeId(address.to_bits())
+}
+
+fn find_pipe(connections: &mut Connections<Pipe>, endpoints: Endpoints) -> Option<&mut Pipe> {
+    connections.activate(endpoints)?.simulator_end.as_mut()
 }
 
 impl Stack {
@@ -215,6 +220,7 @@ impl Stack {
         }
         for id in self.sockets.keys().copied().collect::<Vec<_>>() {
             let mut call = self.call(id);
+            call.pipe().hold_end(count_calls());
             call.pipe().is_dropped = true;
             call.socket.slot = None;
         }
@@ -231,6 +237,28 @@ impl Stack {
         }
         self.connections.adopt(std::mem::take(&mut previous.connections));
         self.faults.dropped.append(&mut previous.faults.dropped);
+        self.holds.pipes.append(&mut previous.holds.pipes);
+    }
+
+    /// Lets the next flush send the bytes that were written before the handler made more than so many calls on
+    /// files. Returns whether there are any.
+    pub fn release_writes(&mut self, performed_count: usize) -> bool {
+        let mut has_released = false;
+        self.holds.pipes.retain(|endpoints| {
+            let Some(pipe) = find_pipe(&mut self.connections, *endpoints) else { return false };
+            has_released |= pipe.release(performed_count);
+            pipe.is_held()
+        });
+        has_released
+    }
+
+    /// Forgets the bytes that wait for calls on files. A process that is killed now has not written them yet.
+    pub fn discard_held_writes(&mut self) {
+        for endpoints in std::mem::take(&mut self.holds.pipes) {
+            if let Some(pipe) = find_pipe(&mut self.connections, endpoints) {
+                pipe.discard_held();
+            }
+        }
     }
 
     /// Handles a segment, unless it has been handled before. A datagram finds no socket here.

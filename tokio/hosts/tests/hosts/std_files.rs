@@ -120,6 +120,78 @@ fn a_task_must_not_show_a_value_during_its_sync() {
     assert!(!note.contains("spawn_blocking"), "{note}");
 }
 
+/// What a server does between a write to its log and the answer.
+#[derive(Clone, Copy)]
+enum Finish {
+    /// It leaves the bytes to a closure of `tokio::fs`.
+    Nothing,
+    Flush,
+    /// It flushes, and leaves the sync to a task.
+    SpawnSync,
+}
+
+async fn append_and_answer(mut stream: TcpStream, latest: Rc<Mutex<u64>>, finish: Finish) -> Result {
+    loop {
+        let value = stream.read_u64().await?;
+        let mut latest = latest.lock().await;
+        if value > 0 {
+            // The answer must wait for this call, but not for those that the server does not await.
+            fs::write("busy", "")?;
+            let mut log = tokio::fs::File::from_std(File::options().append(true).open("log")?);
+            log.write_u64(value).await?;
+            match finish {
+                Finish::Nothing => {}
+                Finish::Flush => log.flush().await?,
+                Finish::SpawnSync => {
+                    let log = log.into_std().await;
+                    spawn_local(async move { log.sync_all() });
+                }
+            }
+            *latest = value;
+        }
+        stream.write_u64(*latest).await?;
+    }
+}
+
+fn add_appending_store(sim: &mut Sim, finish: Finish, fault: Fault) {
+    let server = sim.files(Files::EXT4).host::<()>("db", async move || {
+        File::options().create(true).append(true).open("log")?.sync_all()?;
+        let last = fs::read("log")?.as_chunks().0.last().map_or(0, |bytes| u64::from_be_bytes(*bytes));
+
+        let latest = Rc::new(Mutex::new(last));
+        let listener = TcpListener::bind("0.0.0.0:80").await?;
+        loop {
+            spawn_local(append_and_answer(listener.accept().await?.0, Rc::clone(&latest), finish));
+        }
+    });
+    server.with_faults([fault]);
+    add_clients(sim, Bug::None);
+}
+
+#[test]
+fn an_answer_does_not_wait_for_a_write_that_the_server_has_not_awaited() {
+    assert_finds("unflushed", &["\"k\""], |sim| add_appending_store(sim, Finish::Nothing, Fault::Kill));
+    assert_passes("flushed", |sim| add_appending_store(sim, Finish::Flush, Fault::Kill));
+}
+
+#[test]
+fn an_answer_does_not_wait_for_the_sync_of_another_task() {
+    assert_finds("spawned-sync", &["\"k\""], |sim| add_appending_store(sim, Finish::SpawnSync, Fault::Crash));
+}
+
+#[test]
+fn a_socket_takes_bytes_at_once_after_a_call_on_files() {
+    let failure = run_on_host(async || {
+        let mut stream = TcpStream::connect("echo:7").await?;
+        stream.writable().await?;
+        save(".".as_ref(), 1)?;
+        assert_eq!(stream.try_write(&[7])?, 1);
+        assert_eq!(stream.read_u8().await?, 7);
+        Ok(())
+    });
+    assert_eq!(failure, None);
+}
+
 fn add_blocking_store(sim: &mut Sim) {
     sim.host("db", async || Ok(())).with_faults([Fault::Crash]).step("set", async |(), _| {
         let save_often = || {

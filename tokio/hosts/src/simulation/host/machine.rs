@@ -7,9 +7,7 @@ use std::sync::{Arc, Mutex};
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::DataLoss;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{
-    end_process, has_waiting_writers, may_stop, offer_sync_timer, pin_calls, wake_tasks,
-};
+use rumormill_node::internal::files::{end_process, may_stop, offer_sync_timer, pin_calls, wake_tasks};
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, SharedStack, ShortReads, Stack, StreamKernel, to_kernel_finder,
 };
@@ -55,7 +53,7 @@ pub(crate) enum Timer {
     Wake,
     /// Connections retransmit data, and check their timeouts.
     Streams,
-    /// Calls on files have finished, for which tasks wait.
+    /// A background sync has finished.
     Files,
     Restart,
     Report,
@@ -211,7 +209,7 @@ impl Machine {
             self.stack.lock().disturbance = Some(disturbance);
         }
 
-        // Connections take no bytes after the first call on files, so theirs precede all calls.
+        // The stack holds back the bytes that follow a call on files, so its segments precede all calls.
         offer_sync_timer(ctx, Timer::Files);
         pin_calls(ctx, Some(0));
         self.run.now.set(ctx.host_time());
@@ -223,9 +221,6 @@ impl Machine {
 
         if self.has_ended(ctx.me()) {
             self.answer_final_calls(ctx);
-        }
-        if has_waiting_writers() {
-            ctx.set_timer(Timer::Files, Span::ZERO);
         }
     }
 

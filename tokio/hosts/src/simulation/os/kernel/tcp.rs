@@ -9,7 +9,6 @@ use std::task::Poll;
 
 use libc::{EAGAIN, EINVAL, ENOTCONN, EOPNOTSUPP, EPIPE};
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::wait_for_calls;
 use rumormill_node::internal::streams::Readiness;
 use rumormill_node::internal::tcp::{MAX_SEGMENT_BYTES, SocketId};
 
@@ -83,8 +82,7 @@ impl Kernel {
 
     pub(super) fn watch_tcp(&self, key: SocketKey) -> Readiness {
         let waker = &self.sockets[&key].watch.waker;
-        let readiness = self.stack.lock().call(self.connection_of(key).id).watch(waker);
-        Readiness { has_room: readiness.has_room && wait_for_calls(waker).is_ready(), ..readiness }
+        self.stack.lock().call(self.connection_of(key).id).watch(waker)
     }
 
     pub(super) fn is_established(&self, key: SocketKey) -> bool {
