@@ -97,6 +97,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         for (to, segment) in self.flush_kernel(id, &kernel, &mut Stack::handle_timer) {
+            if let (Some(finder), NodeState::Up(node)) =
+                (N::FIND_STREAM_KERNEL, &self.hosts[id.index()].state)
+            {
+                finder.note_release(node, id, to, &segment, self.now);
+            }
             let message = (kernel.to_message)(segment);
             if to == id { self.send_to_itself(id, message) } else { self.send_owned(id, to, message) }
         }

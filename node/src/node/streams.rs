@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use super::adapters::DEAD_STREAM_NOTE;
 use super::{Context, Node};
 use crate::base::id::NodeId;
+use crate::base::time::Time;
 
 mod holds;
 mod pipe;
@@ -57,14 +58,34 @@ pub type KernelOf<N> = StreamKernel<<N as Node>::Message, <N as Node>::Timer>;
 
 /// A function that returns the kernel of a node, unless its role has no streams.
 /// It is opaque, so that `Node` leads users to no other type of this module.
-pub struct KernelFinder<N: Node>(fn(&N) -> Option<KernelOf<N>>);
+pub struct KernelFinder<N: Node> {
+    find: fn(&N) -> Option<KernelOf<N>>,
+    on_release: ReleaseObserver<N>,
+}
+
+/// A function that gets a node, and the sender, the receiver and the time of a segment that had to wait for
+/// the node's disk. The simulator sends such a segment outside any handler.
+type ReleaseObserver<N> = fn(&N, NodeId, NodeId, &Segment, Time);
+
+impl<N: Node> KernelFinder<N> {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_release_observer(self, on_release: ReleaseObserver<N>) -> KernelFinder<N> {
+        KernelFinder { on_release, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn note_release(&self, node: &N, from: NodeId, to: NodeId, segment: &Segment, now: Time) {
+        (self.on_release)(node, from, to, segment, now);
+    }
+}
 
 pub const fn to_kernel_finder<N: Node>(find: fn(&N) -> Option<KernelOf<N>>) -> KernelFinder<N> {
-    KernelFinder(find)
+    KernelFinder { find, on_release: |_, _, _, _, _| {} }
 }
 
 pub fn find_kernel<N: Node>(node: &N) -> Option<KernelOf<N>> {
-    N::FIND_STREAM_KERNEL?.0(node)
+    (N::FIND_STREAM_KERNEL?.find)(node)
 }
 
 impl<M, T> StreamKernel<M, T> {

@@ -25,11 +25,16 @@ struct Manners {
     refusal_period: Option<Duration>,
     /// It refuses by hanging up, after this time.
     hang_up_delay: Option<Duration>,
+    /// Its answers and its closes then wait for the disk.
+    writes_file: bool,
 }
 
 async fn answer(mut stream: TcpStream, manners: Manners, refused_at: Arc<Mutex<Instant>>) -> io::Result<()> {
     for _ in 0..manners.max_requests.unwrap_or(u32::MAX) {
         timeout(manners.idle_timeout.unwrap_or(Duration::MAX), stream.read_u8()).await??;
+        if manners.writes_file {
+            std::fs::File::create("requests")?.sync_all()?;
+        }
         if manners.refusal_period.is_none_or(|period| refused_at.lock().unwrap().elapsed() < period) {
             stream.write_u8(SERVED).await?;
             continue;
@@ -73,7 +78,8 @@ fn add_plain_clients<'a>(sim: &'a mut Sim, address: &'static str) -> Role<'a, Tc
 fn a_server_may_close_connections_between_requests_with_any_seed() {
     let idle = Manners { idle_timeout: Some(SECOND / 10), ..Manners::default() };
     let limited = Manners { max_requests: Some(3), ..Manners::default() };
-    for (seed, manners) in (0..).zip([idle, limited, idle, limited]) {
+    let storing = Manners { writes_file: true, ..limited };
+    for (seed, manners) in (0..).zip([idle, limited, idle, limited, storing]) {
         let test = new_test("closes", move |sim| {
             add_server(sim, manners);
             add_plain_clients(sim, "db:7").timeout(Duration::from_millis(30));

@@ -9,7 +9,8 @@ use rumormill_core::internal::DataLoss;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{end_process, may_stop, offer_sync_timer, pin_calls, wake_tasks};
 use rumormill_node::internal::streams::{
-    Disturbance, KernelFinder, Output, SharedStack, ShortReads, Stack, StreamKernel, to_kernel_finder,
+    Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
+    to_kernel_finder,
 };
 use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, log_queue, to_host_layout};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
@@ -304,12 +305,7 @@ impl Machine {
     fn flush(&mut self, ctx: &mut Context<'_, Self>) {
         let Output { segments, delay } = self.stack.lock().flush(ctx.monotonic_now());
         for (to, segment) in segments {
-            self.run.causes.borrow_mut().closings.note_sent(
-                ctx.me(),
-                to,
-                segment.as_packet(),
-                ctx.host_time(),
-            );
+            self.note_sent(ctx.me(), to, &segment, ctx.host_time());
             ctx.send(to, Packet::new(segment));
         }
 
@@ -320,6 +316,19 @@ impl Machine {
             ctx.set_timer(Timer::Streams, delay);
         }
         self.pass_effects(ctx);
+    }
+
+    fn note_sent(&self, from: NodeId, to: NodeId, segment: &Segment, now: Time) {
+        self.run.causes.borrow_mut().closings.note_sent(from, to, segment.as_packet(), now);
+    }
+
+    fn find_kernel(&self) -> Option<StreamKernel<Packet, Timer>> {
+        Some(StreamKernel {
+            stack: self.stack.clone(),
+            timer: Timer::Streams,
+            as_segment: |packet| Some(&mut packet.0),
+            to_message: Packet::new,
+        })
     }
 
     fn is_about_to_wake(&self, now: Time) -> bool {
@@ -394,14 +403,8 @@ impl Node for Machine {
     const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
     const FILES: Files = Files::STRICT;
     const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
-    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|machine| {
-        Some(StreamKernel {
-            stack: machine.stack.clone(),
-            timer: Timer::Streams,
-            as_segment: |packet| Some(&mut packet.0),
-            to_message: Packet::new,
-        })
-    }));
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
+        Some(to_kernel_finder(Self::find_kernel).with_release_observer(Self::note_sent));
 
     type Workload = Steps;
     type Config = Config;
