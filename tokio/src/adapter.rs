@@ -201,7 +201,8 @@ impl<A: AsyncNode> Async<A> {
         }
 
         if const { has_files::<Self>() } {
-            // Deadlines do not wait for the disk, and the stack holds back the bytes that follow a call on a file.
+            // Deadlines do not wait for the disk, and the stack holds back the bytes that follow a call on a
+            // file.
             files::offer_sync_timer(ctx, Timer::Files);
             files::pin_calls(ctx, Some(0));
             self.set_deadline(delay, ctx);

@@ -17,7 +17,8 @@ const SPARED_SYNC: &str = "sync despite a failing disk";
 /// The rare path on which a node keeps its power when the fault ends that has failed its sync.
 const LATE_POWER_LOSS: &str = "late power loss";
 
-/// Returns whether a node whose sync has failed keeps its power for now. `word` is a random one for this node.
+/// Returns whether a node whose sync has failed keeps its power for now.
+/// `word` is a random one for this node.
 pub fn postpones_power_loss(paths: &RarePathSwitch, now: Time, word: u64) -> bool {
     paths.decide(LATE_POWER_LOSS, now, &mut || word)
 }

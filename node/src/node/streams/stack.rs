@@ -240,8 +240,8 @@ impl Stack {
         self.holds.pipes.append(&mut previous.holds.pipes);
     }
 
-    /// Lets the next flush send the bytes that were written before the handler made more than so many calls on
-    /// files. Returns whether there are any.
+    /// Lets the next flush send the bytes that were written before the handler made more than so many calls
+    /// on files. Returns whether there are any.
     pub fn release_writes(&mut self, performed_count: usize) -> bool {
         let mut has_released = false;
         self.holds.pipes.retain(|endpoints| {

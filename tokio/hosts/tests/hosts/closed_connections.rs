@@ -35,12 +35,15 @@ async fn answer(mut stream: TcpStream, manners: Manners, refused_at: Arc<Mutex<I
         if manners.writes_file {
             std::fs::File::create("requests")?.sync_all()?;
         }
-        if manners.refusal_period.is_none_or(|period| refused_at.lock().unwrap().elapsed() < period) {
+        if manners
+            .refusal_period
+            .is_none_or(|period| refused_at.lock().expect("nothing panics").elapsed() < period)
+        {
             stream.write_u8(SERVED).await?;
             continue;
         }
 
-        *refused_at.lock().unwrap() = Instant::now();
+        *refused_at.lock().expect("nothing panics") = Instant::now();
         if let Some(delay) = manners.hang_up_delay {
             sleep(delay).await;
             break;

@@ -198,8 +198,8 @@ fn open_log(restart: Restart) -> io::Result<(std::fs::File, Option<u64>)> {
     match restart {
         Restart::TrustsCache => {}
         Restart::Rewrites => options().write(true).open("log")?.write_all(&std::fs::read("log")?)?,
-        // SAFETY: The call takes no pointer.
         Restart::DropsCache => {
+            // SAFETY: The call takes no pointer.
             _ = unsafe { libc::posix_fadvise(log.as_raw_fd(), 0, 0, libc::POSIX_FADV_DONTNEED) }
         }
         Restart::BypassesCache => _ = options().read(true).custom_flags(libc::O_DIRECT).open("log")?,

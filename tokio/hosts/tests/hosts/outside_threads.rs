@@ -64,7 +64,11 @@ fn spin_until(flag: &AtomicBool) {
 #[test]
 fn a_search_names_the_pool_for_which_a_host_waits() {
     let (jobs, queue) = mpsc::channel::<mpsc::Sender<()>>();
-    await_sleep(&spawn(move || queue.iter().for_each(|done| _ = done.send(()))));
+    await_sleep(&spawn(move || {
+        for done in queue {
+            _ = done.send(());
+        }
+    }));
 
     let test = new_test("pool", move |sim| {
         let jobs = jobs.clone();

@@ -16,7 +16,7 @@ const CALLS: [&str; 4] = ["`.or_unknown()`", "`.reconnect()`", "`.timeout(time)`
 
 #[track_caller]
 fn assert_advises(name: &str, symptom: &str, expected: &[&str], describe: fn(&mut Sim)) {
-    let message = check(limit_shrinking(new_test(name, describe), 10), 30).unwrap();
+    let message = check(limit_shrinking(new_test(name, describe), 10), 30).expect("the test fails");
     assert_says(Some(&message), &[symptom]);
     let advised: Vec<_> = CALLS.into_iter().filter(|call| message.contains(call)).collect();
     assert_eq!(advised, expected, "{message}");

@@ -52,7 +52,8 @@ struct Connection {
 struct Closing {
     closer: NodeId,
     survivor: NodeId,
-    /// A client's closing can only affect steps of the server. One of a server can affect any, through proxies.
+    /// A client's closing can only affect steps of the server.
+    /// One of a server can affect any, through proxies.
     is_by_server: bool,
     /// When a request has arrived that has got no answer. The closing is no excuse for that step.
     asked_at: Option<Time>,
