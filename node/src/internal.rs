@@ -45,7 +45,9 @@ pub mod files {
     pub use crate::node::fs::{
         calls::{Call, CallTiming},
         faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
-        hosting::{count_syncs, end_process, evict_pages, is_over_limit, may_stop, to_inode},
+        hosting::{
+            count_syncs, end_process, evict_pages, is_over_limit, may_stop, report_failed_read, to_inode,
+        },
     };
 }
 

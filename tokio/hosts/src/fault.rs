@@ -15,7 +15,8 @@ pub enum Fault {
     ClockSkew,
     /// The wall clock steps forward or back by 1 s to 9 hours, and later returns. `Instant` is not affected.
     ClockStep,
-    /// Syncs of files are slow, or fail with `EIO`. After a failed sync the machine also loses power.
+    /// Syncs of files are slow, or fail with `EIO`, and reads fail or are cut short. After a failed sync the
+    /// machine also loses power.
     FailingDisk,
     /// A write to a file is cut short, and the next one fails with `StorageFull`.
     FullDisk,

@@ -200,8 +200,8 @@ impl<S: 'static> Role<'_, S> {
         self
     }
 
-    /// Bounds how much [`Fault::ClockSkew`] changes the speed of the clocks and timers of these hosts: with 0.1,
-    /// they run at 0.9 to 1.1 times the correct speed. By default they run at half to twice that speed.
+    /// Bounds how much [`Fault::ClockSkew`] changes the speed of the clocks and timers of these hosts: with
+    /// 0.1, they run at 0.9 to 1.1 times the correct speed. By default they run at half to twice that speed.
     ///
     /// # Panics
     /// Unless the fraction is from 0.000001 to 0.5.
@@ -248,6 +248,8 @@ impl<S: 'static> Role<'_, S> {
     }
 
     /// Lets the steps of a host overlap, each with a clone of its state. By default they take turns.
+    ///
+    /// Most runs have up to 16 open steps on a host, and some have up to 600.
     pub fn concurrent(self) -> Self
     where
         S: Clone,

@@ -6,6 +6,15 @@ use std::fmt::Display;
 
 use rumormill_node::rng::{Key, Stream};
 
+/// The logarithm of the largest random size, 256 KiB. That is four times the buffer of a connection and the
+/// first window of HTTP/2.
+const MAX_SIZE_BITS: u64 = 18;
+
+/// The logarithms of the smallest size, of which so many consecutive ids share one. The ids of a run are
+/// consecutive, so some runs have only large messages. A few among many small ones do not exhaust a window.
+const MIN_SIZE_BITS: [u64; 3] = [0, 0, 15];
+const IDS_PER_RANGE: u64 = 1_024;
+
 /// One execution of a step.
 #[non_exhaustive]
 pub struct Step {
@@ -48,6 +57,24 @@ impl Step {
     pub fn random_below(&self, bound: u64) -> u64 {
         assert!(bound > 0, "no number is below 0");
         self.rng.borrow_mut().below(bound)
+    }
+
+    /// Returns a random size for a message or a value, from 0 to 262,145 bytes.
+    ///
+    /// In most runs, each order of magnitude is as likely as any other. In some, all sizes are 32 KiB or
+    /// more.
+    /// A quarter of the sizes are within one byte of a power of two, where windows and buffers end. As with
+    /// [`random_below`](Step::random_below), the size stays the same while a run is shrunk.
+    pub fn random_size(&self) -> usize {
+        let min_bits = Key::new(self.id / IDS_PER_RANGE, "sizes").stream().pick_one(&MIN_SIZE_BITS);
+        let mut rng = self.rng.borrow_mut();
+        let size = if rng.below(4) == 0 {
+            (1 << (min_bits + rng.below(MAX_SIZE_BITS + 1 - min_bits))) + rng.below(3) - 1
+        } else {
+            let lowest = 1 << (min_bits + rng.below(MAX_SIZE_BITS - min_bits));
+            lowest + rng.below(lowest)
+        };
+        size as usize
     }
 
     /// Returns the record of this step's call on the register with this key.

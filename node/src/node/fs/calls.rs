@@ -38,7 +38,14 @@ pub(super) enum Work {
 /// What a read finds at its path.
 #[derive(Debug)]
 pub(super) enum Finding {
-    File { size: u64 },
+    File {
+        size: u64,
+    },
+    /// The disk has failed after so many bytes of a read.
+    BadPage {
+        size: u64,
+        read_bytes: u64,
+    },
     Folder,
     Nothing,
 }
@@ -90,6 +97,13 @@ impl Call {
                 operation.bytes = Some(*size);
             }
             Work::Read(Finding::Nothing) => operation.error = Some(MISSING_FILE.to_owned()),
+            Work::Read(Finding::BadPage { size, read_bytes }) => {
+                operation.bytes = Some(*size);
+                operation.error = Some(match read_bytes {
+                    0 => "EIO".to_owned(),
+                    _ => format!("a short read of {read_bytes} bytes"),
+                });
+            }
             Work::Refusal => operation.error = Some("ENOSPC".to_owned()),
             Work::Edit(_)
             | Work::Sync { .. }

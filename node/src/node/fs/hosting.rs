@@ -74,6 +74,13 @@ pub fn evict_pages(metadata: &Metadata) {
     }
 }
 
+/// Tells observers that a fault has stopped a read of a file after so many bytes.
+pub fn report_failed_read(metadata: &Metadata, read_bytes: u64) {
+    if let Some(file) = metadata.inode {
+        with_view(|view| view.report_failed_read(file, read_bytes));
+    }
+}
+
 /// Returns whether a call has panicked because the files exceed their limit in memory.
 pub fn is_over_limit() -> bool {
     with_view(|view| view.is_over_limit).unwrap_or(false)

@@ -8,7 +8,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
-use super::calls::{Call, Edit, Work};
+use super::calls::{Call, Edit, Finding, Work};
 use super::faults::{DiskFaults, Errno};
 use super::file::LockKind;
 use super::listing::Kind;
@@ -161,6 +161,11 @@ impl View {
         let Some(usage) = self.usages.get_mut(&file) else { return };
         usage.has_dropped_writes = false;
         self.record(Call { name: None, path: self.path_of(file), new_path: None, work: Work::Evict(file) });
+    }
+
+    pub(super) fn report_failed_read(&mut self, file: Inode, read_bytes: u64) {
+        let finding = Finding::BadPage { size: self.tree.size_of(file), read_bytes };
+        self.record_on(self.path_of(file), FileCall::Read, Work::Read(finding));
     }
 
     pub(super) fn excuses_panic(&self) -> bool {

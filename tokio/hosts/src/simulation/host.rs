@@ -1,6 +1,7 @@
 //! A host as a node of the simulator. It runs the closures of the test on its operating system, and tells the
 //! judge what they have done. It does not know which runs a test makes.
 
+mod admission;
 mod closures;
 mod ending;
 mod exit;

@@ -15,12 +15,14 @@ use crate::simulation::session::refusal::Hint;
 
 pub(crate) mod causes;
 mod closings;
+mod crowds;
 pub(crate) mod delivery;
 mod registers;
 mod unknowns;
 pub(crate) mod variant;
 pub(crate) mod workload;
 
+use crowds::count_further_seconds;
 use delivery::{count_awaited_arrivals, judge_delivery};
 use registers::judge_registers;
 use unknowns::{Explanation, Faults, list_unknowns};
@@ -43,10 +45,12 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
     if problems.is_empty() {
         problems.extend(judge_unknowns(settings, history, events, context));
     }
+    let mut progress = settings.crowd.map_or(0, |_| count_further_seconds(history, context));
     if !session.outline.channels.is_empty() {
         lock(&session.deliveries).last_broken = None;
-        note_progress(context, count_awaited_arrivals(history, events, context));
+        progress += count_awaited_arrivals(history, events, context);
     }
+    note_progress(context, progress);
     if problems.is_empty() {
         problems.extend(judge_delivery(session, history, events, context));
     }

@@ -219,8 +219,9 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
         IdleCost::Low => COLLIDING_RUN_COUNT,
         IdleCost::High => 1,
     };
-    for number in 0..colliding_run_count {
-        let scenario = scenarios::to_colliding(session, u64::from(cycle) * COLLIDING_RUN_COUNT + number);
+    let seed = u64::from(cycle) * COLLIDING_RUN_COUNT;
+    let colliding = (0..colliding_run_count).map(|number| scenarios::to_colliding(session, seed + number));
+    for scenario in colliding.chain(scenarios::to_first_crowded(session, cycle.into())) {
         if let Some(run) = search.try_run(scenario, allowance) {
             return SearchEnd::Fail(Box::new(run));
         }

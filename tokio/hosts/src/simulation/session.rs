@@ -91,6 +91,7 @@ pub(crate) struct RoleOutline {
     pub(crate) name: &'static str,
     pub(crate) steps: BTreeMap<&'static str, &'static Location<'static>>,
     pub(crate) has_checks: bool,
+    pub(crate) is_concurrent: bool,
     pub(crate) faults: BTreeSet<Fault>,
     pub(crate) clock_rates: RangeInclusive<Rate>,
 }
@@ -104,6 +105,7 @@ impl Outline {
                 name: role.name,
                 steps,
                 has_checks: !role.checks.is_empty(),
+                is_concurrent: role.clone_state.is_some(),
                 faults: role.faults.clone(),
                 clock_rates: role.clock_rates.clone(),
             });
@@ -129,6 +131,10 @@ impl Outline {
 
     pub(crate) fn has_steps(&self) -> bool {
         self.roles.iter().any(|role| !role.steps.is_empty())
+    }
+
+    pub(crate) fn has_concurrent_steps(&self) -> bool {
+        self.roles.iter().any(|role| role.is_concurrent && !role.steps.is_empty())
     }
 
     pub(crate) fn allows(&self, fault: Fault) -> bool {

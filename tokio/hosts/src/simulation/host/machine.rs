@@ -7,12 +7,14 @@ use std::sync::{Arc, Mutex};
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::DataLoss;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{end_process, may_stop, offer_sync_timer, pin_calls, wake_tasks};
+use rumormill_node::internal::files::{end_process, offer_sync_timer, pin_calls, wake_tasks};
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
     to_kernel_finder,
 };
-use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, log_queue, to_host_layout};
+use rumormill_node::internal::{
+    DetachedContext, HostFaults, RoleLayout, forward_panic, log_queue, to_host_layout,
+};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::{HostRuntime, Lags, SocketHooks};
@@ -115,6 +117,8 @@ impl Program {
         let output = log_queue(ctx)
             .map(|log| output::Output::new(log, ctx.me(), ctx.host_time(), Arc::clone(session)));
         lock(&self.kernel).begin_handler(now, ctx.now(), output);
+        lock(&self.kernel).files.read_faults.handler =
+            self.process.may_fail_reads().then(|| (DetachedContext::new(ctx), ctx.host_time()));
 
         let mut spawn = Some(spawn);
         let deliver = &mut || {
@@ -131,6 +135,7 @@ impl Program {
 
         let run = &self.process.run;
         run.causes.borrow_mut().note_lag(lags.begun, ctx.host_time());
+        self.process.note_failed_read(lock(&self.kernel).files.read_faults.failed_at);
         assert!(run.session.stop.get().is_none(), "the test was refused");
         let delay = result.unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
@@ -139,7 +144,7 @@ impl Program {
             if text.starts_with("cannot call `block_in_place`") {
                 lock(&self.kernel).refuse(Refusal::BlockInPlace);
             }
-            if may_stop() {
+            if self.process.may_stop() {
                 let error = Error::from_text(text.to_owned(), self.process.role().place);
                 self.process.push(Effect::Exit(error));
                 return None;

@@ -15,6 +15,7 @@ use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::{HostRuntime, MAX_LAG};
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
+use super::admission::Concurrency;
 use super::packet::Packet;
 use super::run::Run;
 use crate::role::{Action, RoleKind, RolePlan, State};
@@ -27,10 +28,9 @@ use crate::simulation::os::current::with_kernel;
 use crate::simulation::session::remedy::Remedy;
 use crate::{Error, Fault, Result, Step};
 
-/// Maximum number of open steps of a host: if they take turns, and if they overlap. Further ones are skipped,
-/// so that an outage leaves no backlog.
-const MAX_SERIAL_STEPS: usize = 3;
-const MAX_CONCURRENT_STEPS: usize = 16;
+/// Time after a failed read in which a process may still stop because of it, as after other errors of its
+/// disk.
+const MAX_EXIT_DELAY: Span = Span::from_secs(10);
 
 /// What a task asks of the simulator.
 pub(super) enum Effect {
@@ -61,6 +61,7 @@ pub(super) struct Process {
     request_times: Cell<(Time, Time)>,
     /// When it has last got data from the network.
     pub(super) received_at: Cell<Time>,
+    read_failed_at: Cell<Option<Time>>,
     /// Whether its task for the end of the run is under way.
     pub(super) is_ending: Cell<bool>,
     /// What keeps this host from ending its run, apart from an open step.
@@ -81,6 +82,7 @@ impl Process {
             open_steps: RefCell::default(),
             request_times: Cell::new((Time::ZERO, Time::ZERO)),
             received_at: Cell::new(Time::ZERO),
+            read_failed_at: Cell::new(None),
             is_ending: Cell::new(false),
             obstacle: RefCell::default(),
         }
@@ -90,16 +92,48 @@ impl Process {
         &self.run.sim.roles[self.run.sim.hosts[self.me.index()].role]
     }
 
-    /// Returns whether the process is started again if it ends now. Stopping is a correct response to an
-    /// error of the disk.
+    /// Returns whether the process is started again if it ends now.
     pub(super) fn may_exit(&self) -> bool {
-        self.role().restarts || may_stop()
+        self.role().restarts || self.may_stop()
+    }
+
+    /// Returns whether the disk has given the process an error lately. Stopping is a correct response to
+    /// that.
+    pub(super) fn may_stop(&self) -> bool {
+        self.look_for_failed_read();
+        may_stop() || self.read_failed_at.get().is_some_and(|at| self.run.now.get() <= at + MAX_EXIT_DELAY)
+    }
+
+    pub(super) fn may_fail_reads(&self) -> bool {
+        self.role().faults.contains(&Fault::FailingDisk) && self.is_warm()
+    }
+
+    /// Notes when a read of the process has failed, if one has.
+    pub(super) fn note_failed_read(&self, failed_at: Option<Time>) {
+        if let Some(at) = failed_at
+            && self.read_failed_at.replace(failed_at).is_none()
+        {
+            self.run.read_failed_at.set(failed_at);
+            self.run.causes.borrow_mut().note_fault(at);
+        }
+    }
+
+    /// Does the same within a handler, where only the kernel knows of such a read yet.
+    fn look_for_failed_read(&self) {
+        self.note_failed_read(with_kernel(|kernel| kernel.files.read_faults.failed_at).flatten());
+    }
+
+    fn is_warm(&self) -> bool {
+        self.run.now.get().since(Time::ZERO) > self.run.sim.warmup.into()
     }
 
     /// Returns the longest time for which ready tasks may wait now.
     pub(super) fn find_max_lag(&self) -> Span {
-        let is_warm = self.run.now.get().since(Time::ZERO) > self.run.sim.warmup.into();
-        if is_warm && self.role().faults.contains(&Fault::Pause) { self.run.max_lag } else { MAX_BRIEF_LAG }
+        if self.is_warm() && self.role().faults.contains(&Fault::Pause) {
+            self.run.max_lag
+        } else {
+            MAX_BRIEF_LAG
+        }
     }
 
     fn host_index(&self) -> usize {
@@ -178,7 +212,8 @@ impl Process {
         work: impl Future<Output = Result<T>>,
     ) -> Result<T> {
         let began = self.run.now.get();
-        let work = async { work.await.map_err(|error| self.try_remedy(error, began)) };
+        let work =
+            async { work.await.map_err(|error| self.try_remedy(self.allow_read_error(error, began), began)) };
         let Some(time) = self.role().timeout else { return work.await };
         tokio::time::timeout(time, work).await.unwrap_or_else(|_| {
             let text = format!("cancelled after {}", format_span(time.into()));
@@ -186,8 +221,16 @@ impl Process {
         })
     }
 
-    /// Treats the error of a closure as `or_unknown` would, if this run tries that call. An error that follows
-    /// a reply stays as it is, because it may be about a wrong answer.
+    /// Gives a closure an unknown outcome if a read of a file has failed since it has begun. A test need not
+    /// mark such an error, because tests that were written before reads could fail do not.
+    fn allow_read_error(&self, mut error: Error, began: Time) -> Error {
+        self.look_for_failed_read();
+        error.is_unknown |= self.run.read_failed_at.get().is_some_and(|at| at >= began);
+        error
+    }
+
+    /// Treats the error of a closure as `or_unknown` would, if this run tries that call. An error that
+    /// follows a reply stays as it is, because it may be about a wrong answer.
     fn try_remedy(&self, mut error: Error, began: Time) -> Error {
         if self.run.remedy == Some(Remedy::OrUnknown) && !error.is_unknown {
             let has_waited = self.run.now.get().since(began.max(self.received_at.get())) > MAX_LAG;
@@ -281,17 +324,38 @@ impl Process {
     /// Returns whether a step may begin, and then counts it as open.
     /// Only a retest can repeat an id, because it adds requests to those of its file.
     pub(super) fn admit(&self, request: Request) -> bool {
-        let limit = if self.role().clone_state.is_some() { MAX_CONCURRENT_STEPS } else { MAX_SERIAL_STEPS };
+        let concurrency = self.find_concurrency();
+        let open_count = self.open_steps.borrow().len();
         let is_admitted = !self.run.is_ending.get()
             && self.find_step(request.step).is_some()
-            && self.open_steps.borrow().len() < limit
+            && open_count < self.run.step_costs.find_limit(concurrency)
             && self.run.used_ids.borrow_mut().insert(request.id);
-
-        if is_admitted {
-            self.open_steps.borrow_mut().push(request);
-            self.run.open_step_count.update(|count| count + 1);
+        if !is_admitted {
+            return false;
         }
-        is_admitted
+
+        self.open_steps.borrow_mut().push(request);
+        self.run.open_step_count.update(|count| count + 1);
+        if concurrency != Concurrency::Serial {
+            self.run.counts.borrow_mut().note_open_steps(open_count + 1);
+        }
+        true
+    }
+
+    fn find_concurrency(&self) -> Concurrency {
+        match self.role().clone_state {
+            None => Concurrency::Serial,
+            Some(_) if self.run.is_crowded => Concurrency::Crowded,
+            Some(_) => Concurrency::Usual,
+        }
+    }
+
+    /// Notes that a step has returned.
+    fn close_step(&self, id: u64) {
+        self.run.causes.borrow_mut().note_backlog(self.open_steps.borrow().len(), self.run.now.get());
+        self.open_steps.borrow_mut().retain(|open| open.id != id);
+        self.run.open_step_count.update(|count| count - 1);
+        self.run.step_costs.count_return();
     }
 
     /// Returns the earliest time at which the current request was sent. A pause may have held it back.
@@ -308,8 +372,7 @@ impl Process {
         let began = self.run.now.get();
         let result = self.perform(self.find_step(name).expect("the step was admitted"), id).await;
 
-        self.open_steps.borrow_mut().retain(|open| open.id != id);
-        self.run.open_step_count.update(|count| count - 1);
+        self.close_step(id);
         self.count_step(name, &result);
 
         // The judge gets an event in place of a response for which the simulator no longer waits.

@@ -16,6 +16,7 @@ use rumormill_node::internal::files::count_calls;
 use rumormill_node::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
+use super::admission::StepCosts;
 use super::idle_meter::IdleMeter;
 use crate::Sim;
 use crate::role::RoleKind;
@@ -40,6 +41,9 @@ pub(crate) struct Config {
     pub(crate) test: String,
     /// Whether it is one of the first runs, which have no faults.
     pub(crate) is_calm: bool,
+    /// Whether hundreds of steps may be open on a host.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_crowded: bool,
     /// The longest time for which ready tasks wait, if that can be a fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) max_lag: Option<Span>,
@@ -105,6 +109,7 @@ pub(crate) struct Run {
     pub(crate) session: Arc<Session>,
     pub(crate) sim: Sim,
     pub(crate) is_calm: bool,
+    pub(crate) is_crowded: bool,
     pub(crate) remedy: Option<Remedy>,
     pub(crate) max_lag: Span,
     pub(crate) has_whole_reads: bool,
@@ -124,8 +129,11 @@ pub(crate) struct Run {
     /// Whether a closure has certainly failed the run. No task runs after that.
     pub(crate) has_failed: Cell<bool>,
     pub(crate) duties: Vec<Cell<Duty>>,
+    /// When a fault has last stopped a read of a file, on any host.
+    pub(crate) read_failed_at: Cell<Option<Time>>,
     /// The time of the current handler.
     pub(crate) now: Cell<Time>,
+    pub(super) step_costs: StepCosts,
     position_count: Cell<u64>,
     idle_meter: Cell<IdleMeter>,
 }
@@ -152,6 +160,7 @@ impl Run {
             session,
             sim,
             is_calm: config.is_calm,
+            is_crowded: config.is_crowded,
             remedy: config.remedy,
             max_lag: config.max_lag.unwrap_or(MAX_BRIEF_LAG),
             has_whole_reads: config.has_whole_reads,
@@ -165,7 +174,9 @@ impl Run {
             has_late_power_loss: Cell::new(false),
             has_failed: Cell::new(false),
             duties,
+            read_failed_at: Cell::new(None),
             now: Cell::new(Time::ZERO),
+            step_costs: StepCosts::default(),
             position_count: Cell::new(0),
             idle_meter: Cell::default(),
         }
@@ -173,6 +184,7 @@ impl Run {
 
     pub(crate) fn count_event(&self, now: Time) {
         self.idle_meter.update(|meter| meter.count(now));
+        self.step_costs.count_event();
     }
 
     /// Begins the [end](super::ending) of the run, unless it has begun.

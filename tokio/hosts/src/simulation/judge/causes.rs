@@ -57,6 +57,13 @@ impl Causes {
         self.flooded_at.replace(now).is_none_or(|earlier| now.since(earlier) >= FLOOD_TIME)
     }
 
+    /// Notes how many steps of a host are open. A flood lasts for as long as they would make one.
+    pub(crate) fn note_backlog(&mut self, open_count: usize, now: Time) {
+        if open_count > FLOOD_STEPS {
+            self.note_fault(now);
+        }
+    }
+
     /// Returns the causes for a step of this host that has begun at this time, and fails now.
     pub(crate) fn find_for_step(&self, host: NodeId, began: Time) -> SeenCauses {
         SeenCauses { faulted_at: self.faulted_at, closed_connection: self.closings.find_cause(host, began) }

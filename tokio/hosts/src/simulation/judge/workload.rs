@@ -14,6 +14,7 @@ use rumormill_node::rng::Stream;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::causes::SeenCauses;
+use super::crowds::{aim_crowd, insert_crowd};
 use super::delivery::Message;
 use super::variant::read_variant;
 use crate::error::{Details, Error};
@@ -274,6 +275,9 @@ pub(crate) struct Settings {
     /// Whether steps come in groups that begin at one instant.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_bursts: bool,
+    /// The number of further steps that begin at one instant, on a host whose steps overlap.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) crowd: Option<usize>,
 }
 
 impl AsRef<Load> for Settings {
@@ -333,6 +337,7 @@ impl Workload for Steps {
 
         let mut operations =
             settings.load.draw(members, clients, key, |_| (FINAL_REQUEST, ReadOrWrite::Changes));
+        let crowd = settings.crowd.map(|size| insert_crowd(&mut operations, size)).unwrap_or_default();
         let mut rng = Key::new(key.stream().next_word(), "steps").stream();
         let mut ids: Vec<u64> = (1 + rng.below(FIRST_ID_BOUND)..).take(operations.len()).collect();
         for chunk in ids.chunks_mut(SHUFFLED_IDS) {
@@ -347,6 +352,10 @@ impl Workload for Steps {
         }
         if settings.has_bursts {
             form_bursts(&mut operations, &choices, &mut rng);
+        }
+        if !crowd.is_empty() {
+            choices.retain(|(node, _)| outline.roles[outline.hosts[node.index()].role].is_concurrent);
+            aim_crowd(&mut operations[crowd], choices, &mut rng);
         }
         operations
     }

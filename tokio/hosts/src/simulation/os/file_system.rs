@@ -17,6 +17,7 @@ use std::time::Duration;
 use libc::{EBADF, EEXIST, EINVAL, ENOTDIR};
 use rumormill_core::base::thread_pool::lock;
 use rumormill_node::fs::{self, File, Metadata};
+use rumormill_node::internal::files::report_failed_read;
 
 use crate::simulation::session::refusal::Refusal;
 use crate::simulation::session::sharing::Sharing;
@@ -25,6 +26,7 @@ mod attributes;
 mod open_file;
 mod paths;
 mod range_locks;
+mod read_faults;
 
 use attributes::find_inode;
 pub(crate) use attributes::{Attributes, Status};
@@ -32,6 +34,7 @@ pub(crate) use open_file::OpenFile;
 use paths::Resolver;
 pub(crate) use paths::{Contents, Entry, OwnPath, Place};
 pub(crate) use range_locks::RangeLock;
+use read_faults::ReadFaults;
 
 /// The descriptors of simulated files. They lie below those of sockets, and above any that Linux gives out.
 const FIRST_FD: RawFd = 1 << 29;
@@ -92,6 +95,7 @@ pub(crate) fn is_file(fd: RawFd) -> bool {
 pub(crate) struct FileSystem {
     /// The wall clock of the present handler, since 1970.
     pub(crate) now: Duration,
+    pub(crate) read_faults: ReadFaults,
     /// SQLite keeps the locks of all files in a static, by device and inode. So each process has a device.
     device: u64,
     attributes: Arc<Mutex<Attributes>>,
@@ -105,6 +109,7 @@ impl FileSystem {
     pub(crate) fn new(attributes: Arc<Mutex<Attributes>>, sharing: Arc<Sharing>) -> FileSystem {
         FileSystem {
             now: Duration::ZERO,
+            read_faults: ReadFaults::default(),
             device: (1 << 31) | USED_DEVICE_COUNT.fetch_add(1, Ordering::Relaxed),
             attributes,
             working_folder: sharing.real_paths.top.clone(),
@@ -157,6 +162,18 @@ impl FileSystem {
 
     pub(crate) fn file(&self, fd: RawFd) -> FileResult<&OpenFile> {
         self.open_files.get(&fd).ok_or(Refusal::ForeignFile.into())
+    }
+
+    /// Reads from a file. As on Linux, a bad page ends the read early, or fails it if it is the first one.
+    pub(crate) fn read(&mut self, fd: RawFd, max_bytes: usize, offset: Option<u64>) -> FileResult<Vec<u8>> {
+        let bytes = self.file(fd)?.locate_read(max_bytes, offset)?;
+        let Some(good_bytes) = self.read_faults.fail_read(bytes) else {
+            return self.file(fd)?.read(max_bytes, offset);
+        };
+
+        let file = self.file(fd)?;
+        report_failed_read(&file.metadata()?, good_bytes);
+        if good_bytes == 0 { Err(libc::EIO.into()) } else { file.read(good_bytes as usize, offset) }
     }
 
     pub(crate) fn open(&mut self, own: &OwnPath, flags: i32, mode: u32) -> FileResult<RawFd> {

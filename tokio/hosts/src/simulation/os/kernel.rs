@@ -233,6 +233,7 @@ impl Kernel {
 
     pub(crate) fn end_handler(&mut self) {
         self.output = None;
+        self.files.read_faults.end_handler();
         self.check_file_size();
     }
 

@@ -60,6 +60,15 @@ const CASES_PER_COSTLY_COLLIDING_RUN: u64 = 4;
 const STEPS_PER_LAG: f64 = 4.0;
 const LAG_CHANCE: f64 = 0.75;
 
+/// The numbers of steps in a crowd. The usual limits of pools, queues and streams lie below the first one.
+const CROWD_SIZES: [usize; 2] = [600, 150];
+/// The steps per second before and after a crowd, and the length of that load.
+const CROWDED_LOAD: (f64, Span) = (15.0, Span::from_secs(2));
+/// The number of cases that share a run with a crowd: usually, and for costly hosts. Both are odd, so that
+/// crowds replace each other kind of run equally often.
+const CASES_PER_CROWD: u64 = 5;
+const CASES_PER_COSTLY_CROWD: u64 = 15;
+
 /// The steps of a run with a very long outage. About a tenth come before the outage.
 const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
 
@@ -72,6 +81,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
     let config = Config {
         test: test.name.clone(),
         is_calm: false,
+        is_crowded: false,
         max_lag: None,
         remedy: None,
         has_whole_reads: false,
@@ -115,6 +125,15 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
 /// Returns the run without faults that belongs to a case, if it has one.
 pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
     let session = &Session::find(&usual.name);
+    let cases_per_crowd = match session.idle_cost() {
+        IdleCost::Low => CASES_PER_CROWD,
+        IdleCost::High => CASES_PER_COSTLY_CROWD,
+    };
+    if session.outline.has_concurrent_steps() && seed % cases_per_crowd == cases_per_crowd - 1 {
+        let size = CROWD_SIZES[(seed / cases_per_crowd) as usize % CROWD_SIZES.len()];
+        return Some(to_crowded(session, size, seed));
+    }
+
     match session.idle_cost() {
         IdleCost::Low if seed.is_multiple_of(2) => {
             let load = LONG_CALM_LOADS[(seed / 2) as usize % LONG_CALM_LOADS.len()];
@@ -133,6 +152,21 @@ pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
 fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Scenario {
     let mut json = to_json(session, rate, Span::from_secs(seconds));
     json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(!seed.is_multiple_of(2));
+    with_calm_paths(json, seed)
+}
+
+/// Returns the run with the largest crowd, if that belongs to the first runs of this test.
+pub(super) fn to_first_crowded(session: &Session, seed: u64) -> Option<Scenario> {
+    let is_worthwhile = session.outline.has_concurrent_steps() && session.idle_cost() == IdleCost::Low;
+    is_worthwhile.then(|| to_crowded(session, CROWD_SIZES[0], seed))
+}
+
+/// Returns a run without faults, in which so many steps begin at one instant.
+fn to_crowded(session: &Session, size: usize, seed: u64) -> Scenario {
+    let (rate, length) = CROWDED_LOAD;
+    let mut json = to_json(session, rate, length);
+    json["workload"][HOST_WORKLOAD]["crowd"] = json!(size);
+    json["protocol"][PROTOCOL]["is_crowded"] = json!(true);
     with_calm_paths(json, seed)
 }
 

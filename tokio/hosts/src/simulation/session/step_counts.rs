@@ -21,6 +21,8 @@ pub(crate) struct StepCounts {
     pub(crate) hit_count: u64,
     /// How often a `main` has failed, and was started again.
     pub(crate) restart_count: u64,
+    /// The largest number of steps that have overlapped on one host.
+    max_open_count: usize,
 }
 
 #[derive(Default)]
@@ -44,11 +46,16 @@ impl StepCounts {
         self.steps.entry((role, step)).or_default()
     }
 
+    pub(crate) fn note_open_steps(&mut self, count: usize) {
+        self.max_open_count = self.max_open_count.max(count);
+    }
+
     pub(crate) fn add_run(&mut self, run: &StepCounts) {
         self.write_count += run.write_count;
         self.read_count += run.read_count;
         self.hit_count += run.hit_count;
         self.restart_count += run.restart_count;
+        self.note_open_steps(run.max_open_count);
 
         for (&(role, step), counts) in &run.steps {
             let total = self.counts_of(role, step);
@@ -74,7 +81,7 @@ impl StepCounts {
         self.write_count + self.read_count > 0 && self.hit_count == 0
     }
 
-    /// Forgets the runs so far, except for their calls on registers.
+    /// Forgets the runs so far, except for their calls on registers and their open steps.
     pub(crate) fn forget_steps(&mut self) {
         self.restart_count = 0;
         self.steps.clear();
@@ -85,6 +92,10 @@ impl StepCounts {
         let mut text = String::new();
         for ((role, step), counts) in &self.steps {
             text += &format!("; `{step}` of `{role}`: {} ok, {} unknown", counts.successes, counts.unknowns);
+        }
+        if self.max_open_count > 0 {
+            text +=
+                &format!("; a host had at most {}", format_count(self.max_open_count as u64, "open step"));
         }
         if self.restart_count > 0 {
             text += &format!("; `main` failed {}", format_count(self.restart_count, "time"));

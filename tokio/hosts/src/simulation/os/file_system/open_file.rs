@@ -1,6 +1,7 @@
 //! A simulated file that is open, with the flags of open(2).
 
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
+use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -64,8 +65,18 @@ impl OpenFile {
         Ok(self.file.metadata()?)
     }
 
+    /// Returns the bytes of the file that a read would get.
+    pub(super) fn locate_read(&self, max_bytes: usize, offset: Option<u64>) -> FileResult<Range<u64>> {
+        let metadata = self.metadata()?;
+        let start = offset.map_or_else(|| (&self.file).stream_position(), Ok)?;
+        let is_readable = metadata.is_file() && self.flags & O_ACCMODE != O_WRONLY;
+        let end =
+            if is_readable { metadata.len().min(start.saturating_add(max_bytes as u64)) } else { start };
+        Ok(start..end)
+    }
+
     /// Reads at an offset, or else at the position of the file.
-    pub(crate) fn read(&self, max_bytes: usize, offset: Option<u64>) -> FileResult<Vec<u8>> {
+    pub(super) fn read(&self, max_bytes: usize, offset: Option<u64>) -> FileResult<Vec<u8>> {
         let mut bytes = vec![0; max_bytes.min(self.metadata()?.len() as usize)];
         let count = match offset {
             Some(offset) => self.file.read_at(&mut bytes, offset)?,

@@ -75,7 +75,7 @@ fn check_offset(offset: Option<off_t>) -> Errno<Option<u64>> {
 pub(super) unsafe fn read_file(fd: c_int, parts: &[iovec], offset: Option<off_t>) -> Errno<usize> {
     let offset = check_offset(offset)?;
     let capacity = parts.iter().map(|part| part.iov_len).fold(0, usize::saturating_add);
-    let bytes = on_files(|files| files.file(fd)?.read(capacity, offset))?;
+    let bytes = on_files(|files| files.read(fd, capacity, offset))?;
     // SAFETY: the parts are valid.
     unsafe { scatter(&bytes, parts) }
 }
