@@ -162,7 +162,7 @@ pub mod warnings {
 /// What `rumormill-hosts` needs.
 pub mod hosts {
     pub use crate::base::host_ip::to_host_ip;
-    pub use crate::run::execution::supervision::unreported::UnreportedFailure;
+    pub use crate::run::execution::callers::list_callers_in;
     pub use crate::run::testing::determinism::{Repetition, repeat_run};
     pub use crate::run::testing::notes::print_note;
     #[cfg(any(test, feature = "proptest"))]

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
+use rumormill_core::internal::hosts::HOST_PROTOCOL;
 use rumormill_core::internal::plan::SEEDS_PER_CYCLE;
 use rumormill_core::internal::{
     AmbientKind, AnchoredFault, DATE_WITHOUT_EFFECT, FoundRun, NodeLabels, SavedProgram, ScenarioFile,
@@ -590,6 +591,14 @@ fn explain_foreign_option(protocols: &Protocols, workload: &str, error: &Scenari
 /// Returns the error for an unknown protocol.
 /// If no known name is similar, it explains how to run a node from the user's own crate.
 pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioError {
+    if name == HOST_PROTOCOL {
+        return ScenarioError::at(
+            "",
+            "only its own test can run a failure of hosts, and `cargo test` repeats this file. To see the \
+             run, give `rumormill view` the trace (*.jsonl) that the test then writes to target/rumormill",
+        );
+    }
+
     let names: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();
     let mut error = ScenarioError::unknown_name("protocol", name, &names);
     if nearest(name, &names).is_none_or(|similar| similar.len().abs_diff(name.len()) > 1) {

@@ -65,3 +65,12 @@ fn a_run_without_packets_has_no_capture() {
     assert_says(&output, 64, &["no packet to export"]);
     assert!(!workspace.path("run.pcapng").exists());
 }
+
+#[test]
+fn a_saved_failure_of_hosts_leads_to_its_test_and_its_trace() {
+    let workspace = Workspace::new();
+    let saved = r#"{"name": "x", "nodes": 1, "protocol": {"hosts": {}}, "workload": {"host-steps": {}}}"#;
+    workspace.write("saved.json", saved);
+    let error = workspace.run(["view", "saved.json"]).stderr;
+    assert!(error.contains("`cargo test` repeats this file") && !error.contains("cargo run"), "{error}");
+}

@@ -1,4 +1,4 @@
-//! Sets `cfg(can_simulate)`, or else names what the build lacks.
+//! Sets `cfg(can_simulate)`, or else names what the build lacks. Also says whether it is optimised.
 
 fn read_cfg(name: &str) -> String {
     std::env::var(format!("CARGO_CFG_{name}")).unwrap_or_default()
@@ -22,6 +22,10 @@ fn main() {
     let is_static = read_cfg("TARGET_FEATURE").contains("crt-static");
 
     println!("cargo::rerun-if-changed=build.rs");
+    if std::env::var_os("OPT_LEVEL").is_some_and(|level| level == "0") {
+        println!("cargo::rustc-env=HOSTS_UNOPTIMISED=1");
+    }
+
     if target != ["linux", "gnu", "x86_64", "64"] || is_static {
         println!(
             "cargo::rustc-env=MISSING=x86-64 Linux with a dynamically linked glibc. Run the test in a \

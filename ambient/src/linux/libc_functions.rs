@@ -129,6 +129,14 @@ fn read_clock(clock: clockid_t) -> timespec {
     now
 }
 
+/// Returns the machine's monotonic time, even within a scope. It must have no effect on a run.
+pub fn read_real_clock() -> Duration {
+    let mut now = timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: the variable is a place for the result.
+    unsafe { call_real_clock(libc::CLOCK_MONOTONIC, &raw mut now) };
+    to_duration(now).unwrap_or_default()
+}
+
 /// Reads a clock of the machine, whatever the scope.
 ///
 /// # Safety

@@ -2,6 +2,7 @@
 //! It knows nothing of verdicts.
 
 pub(crate) mod build;
+pub(crate) mod callers;
 pub(crate) mod panics;
 pub(crate) mod run_to_end;
 pub(crate) mod supervision;

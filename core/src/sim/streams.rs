@@ -11,7 +11,7 @@ use rumormill_node::internal::tcp::Peer;
 use super::fault::program::FaultTiming;
 use super::fault::tcp::to_connection_fault;
 use super::host::{NodeState, QueuedInput};
-use super::{Envelope, Sim};
+use super::{Cause, Envelope, Observer as _, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
@@ -165,6 +165,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Notes the faults that have hit the streams of a node, and gives it those that still apply.
     pub(super) fn follow_tcp_faults(&mut self, id: NodeId) {
+        if self.shows_lost_segments() {
+            self.report_lost_segments(id);
+        }
         if self.faults.of_tcp.is_empty() {
             return;
         }
@@ -178,6 +181,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         }
         self.give_tcp_faults(id);
+    }
+
+    /// Returns whether an observer wants what is no event of the run, such as logs.
+    fn shows_lost_segments(&self) -> bool {
+        self.observer.as_ref().is_some_and(|attached| attached.observer.wants_logs())
+    }
+
+    /// Shows the observer the segments that a fault has lost within their sender. They never reach the
+    /// network, so neither the digest nor a fault that reacts may see them.
+    fn report_lost_segments(&mut self, src: NodeId) {
+        let Some(kernel) = self.find_stream_kernel(src) else { return };
+        let lost = kernel.stack.lock().lost.as_mut().map(std::mem::take);
+        let Some(attached) = &mut self.observer else { return };
+        for (dst, segment) in lost.into_iter().flatten() {
+            let envelope = Envelope { src, dst, sent: self.now };
+            attached.report_logs();
+            attached
+                .observer
+                .see(self.now, &TraceEvent::Drop(envelope, Cause::Loss, &(kernel.to_message)(segment)));
+        }
     }
 
     fn spread_tcp_faults(&self) {
@@ -196,6 +219,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let fault = &self.faults.all[index].fault;
             active.extend(to_connection_fault(fault, index, Peer::Node(id), node_count, key));
         }
-        kernel.stack.lock().faults.active = active;
+        let mut stack = kernel.stack.lock();
+        stack.faults.active = active;
+        if self.shows_lost_segments() {
+            stack.lost.get_or_insert_default();
+        }
     }
 }

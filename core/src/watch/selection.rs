@@ -8,7 +8,6 @@
 use std::fmt;
 
 use crate::base::id::NodeId;
-use crate::base::text::format_thousands;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::evidence::{CitedOperation, Proof};
@@ -33,7 +32,6 @@ use ranking::Ranking;
 use rows::Layout;
 pub use rows::graph::LinkedStep;
 pub use timeline::Timeline;
-use timeline::{Event, Note};
 pub use wording::labels::Label;
 
 /// Maximum number of values that a diagram follows.
@@ -334,47 +332,5 @@ impl Timeline {
         // Writes that must be shown do not crowd out the messages.
         let write_count = events.requests.iter().filter(|request| events.must_show(request)).count();
         draw(&select, height.saturating_add(write_count.saturating_sub(FEW_WRITES)))
-    }
-}
-
-/// Numbers of events, by what a reader calls them.
-#[derive(Clone, Copy, Debug, Default)]
-struct Tally {
-    requests: usize,
-    messages: usize,
-    log_lines: usize,
-    faults: usize,
-}
-
-impl Tally {
-    /// Adds `count` events like this one. Only requests, messages and log lines are counted here; a question
-    /// to a service and its answer count as messages.
-    fn add(&mut self, event: &Event, count: usize) {
-        match event {
-            Event::Invoke { .. } => self.requests += count,
-            Event::Message(..) | Event::Note(_, Note::Asks(_) | Note::Told(_)) => self.messages += count,
-            Event::Note(_, Note::Log) => self.log_lines += count,
-            _ => {}
-        }
-    }
-
-    /// Describes what this tally has more than `shown`, such as "12 messages, 1 log line".
-    fn describe_beyond(self, shown: Tally) -> String {
-        let counts = [
-            (self.faults.saturating_sub(shown.faults), "fault"),
-            (self.requests.saturating_sub(shown.requests), "request"),
-            (self.messages.saturating_sub(shown.messages), "message"),
-            (self.log_lines.saturating_sub(shown.log_lines), "log line"),
-        ];
-
-        let mut parts = Vec::new();
-        for (count, noun) in counts {
-            match count {
-                0 => {}
-                1 => parts.push(format!("1 {noun}")),
-                _ => parts.push(format!("{} {noun}s", format_thousands(count as u64))),
-            }
-        }
-        parts.join(", ")
     }
 }

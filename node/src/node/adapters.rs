@@ -1,10 +1,11 @@
 //! What a node needs from its host to run tasks, which outlive a handler and so cannot borrow its context.
 //! The package `rumormill-tokio` uses this through `internal`. This module knows no runtime.
 
+use std::backtrace::Backtrace;
 use std::cell::RefCell;
 use std::fmt;
 use std::panic::{PanicHookInfo, catch_unwind, resume_unwind};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::log::NoteSink;
@@ -127,23 +128,42 @@ pub fn without_starting_nodes<N: Node>(invariants: Invariants<N>) -> Invariants<
     Invariants::<N>::new().with_part(invariants, |node| node.as_any_role().downcast_ref())
 }
 
+/// Where a panic has begun.
+#[derive(Clone, Debug, Default)]
+pub struct PanicSite {
+    /// The file, the line and the column.
+    pub place: String,
+    /// The stack, if the place is outside the user's workspace, and so does not show what has led there.
+    /// Capturing it is cheap, because its names are looked up only when it is printed.
+    pub stack: Option<Arc<Backtrace>>,
+}
+
+impl PanicSite {
+    /// Returns the site of the panic that a hook is seeing, also if it was forwarded.
+    pub fn of(info: &PanicHookInfo<'_>) -> PanicSite {
+        FORWARDED_SITE.with_borrow(Clone::clone).unwrap_or_else(|| {
+            let place = info.location().map(ToString::to_string).unwrap_or_default();
+            // Cargo gives relative paths only to the members of the workspace.
+            let is_foreign = Path::new(&place).is_absolute()
+                || ["/rustc/", "library/"].iter().any(|prefix| place.starts_with(prefix));
+            PanicSite { stack: is_foreign.then(|| Arc::new(Backtrace::force_capture())), place }
+        })
+    }
+
+    /// Panics with this site and this text, which belong to another thread that has worked for the node.
+    pub fn forward(&self, text: &str) -> ! {
+        FORWARDED_SITE.set(Some(self.clone()));
+        // The default hook prints this line as the place, so its message must name the real one.
+        let place = &self.place;
+        _ = catch_unwind(|| panic!("at {place}: {text}"));
+        FORWARDED_SITE.set(None);
+        resume_unwind(Box::new(text.to_owned()))
+    }
+}
+
 thread_local! {
-    /// The place of the panic that [`forward_panic`] is showing to the hooks.
-    static FORWARDED_PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
-}
-
-/// Panics with the text and the place of a panic that another thread has had while it worked for the node.
-pub fn forward_panic(place: &str, text: &str) -> ! {
-    FORWARDED_PLACE.set(Some(place.to_owned()));
-    // The default hook prints this line as the place, so its message must name the real one.
-    _ = catch_unwind(|| panic!("at {place}: {text}"));
-    FORWARDED_PLACE.set(None);
-    resume_unwind(Box::new(text.to_owned()))
-}
-
-/// Returns the file, the line and the column at which a panic has begun, also if it was forwarded.
-pub fn locate_panic(info: &PanicHookInfo<'_>) -> Option<String> {
-    FORWARDED_PLACE.with_borrow(Clone::clone).or_else(|| info.location().map(ToString::to_string))
+    /// The site of the panic that [`PanicSite::forward`] is showing to the hooks.
+    static FORWARDED_SITE: RefCell<Option<PanicSite>> = const { RefCell::new(None) };
 }
 
 /// A thread that runs the closures of `spawn_blocking`, with its folder in `/proc` once that is known.

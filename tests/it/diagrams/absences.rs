@@ -194,7 +194,7 @@ fn a_missing_update_is_shown_with_the_delta_that_has_skipped_it() {
                    │◀──┤  poll after 9  (keeps repeating)
                    ├──▶│  delta records []  (keeps repeating)
                    │   ●  read → 8 elements without [39,79]  ✗
-                   not shown: 8 requests, 7 messages
+                   not shown: 8 requests, 7 messages, 10 timers
     "#]].assert_eq(&draw_cut_delta(60));
 }
 
@@ -220,7 +220,7 @@ fn a_cluster_without_progress_shows_its_last_change_and_one_round() {
                     ├─────▶│  refused  (keeps repeating)
                     │      ●  c1: read → [[20, 60]]
                     │      │  invariant broken  ✗
-                    not shown: 7 messages
+                    not shown: 7 messages, 10 timers
     "#]]
     .assert_eq(&draw(of::<Table>(), &with_puts("refuses", [[500, 20, 60], [1_500, 21, 61]])));
 }
@@ -239,7 +239,7 @@ fn a_livelock_shows_how_it_began_and_names_its_message() {
                    ├─────▶│  refused  (keeps repeating)
                    │◀─────┤  poll after 1  (keeps repeating)
                    ◦      │  livelock  ✗
-                   not shown: 137 messages
+                   not shown: 137 messages, 2 timers
     "#]]
         .assert_eq(&draw(of::<Table>(), &with_puts("retries_at_once", [[500, 20, 60], [1_500, 21, 61]])));
 }
@@ -319,7 +319,7 @@ fn a_missing_member_shows_its_removal_and_the_last_contacts() {
           21.77 s  │   │◀──┤  ping number 24, incarnation 1, news []  (keeps repeating)
                    │   ├──▶│  ack number 24, incarnation 1, news []  (keeps repeating)
           22.00 s  │   │   ●  members → lacks n0  ✗
-                   not shown: 33 messages
+                   not shown: 33 messages, 5 events, 60 timers
     "#]]
     .assert_eq(&draw(of::<Swim>(), &scenario));
 }

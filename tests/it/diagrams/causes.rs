@@ -139,7 +139,7 @@ fn an_overtaken_message_is_shown_with_what_it_takes_back_and_heartbeats_are_not(
           1.510 s  ├──────▶│  copy version 1, value 7  (overtaken, sent at 1.010 s)
                    │   │   │    ⇒ value 8 → 7, version 2 → 1
           3.010 s  │   │   ●  read key 0 → 7  ✗
-                   not shown: 360 messages
+                   not shown: 360 messages, 180 timers
     "#]]
     .assert_eq(&draw(&with_late_copy(1)));
 }
@@ -159,7 +159,7 @@ fn the_mark_of_an_invariant_stands_at_the_node_whose_handler_has_run() {
                    n0     n1
           0.050 s  │      ◦  timer
                    │      ◦  invariant broken  ✗
-                   not shown: 2 messages
+                   not shown: 2 messages, 1 timer
     "#]]
     .assert_eq(&text);
 }

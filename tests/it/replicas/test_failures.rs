@@ -59,6 +59,7 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
                     │◀──┤  merge tags {added [[6, 774364]], removed []}  (keeps repeating)
           10.002 s  ●   │  c1: read → []  ✗
                     │   ●  c2: read → [6]
+                    not shown: 10 timers
     "#]]
     .assert_eq(explanation);
 

@@ -9,8 +9,9 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
-use rumormill_node::internal::{PanicFilter, locate_panic};
+use rumormill_node::internal::{PanicFilter, PanicSite};
 
+use super::callers::list_callers_in;
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::text::format_count;
@@ -120,8 +121,8 @@ pub(super) fn describe_panic(
     now: Time,
 ) -> Problem {
     let message = panic_message(panic);
-    let location = take_location(message);
-    DESCRIBED_AT.set(location.clone());
+    DESCRIBED_AT.set(take_site(message));
+    let location = locate_described_panic();
     let (at, detail) = match location {
         Some(location) => (format!(" at {location}"), format!("{message}, at {location}")),
         None => (String::new(), message.to_owned()),
@@ -143,7 +144,7 @@ pub(super) fn describe_panic(
 #[cfg(any(test, feature = "proptest"))]
 pub(crate) fn locate_caught_panic(panic: &(dyn Any + Send)) -> SeenPanic {
     let message = panic_message(panic);
-    SeenPanic { location: take_location(message).unwrap_or_default(), message: message.to_owned() }
+    SeenPanic { location: take_site(message).unwrap_or_default().place, message: message.to_owned() }
 }
 
 pub(crate) fn join_lines(message: &str) -> String {
@@ -151,17 +152,23 @@ pub(crate) fn join_lines(message: &str) -> String {
     lines.join(", ")
 }
 
-/// Returns the location of the panic that was caught with this message. That need not be the last panic,
+/// Returns the site of the panic that was caught with this message. That need not be the last panic,
 /// because a destructor may catch one of its own. If an adapter has changed the text, the last one counts.
-fn take_location(message: &str) -> Option<String> {
+fn take_site(message: &str) -> Option<PanicSite> {
     let panics = RECENT_PANICS.take();
-    let panic = panics.iter().rfind(|panic| panic.message == message).or(panics.back())?;
-    Some(panic.location.clone())
+    let (_, site) = panics.iter().rfind(|(other, _)| other == message).or(panics.back())?;
+    Some(site.clone())
 }
 
 /// Returns the source location of the panic for which this thread has last made a problem.
 pub(super) fn locate_described_panic() -> Option<String> {
-    DESCRIBED_AT.with_borrow(Clone::clone)
+    DESCRIBED_AT.with_borrow(|site| Some(site.as_ref()?.place.clone()))
+}
+
+/// Returns the functions that have led to that panic, if it has begun in `std` or in a library.
+pub(crate) fn list_callers_of_described_panic() -> Vec<String> {
+    let stack = DESCRIBED_AT.with_borrow(|site| site.as_ref()?.stack.clone());
+    stack.map(|stack| list_callers_in(&stack.to_string())).unwrap_or_default()
 }
 
 /// Returns the most frequent type among the latest messages.
@@ -199,12 +206,12 @@ fn panic_message(panic: &(dyn Any + Send)) -> &str {
 thread_local! {
     /// Whether this thread is running a node, so that panics are caught.
     static RUNS_A_NODE: Cell<bool> = const { Cell::new(false) };
-    /// The last panics inside [`catch_node_panic`].
-    static RECENT_PANICS: RefCell<VecDeque<SeenPanic>> = const { RefCell::new(VecDeque::new()) };
+    /// The messages and the sites of the last panics inside [`catch_node_panic`].
+    static RECENT_PANICS: RefCell<VecDeque<(String, PanicSite)>> = const { RefCell::new(VecDeque::new()) };
     /// The statuses of this thread's supervised runs.
     static STATUSES: RefCell<Vec<Weak<HandlerStatus>>> = const { RefCell::new(Vec::new()) };
-    /// Location of the last panic that has become a problem. Unlike `RECENT_PANICS`, it outlasts the judge.
-    static DESCRIBED_AT: RefCell<Option<String>> = const { RefCell::new(None) };
+    /// The site of the last panic that has become a problem. Unlike `RECENT_PANICS`, it outlasts the judge.
+    static DESCRIBED_AT: RefCell<Option<PanicSite>> = const { RefCell::new(None) };
     /// Number of live [`QuietThread`] guards of this thread.
     static THREAD_GUARDS: Cell<usize> = const { Cell::new(0) };
 }
@@ -232,8 +239,9 @@ pub(super) fn record_panics_in(status: &Arc<HandlerStatus>) {
 
 /// Records a panic, and returns whether it is kept off stderr.
 fn record_panic(info: &PanicHookInfo<'_>) -> bool {
+    let site = PanicSite::of(info);
     let panic = SeenPanic {
-        location: locate_panic(info).unwrap_or_default(),
+        location: site.place.clone(),
         message: info.payload_as_str().unwrap_or(NO_MESSAGE).to_owned(),
     };
     // A thread may panic while its thread-local variables are dropped.
@@ -255,7 +263,7 @@ fn record_panic(info: &PanicHookInfo<'_>) -> bool {
         if panics.len() == MAX_RECENT_PANICS {
             panics.pop_front();
         }
-        panics.push_back(panic);
+        panics.push_back((panic.message, site));
     });
     true
 }

@@ -74,6 +74,8 @@ pub struct Case {
     pub drawn_count: usize,
     /// The number of walks that it stands for.
     pub walk_count: u64,
+    /// The number of faults in those walks.
+    pub walk_fault_count: u64,
     /// What was forgiven in those walks.
     pub forgiven: Forgiven,
     /// The walk that it repeats, if that fails.
@@ -90,6 +92,7 @@ impl Case {
             scripts: Vec::new(),
             drawn_count: 0,
             walk_count: 0,
+            walk_fault_count: 0,
             forgiven: Forgiven::default(),
             failing_walk: None,
             unclaimed_outage: None,
@@ -171,10 +174,12 @@ impl Plan {
     fn draw_walks(&self, turn: Turn) -> Option<Case> {
         let variant = self.draw_variant(turn.seed);
         let walks = self.scenarios.to_walks(&variant, turn.in_cycle)?;
-        let ChosenWalk { scenario, walk_count, forgiven, failing } = walks.search(self.protocol)?;
+        let ChosenWalk { scenario, walk_count, fault_count, forgiven, failing } =
+            walks.search(self.protocol)?;
         Some(Case {
             drawn_count: scenario.faults.len() - variant.faults.len(),
             walk_count,
+            walk_fault_count: fault_count,
             forgiven,
             failing_walk: failing,
             ..Case::new(Strategy::Walks, scenario)

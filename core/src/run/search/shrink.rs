@@ -28,6 +28,8 @@ mod costly_times;
 mod cuts;
 mod earlier;
 mod episode;
+#[cfg(any(test, feature = "proptest"))]
+pub(crate) mod excerpts;
 mod flows;
 mod guarantees;
 mod lists;

@@ -143,6 +143,8 @@ pub struct ChosenWalk {
     pub scenario: Scenario,
     /// The number of walks that the batch has made.
     pub walk_count: u64,
+    /// The number of faults and late messages in them.
+    pub(super) fault_count: u64,
     /// What was forgiven in the other walks of the batch.
     pub forgiven: Forgiven,
     /// `None` unless a whole run of it has failed.
@@ -221,6 +223,7 @@ impl Walks {
         let mut forgiven = Forgiven::default();
         let mut event_count = 0;
         let mut walk_count = 0;
+        let mut fault_count = 0;
         while event_count < self.size.batch_events(self.idle_cost) {
             let key = Key::new(self.scenario.seed, "walk").with(walk_count);
             let mut walker =
@@ -233,6 +236,7 @@ impl Walks {
             event_count += START_EVENTS + screening.event_count;
 
             let (walk, recipe) = walker.finish();
+            fault_count += walk.count_faults() as u64;
             let (verdict, forgiven_in_walk) = match screening.verdict {
                 Verdict::Pass => (Verdict::Pass, screening.forgiven),
                 Verdict::Unknown => (Verdict::Unknown, Forgiven::default()),
@@ -245,7 +249,7 @@ impl Walks {
                         forgiven.merge(forgiven_in_best);
                         let failing =
                             FailingWalk::new(&walks, recipe, walk.count_faults(), &scenario, &summary);
-                        return Some(ChosenWalk { scenario, walk_count, forgiven, failing });
+                        return Some(ChosenWalk { scenario, walk_count, fault_count, forgiven, failing });
                     }
                     event_count += summary.counters.events;
                     (summary.verdict, count_forgiven(&summary))
@@ -268,7 +272,7 @@ impl Walks {
         }
 
         let scenario = best.to_scenario(protocol, &self.scenario);
-        Some(ChosenWalk { scenario, walk_count, forgiven, failing: None })
+        Some(ChosenWalk { scenario, walk_count, fault_count, forgiven, failing: None })
     }
 
     /// Returns whether turns make no clock wrong until a node has read its wall clock.

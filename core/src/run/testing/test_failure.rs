@@ -10,7 +10,7 @@ use super::whole_run::write_whole_run;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::Node;
-use crate::run::execution::panics::QuietThread;
+use crate::run::execution::panics::{QuietThread, list_callers_of_described_panic};
 use crate::run::judging::Summary;
 use crate::run::judging::silence::list_waiting_rows;
 use crate::run::search::advice::list_advice;
@@ -27,7 +27,7 @@ use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::convergence::VIEW_LABEL;
-use crate::workload::problem_kind::Fingerprint;
+use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::{Evidence, Metric, Verdict};
 
 /// Maximum length of the text of a problem, in characters.
@@ -123,10 +123,24 @@ fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: 
     let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
     let views = summary.rows.iter().filter(|(label, _)| *label == VIEW_LABEL).cloned().collect();
-    for (label, row) in [views, list_advice(&timeline, summary), list_waiting_rows(summary)].concat() {
+    let callers = list_callers(protocol, scenario, summary).into_iter().map(|it| ("in", it)).collect();
+    for (label, row) in [callers, views, list_advice(&timeline, summary), list_waiting_rows(summary)].concat()
+    {
         text += &format!("  {label:<6}  {row}\n");
     }
     text
+}
+
+/// Returns the functions that have led to the panic of a run, unless its place is in the user's own code.
+fn list_callers(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Vec<String> {
+    let _quiet = QuietThread::begin();
+    let is_panic = |summary: &Summary| summary.worst_kind() == Some(ProblemKind::Panic);
+    // Other runs may have panicked on this thread since.
+    if is_panic(summary) && is_panic(&protocol.run_without_digest(scenario)) {
+        list_callers_of_described_panic()
+    } else {
+        Vec::new()
+    }
 }
 
 /// Returns the diagram of a run up to an instant.

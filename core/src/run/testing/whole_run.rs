@@ -62,10 +62,34 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     let path = to_run_path(&scenario.name, &format!("{hash:08x}"));
     let mut rows = text.write("events", "", &path.with_extension("txt"));
     rows += &trace.write("trace", "rumormill view ", &path.with_extension("jsonl"));
+    if !is_installed("rumormill") {
+        rows += &format!("          (to get this command: {})\n", describe_installation());
+    }
     if let Some(CaptureFile { bytes, is_cut }) = capture.finish() {
         rows += &RunFile { bytes, is_cut }.write("pcap", "wireshark ", &path.with_extension("pcapng"));
+        if !is_installed("wireshark") {
+            rows +=
+                "          (to get this command: install the package `wireshark`, or see wireshark.org)\n";
+        }
     }
     rows
+}
+
+fn is_installed(command: &str) -> bool {
+    let name = format!("{command}{}", std::env::consts::EXE_SUFFIX);
+    let folders = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&folders).any(|folder| folder.join(&name).is_file())
+}
+
+/// Returns the command that installs the program from the same sources as this library.
+/// A dependency on a folder or on git has them around this file, and one from a registry has not.
+fn describe_installation() -> String {
+    let this_file = Path::new(file!());
+    let root = this_file.ancestors().find(|folder| folder.ends_with("core")).and_then(Path::parent);
+    match root.filter(|root| root.is_absolute() && root.join("src/main.rs").is_file()) {
+        Some(root) => format!("cargo install --locked --path {}", format_path(root)),
+        None => format!("cargo install --locked rumormill@{}", env!("CARGO_PKG_VERSION")),
+    }
 }
 
 /// Returns the path, without an extension, for the files of one run of a scenario.

@@ -3,10 +3,11 @@
 
 use std::cmp::Reverse;
 
+use super::Focus;
+use super::timeline::tally::{RowKind, Tally};
 use super::timeline::{Entry, Event, Fate, Note, Outcome, Timeline};
 use super::wording::changes::summarize_changes;
 use super::wording::labels::Labeller;
-use super::{Focus, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -144,7 +145,7 @@ impl<'a> Events<'a> {
             entries,
             end_serial: timeline.entries.get(entries.len()).map_or(u64::MAX, |entry| entry.serial),
             full_at: full_at.filter(|at| focus.until.is_none_or(|until| *at <= until)),
-            is_whole: timeline.discarded.messages == 0,
+            is_whole: timeline.discarded[RowKind::Message] == 0,
             cluster: find_cluster(&timeline.entries),
             faults: find_faults(entries),
             lives: Lives::new(entries),

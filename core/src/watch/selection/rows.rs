@@ -10,12 +10,13 @@ use super::events::contrast::Novelty;
 use super::events::indices::{Position, RequestId};
 use super::events::repeats::Series;
 use super::events::requests::{Request, Role};
+use super::timeline::tally::{RowKind, Tally};
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use super::wording::fault_words::{describe_beginning, describe_deviation, describe_end};
 use super::wording::folding::fold_labels;
 use super::wording::labels::{Label, Labeller, is_http_flow, is_http_request};
 use super::wording::log_lines::is_of_client;
-use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
+use super::{Arrow, LaneState, Mark, Row, Selection, Shape};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
@@ -192,6 +193,9 @@ impl<'a> RowWriter<'a> {
 
         let series = chosen.iter().flat_map(|candidate| candidate.series());
         let members = series.flat_map(|series| events.repeats.list_members(series));
+        let mut shown = Tally::default();
+        shown[RowKind::Request] = calls.request_count;
+        shown[RowKind::Message] = calls.message_count;
 
         RowWriter {
             connections: events.connections.select_ambiguous(members),
@@ -203,7 +207,7 @@ impl<'a> RowWriter<'a> {
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
             names_clients: clients.len() > 1 && events.followed.values.is_empty(),
             wording: find_wording(&events.focus.cited),
-            shown: Tally { requests: calls.request_count, messages: calls.message_count, ..Tally::default() },
+            shown,
         }
     }
 
@@ -304,7 +308,7 @@ impl<'a> RowWriter<'a> {
         let between = &self.events.entries[after.min(before).0..before.0];
         // Messages at the instant at which the gap begins do not count.
         let has_message = between.iter().any(|entry| entry.event.is_message() && entry.at > between[0].at);
-        let is_silent = self.events.total.messages > 0 && self.events.is_whole && !has_message;
+        let is_silent = self.events.total[RowKind::Message] > 0 && self.events.is_whole && !has_message;
         let text = format!("{} {}", format_span(gap), if is_silent { "without a message" } else { "later" });
         self.new_row(after, Shape::Gap, Label::plain(text), &[])
     }
@@ -382,6 +386,7 @@ impl<'a> RowWriter<'a> {
                 self.new_row(position, Shape::Fault, Label::plain(text), &[])
             }
             Subject::Deviation => {
+                self.shown[RowKind::Fault] += 1;
                 let text = match &events.entries[position].event {
                     Event::Deviates(deviation) => describe_deviation(deviation),
                     _ => None,
@@ -435,7 +440,7 @@ impl<'a> RowWriter<'a> {
         }
 
         if has_request {
-            self.shown.requests += 1;
+            self.shown[RowKind::Request] += 1;
         }
 
         // If the outcome has a row of its own, only that row is marked as offending.
@@ -455,7 +460,7 @@ impl<'a> RowWriter<'a> {
             count: load.len(),
             positions: load.iter().map(|index| events.requests[*index].invoke).collect(),
         };
-        self.shown.requests += load.len();
+        self.shown[RowKind::Request] += load.len();
 
         let outcome = match events.outcome_of(first) {
             Some(Outcome::Ok) => "ok".to_owned(),
@@ -584,7 +589,7 @@ impl<'a> RowWriter<'a> {
             remarks.push(format!("{} messages dropped", format_thousands(period.dropped as u64)));
         }
 
-        self.shown.faults += 1;
+        self.shown[RowKind::Fault] += 1;
         self.new_row(period.begin, Shape::Fault, Label::plain(text), &remarks)
     }
 
@@ -636,7 +641,7 @@ impl<'a> RowWriter<'a> {
         }
 
         if is_fault(life) {
-            self.shown.faults += nodes.len();
+            self.shown[RowKind::Fault] += nodes.len();
         }
         let remarks = self.events.remarks.describe(std::iter::once(&self.events.entries[position]));
         self.new_row(position, Shape::Marks(Mark::Becomes(state), nodes), Label::plain(text), &remarks)
@@ -823,7 +828,7 @@ impl<'a> RowWriter<'a> {
         let series: Vec<_> =
             items.iter().filter_map(|item| item.series()).chain(undrawn.iter().copied()).collect();
         let fold = Fold::new(events, &series);
-        self.shown.messages += fold.positions.len();
+        self.shown[RowKind::Message] += fold.positions.len();
 
         let mut arrows = Vec::new();
         for item in items {
@@ -841,7 +846,7 @@ impl<'a> RowWriter<'a> {
         let events = self.events;
         let fold =
             Fold { count: burst.len(), positions: burst.iter().map(|series| series.position).collect() };
-        self.shown.messages += fold.count;
+        self.shown[RowKind::Message] += fold.count;
 
         let (Envelope { src, dst, .. }, fate) = message(events, burst[0].position);
         let mut remarks: Vec<String> = self.connections.describe(&fold.positions).into_iter().collect();
@@ -908,7 +913,12 @@ impl<'a> RowWriter<'a> {
         // Crashes and pauses have no description as faults, so they are counted by the events of their nodes.
         let faults = events.faults.values().filter(|period| describe_beginning(period.fault, &[]).is_some());
         let stops = events.lives.by_node.values().flatten().filter(|(_, life)| is_fault(*life));
-        let total = Tally { faults: faults.count() + stops.count(), ..events.total };
+        let deviations = events.entries.iter().filter_map(|entry| match &entry.event {
+            Event::Deviates(deviation) => describe_deviation(deviation),
+            _ => None,
+        });
+        let mut total = events.total;
+        total[RowKind::Fault] = faults.count() + stops.count() + deviations.count();
 
         let mut text = total.describe_beyond(self.shown);
         if let Some(at) = events.full_at {

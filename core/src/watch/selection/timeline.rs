@@ -10,7 +10,7 @@ use rumormill_node::internal::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, is_log_file,
 
 use super::wording::changes::Change;
 use super::wording::event_kind::EventKind;
-use super::{Absence, Focus, Tally};
+use super::{Absence, Focus};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::text::truncate_chars;
@@ -29,10 +29,12 @@ use crate::workload::ReadOrWrite;
 
 mod handlers;
 mod syncs;
+pub(super) mod tally;
 pub(super) mod writes;
 
 use handlers::Handlers;
 use syncs::BackgroundSyncs;
+use tally::{RowKind, Tally};
 use writes::Progress;
 
 /// Maximum number of messages and notes that are kept.
@@ -56,7 +58,7 @@ const MAX_CHANGE_CHARS: usize = 60;
 pub struct Timeline {
     pub(super) entries: Vec<Entry>,
     pub(crate) packets: Option<Box<dyn PacketReader>>,
-    /// The messages and log lines that were not kept.
+    /// The messages and notes that were not kept.
     pub(super) discarded: Tally,
     /// The time of the first message or note that was not kept, if all later ones were not kept either.
     pub(super) full_at: Option<Time>,
@@ -274,7 +276,7 @@ pub enum Note {
         /// Whether it reads a file of which a crash has lost a change.
         reads: bool,
     },
-    /// A fault cuts the data that a program receives.
+    /// A read or a write takes only a part of its bytes.
     Split,
     /// A handler takes one of the simulator's own rare paths, such as `small buffers`.
     OwnPath,
@@ -392,7 +394,7 @@ impl Timeline {
         if let Some(full_at) = self.full_at {
             return &self.entries[..self.entries.partition_point(|entry| entry.at < full_at)];
         }
-        if self.discarded.messages == 0 {
+        if self.discarded[RowKind::Message] == 0 {
             return &self.entries;
         }
 
@@ -816,7 +818,7 @@ impl Observer for Timeline {
                 self.last_line = Some((now, node));
                 self.push_note(now, node, Note::Log, Body::Text(line));
             }
-            TraceEvent::Event(node, event) if self.full_at.is_none() && !is_about_values(event) => {
+            TraceEvent::Event(node, event) if !is_about_values(event) => {
                 self.push_note(now, node, Note::Emits, Body::Json(event));
             }
             TraceEvent::Asks(node, service, request) => {

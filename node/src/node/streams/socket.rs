@@ -185,6 +185,10 @@ impl SocketCall<'_> {
         }
     }
 
+    pub fn peer(&self) -> NodeId {
+        self.socket.peer
+    }
+
     /// Returns the number of bytes that a read could return. They stay even after the stream has failed.
     pub fn readable_bytes(&mut self) -> usize {
         self.pipe().incoming.len()

@@ -43,6 +43,8 @@ pub struct Stack {
     silence: Option<Span>,
     connections: Connections<Pipe>,
     pub faults: ConnectionFaults,
+    /// The segments that those faults have lost before they left. `None` unless a report will show them.
+    pub lost: Option<Vec<(NodeId, Segment)>>,
     /// `Some` during a simulated handler.
     pub disturbance: Option<Disturbance>,
     sockets: BTreeMap<SocketId, Socket>,
@@ -112,6 +114,7 @@ impl Stack {
             silence,
             connections: Connections::default(),
             faults: ConnectionFaults::new(|address| Some(Peer::Node(to_node(address)))),
+            lost: None,
             disturbance: None,
             sockets: BTreeMap::new(),
             last_socket: 0,
@@ -236,6 +239,7 @@ impl Stack {
             self.connections.aborts = Some(aborts);
         }
         self.connections.adopt(std::mem::take(&mut previous.connections));
+        self.lost = self.lost.take().or(previous.lost.take());
         self.faults.dropped.append(&mut previous.faults.dropped);
         self.holds.pipes.append(&mut previous.holds.pipes);
     }
@@ -351,6 +355,9 @@ impl Stack {
         let mut segments = Vec::with_capacity(self.outbox.len());
         while let Some(packet) = self.outbox.pop_front() {
             if self.faults.loses(&packet, &mut self.connections, &mut self.outbox) {
+                if let Some(lost) = &mut self.lost {
+                    lost.push((to_node(packet.to.ip()), Segment::new(packet)));
+                }
                 self.exchange(now);
             } else {
                 segments.extend(self.holds.filter(to_node(packet.to.ip()), Segment::new(packet)));

@@ -11,3 +11,4 @@ mod packet;
 mod process;
 pub(crate) mod run;
 pub(crate) mod script_tasks;
+mod time_meter;

@@ -7,17 +7,16 @@ use std::time::Duration;
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{
-    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, UnreportedFailure, print_note, repeat_run,
-    run_quietly,
+    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, print_note, repeat_run, run_quietly,
 };
 use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::internal::{
-    IS_OPTIMISED, ProblemKind, find_differing_event, has_abandoned_run, show_role_names, spare_work,
+    ProblemKind, find_differing_event, has_abandoned_run, show_role_names, spare_work,
 };
 use rumormill_core::run::of;
 use rumormill_core::scenario::Scenario;
 use rumormill_core::strategy::storms;
-use rumormill_core::text::{format_count, printable};
+use rumormill_core::text::format_count;
 use rumormill_core::workload::{Problem, Verdict};
 use rumormill_node::rng::Key;
 
@@ -28,6 +27,7 @@ use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::{ChannelPromise, Session};
 use crate::{Budget, Fault, NetworkFault, Test};
 
+mod coverage;
 mod doubts;
 mod endurance;
 pub(crate) mod probes;
@@ -38,9 +38,11 @@ mod scenarios;
 pub(crate) mod script_driver;
 mod shrinking;
 
+use coverage::{describe_slowness, warn_of_low_coverage};
 use doubts::warn_of_doubts;
 use endurance::{Endurance, try_outages};
 use report::{Lack, NoVerdict, Report, TestError};
+use shrinking::examine_failure;
 
 const CALM_RUN_COUNT: u64 = 4;
 const COLLIDING_RUN_COUNT: u64 = 2;
@@ -49,9 +51,6 @@ const COLLIDING_RUN_COUNT: u64 = 2;
 /// follow. Otherwise a busy machine could fail a test.
 const MIN_RUNS: u64 = 100;
 const FURTHER_CASES: u32 = 6;
-
-/// A pass with fewer runs warns of low coverage.
-const ENOUGH_RUNS: u64 = 2_000;
 
 const FAULTLESS_WARNING: &str = "the budget was used up before the first case with faults had ended, so this \
     pass says nothing about faults. Look for retries without a pause, or raise the budget";
@@ -120,9 +119,9 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
 fn report_progress(session: &Session, search: &HostSearch, seed: u64, ended: mpsc::Receiver<()>) {
     while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let runs = format_count(search.count_runs(), "run");
-        let advice = if IS_OPTIMISED { "" } else { "; `cargo test --release` is much faster" };
+        let slowness = describe_slowness(session);
         print_note(&format!(
-            "`{}` with the seed {seed} is still running, after {runs}{advice}",
+            "`{}` with the seed {seed} is still running, after {runs}{slowness}",
             session.test.name
         ));
     }
@@ -166,7 +165,7 @@ fn check_stages(
 
     let endurance = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
     let repetition = allowance.spend_with_reserve(|| check_repetition(session, search));
-    let mut warnings = Vec::from_iter(repetition.unwrap_or(Ok(Some(UNREPEATED_WARNING.to_owned())))?);
+    let warnings = Vec::from_iter(repetition.unwrap_or(Ok(Some(UNREPEATED_WARNING.to_owned())))?);
     if lock(&session.first_failure).is_some() {
         return Err(to_lost_failure(session));
     }
@@ -179,8 +178,8 @@ fn check_stages(
         }
         Endurance::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
     };
-    warnings.extend(warn_of_low_coverage(search));
-    Ok(note + &search.describe_caveats(&warnings) + &warn_of_doubts(session, search))
+    note += &search.describe_caveats(&warnings);
+    Ok(note + &warn_of_low_coverage(session, search, allowance) + &warn_of_doubts(session, search))
 }
 
 /// Ends a test whose time was over before its first case had ended.
@@ -196,7 +195,8 @@ fn conclude_without_faults(
         return Err(to_lost_failure(session));
     }
     Ok(describe_pass(session, search, fixed_count)
-        + &search.describe_caveats(&[FAULTLESS_WARNING.to_owned()]))
+        + &search.describe_caveats(&[])
+        + &format!("\nwarning: {FAULTLESS_WARNING}{}", describe_slowness(session)))
 }
 
 fn new_search(session: &Session) -> HostSearch {
@@ -295,29 +295,6 @@ fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<Str
     Err(TestError::Unrepeatable(difference))
 }
 
-/// Shrinks and saves a run that has failed.
-fn examine_failure(session: &Session, run: &FailingRun) -> TestError {
-    if let Some(stop) = session.stop.get() {
-        return TestError::Stop(stop.clone());
-    }
-
-    // A right system may be that busy, too.
-    let problems = of::<Machine>().run_for(&run.scenario, &[]).problems;
-    if has_reached_event_limit(&problems) {
-        return TestError::Lack(Lack::Events);
-    }
-
-    // The test may be stopped before its report.
-    let _unreported = problems.first().map(|problem| {
-        let opening =
-            format!("`{}` with the seed {} is shrinking a failure", session.test.name, session.seed());
-        print_note(&format!("{opening}: {}", printable(&problem.text)));
-        UnreportedFailure::keep(&run.scenario, &problem.text)
-    });
-
-    shrinking::report_failure(session, run).map_or_else(|| to_lost_failure(session), TestError::Failure)
-}
-
 fn has_reached_event_limit(problems: &[Problem]) -> bool {
     problems.iter().any(|problem| ProblemKind::of(problem) == Some(ProblemKind::MaxEvents))
 }
@@ -374,11 +351,4 @@ fn describe_pass(session: &Session, search: &HostSearch, fixed_count: u64) -> St
             shares before its sync";
     }
     text
-}
-
-fn warn_of_low_coverage(search: &HostSearch) -> Option<String> {
-    let advice = if IS_OPTIMISED { "" } else { ", or use `cargo test --release`" };
-    (search.count_runs() < ENOUGH_RUNS).then(|| {
-        format!("low coverage: fewer than {ENOUGH_RUNS} runs often miss a bug. Raise the budget{advice}")
-    })
 }

@@ -26,12 +26,14 @@ pub(crate) mod remedy;
 pub(crate) mod sharing;
 pub(crate) mod step_counts;
 pub(crate) mod stop;
+pub(crate) mod time_use;
 
 use refusal::Hint;
 use remedy::Remedy;
 use sharing::Sharing;
 use step_counts::StepCounts;
 use stop::Stop;
+use time_use::TimeUse;
 
 /// Maximum number of hints in a report.
 const MAX_HINTS: usize = 4;
@@ -44,6 +46,7 @@ pub(crate) struct Session {
     pub(crate) outline: Outline,
     pub(crate) start_date: Date,
     pub(crate) counts: Mutex<StepCounts>,
+    pub(crate) time_use: Mutex<TimeUse>,
     /// The first thing that could not be simulated.
     pub(crate) stop: OnceLock<Stop>,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
@@ -166,6 +169,7 @@ impl Session {
             start_date: test.start_date.unwrap_or(today),
             test,
             counts: Mutex::default(),
+            time_use: Mutex::default(),
             stop: OnceLock::new(),
             first_failure: Mutex::default(),
             hints: Mutex::default(),

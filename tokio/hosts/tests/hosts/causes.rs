@@ -312,7 +312,7 @@ fn a_diagram_has_a_failed_write_and_the_first_bytes_of_binary_data() {
         });
     });
     let message = check(test, 1).unwrap();
-    find_row(&message, "30 bytes, 0x000102030405060708090a0b0c0d0e0f..");
+    find_row(&message, "30 bytes, 0x000102030405060708090a0b0c0d0e0f1011");
     find_row(&message, "fails to write to db");
 }
 

@@ -146,8 +146,9 @@ fn a_budget_of_seconds_also_ends_the_first_run_and_the_first_case() {
     let test = new_test("storm", |sim| add_retry_storm(sim, false));
     let report = internal::check(test.seed(1), Budget::Seconds(1)).unwrap_err().to_string();
     assert_says(Some(&report), &["UNKNOWN", "before the first run"]);
+    assert_says(Some(&report), &[" % of the time, and 100 % of the packets go between app0 and db:7"]);
 
     let test = new_test("storm-after-faults", |sim| add_retry_storm(sim, true));
     let note = internal::check(test.seed(1), Budget::Seconds(1)).unwrap();
-    assert_says(Some(&note), &["warning: the budget was used up before the first case"]);
+    assert_says(Some(&note), &["warning: the budget was used up before the first case", "\n  time    "]);
 }

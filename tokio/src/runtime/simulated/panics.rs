@@ -8,7 +8,7 @@ use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::task::{Context, Poll};
 
-use rumormill_node::internal::PanicFilter;
+use rumormill_node::internal::{PanicFilter, PanicSite};
 use tokio::runtime::UnhandledPanic;
 use tokio::task::{Id, try_id};
 
@@ -262,8 +262,8 @@ fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
 
 /// Notes the panic of a closure. Only the allocator tells whether the closure catches it.
 fn note_closure_panic(rules: PanicRules, text: &str, info: &PanicHookInfo<'_>) {
-    let place = info.location().map(ToString::to_string).unwrap_or_default();
-    let failure = (!rules.allows(text)).then(|| Failure::Panic { place, text: text.to_owned() });
+    let failure =
+        (!rules.allows(text)).then(|| Failure::Panic { site: PanicSite::of(info), text: text.to_owned() });
     _ = CLOSURE_PANIC.try_with(|last| last.set(failure));
     match rules.arbiter {
         Arbiter::Allocator => PHASE.set(Phase::InClosures),

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
 use std::time::Duration;
 
-use rumormill_node::internal::{BlockingThread, find_exit_handler, forward_panic, set_exit_handler};
+use rumormill_node::internal::{BlockingThread, PanicSite, find_exit_handler, set_exit_handler};
 use tokio::runtime::{Builder, Handle};
 
 use super::SocketHooks;
@@ -54,7 +54,7 @@ pub(super) enum Permit {
 
 /// What another thread has done, for which the run must fail.
 pub(super) enum Failure {
-    Panic { place: String, text: String },
+    Panic { site: PanicSite, text: String },
     File,
     Lookup,
     Wake,
@@ -64,7 +64,7 @@ impl Failure {
     /// Panics at a place of its own for each failure, because hunts tell panics apart by their places.
     pub(super) fn raise(&self) -> ! {
         match self {
-            Failure::Panic { place, text } => forward_panic(place, &format!("{text} (in a blocking task)")),
+            Failure::Panic { site, text } => site.forward(&format!("{text} (in a blocking task)")),
             Failure::File => panic!("{FILES}"),
             Failure::Lookup => panic!("{LOOKUPS}"),
             Failure::Wake => panic!("{THREADS}"),

@@ -16,11 +16,13 @@ pub(super) struct FailedRun {
 
 /// A guard during which the report of a stuck handler includes a failure.
 #[derive(Debug)]
-pub struct UnreportedFailure(Arc<FailedRun>);
+#[cfg_attr(not(any(test, feature = "proptest")), allow(dead_code, reason = "only property tests shrink"))]
+pub(crate) struct UnreportedFailure(Arc<FailedRun>);
 
+#[cfg_attr(not(any(test, feature = "proptest")), allow(dead_code, reason = "only property tests shrink"))]
 impl UnreportedFailure {
     /// Keeps a scenario that fails with this problem.
-    pub fn keep(scenario: &Scenario, problem: &str) -> UnreportedFailure {
+    pub(crate) fn keep(scenario: &Scenario, problem: &str) -> UnreportedFailure {
         let run = Arc::new(FailedRun { scenario: scenario.clone(), problem: problem.to_owned() });
         lock(&FAILURES).push(Arc::clone(&run));
         UnreportedFailure(run)

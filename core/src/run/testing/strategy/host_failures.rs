@@ -1,20 +1,25 @@
 //! Shrinks and saves the failure of a test with a budget. Its runs may be slow, so shrinking may be cut
 //! short.
 //!
-//! For hosts, the place at which it has stopped is kept in the target folder, and the next start of the test
-//! goes on there. A saved failure without such a note, as in a fresh clone, is never replaced.
+//! For hosts, a failure is saved before it is shrunk. The place at which shrinking has stopped is kept in the
+//! target folder, and the next start of the test goes on there. A saved failure without such a note, as in a
+//! fresh clone, is never replaced.
 
 use std::path::{Path, PathBuf};
 
 use super::hosts::FailingRun;
+use crate::base::hash::hash_of;
 use crate::base::ratio::Chance;
+use crate::base::rng::Key;
 use crate::base::text::printable;
+use crate::run::execution::supervision::unreported::UnreportedFailure;
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultEffect, fault_effects};
 use crate::run::search::explicit::{ExplicitRecorder, explicit};
 use crate::run::search::finding::Finding;
 use crate::run::search::protocol::role_names::show_role_names;
 use crate::run::search::protocol::{Protocol, read_file};
+use crate::run::search::shrink::excerpts::find_excerpt;
 use crate::run::search::shrink::position::SearchPosition;
 use crate::run::search::shrink::search::Search;
 use crate::run::search::variation::with_chance;
@@ -22,14 +27,14 @@ use crate::run::testing::test_failure::{FailureMessage, describe_failure_while, 
 use crate::run::testing::whole_run::to_run_path;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
-use crate::scenario::failure_text::write_at_once;
+use crate::scenario::failure_text::{ScenarioText, format_path, write_at_once};
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::scenario::hosts::to_host_folder;
 use crate::sim::active_faults::is_ruled_out;
 use crate::sim::network::Latency;
 use crate::watch::selection::Focus;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Verdict, convergence};
+use crate::workload::{Problem, Verdict, convergence};
 
 const CUT_SHORT: &str = "shrinking was cut short, so not all of this run may be needed";
 
@@ -44,51 +49,60 @@ pub struct ShrunkRun<'a> {
     position: Option<SearchPosition>,
     /// The saved failure that it replaces, with what that says about its own original.
     earlier: Option<(PathBuf, FoundRun)>,
+    /// The file of the run as it was found, if this start of the test has written one.
+    first_file: Option<PathBuf>,
+    _unreported: Option<UnreportedFailure>,
 }
 
 impl<'a> ShrunkRun<'a> {
-    /// Shrinks a run while `keep_going`. Returns `None` if it does not fail again.
-    pub fn new(
+    /// Shrinks a run of nodes while `keep_going`. Returns `None` if it does not fail again.
+    pub(super) fn new(
         protocol: &'a dyn Protocol,
-        run: &FailingRun,
+        failing: &FailingRun,
         keep_going: &dyn Fn() -> bool,
     ) -> Option<ShrunkRun<'a>> {
-        let shorter = run.walk.as_ref().and_then(|walk| walk.shorten(protocol, keep_going));
-        let mut shrunk = ShrunkRun::begin(protocol, shorter.as_ref().unwrap_or(&run.scenario))?;
-        if shorter.is_some() {
-            shrunk.original = explicit(protocol, &run.scenario);
-        }
-
-        shrunk.remove_latency_of_livelock();
-        shrunk.remove_idle_faults();
-        shrunk.shrink(keep_going);
-        Some(shrunk)
+        let mut run = ShrunkRun::repeat(protocol, &failing.scenario)?;
+        run.shorten_walk(failing, keep_going);
+        run.remove_latency_of_livelock();
+        run.shrink(keep_going);
+        run.remove_needless_paths();
+        Some(run)
     }
 
-    /// Goes on shrinking the saved failure with this path and text.
+    /// Saves a run of hosts, so that the next start of its test shrinks it if this one is stopped.
+    /// Returns `None`, and removes the file, if the run does not fail again.
+    pub fn save_and_repeat(protocol: &'a dyn Protocol, scenario: &Scenario) -> Option<ShrunkRun<'a>> {
+        let json = scenario.to_concise_json();
+        let path = ScenarioText::new(json.clone()).to_path(&to_host_folder(&scenario.name));
+        let first_file = write_at_once(&path, json.as_bytes()).is_ok().then_some(path.clone());
+        // This note has neither a position nor a fingerprint.
+        _ = write_at_once(&to_note_path(&scenario.name, &path), b"\n");
+
+        let Some(run) = ShrunkRun::repeat(protocol, scenario) else {
+            remove_saved(&scenario.name, &path);
+            return None;
+        };
+        let unreported = run.problems().first().map(|it| UnreportedFailure::keep(scenario, &it.text));
+        Some(ShrunkRun { first_file, _unreported: unreported, ..run })
+    }
+
+    /// Prepares to go on shrinking the saved failure with this path and text.
     /// Returns `None` unless its shrinking was cut short, and it still fails in the same way.
-    pub fn resume(
-        protocol: &'a dyn Protocol,
-        path: &Path,
-        text: &str,
-        keep_going: &dyn Fn() -> bool,
-    ) -> Option<ShrunkRun<'a>> {
+    pub fn resume(protocol: &'a dyn Protocol, path: &Path, text: &str) -> Option<ShrunkRun<'a>> {
         let ScenarioFile { scenario, found, .. } =
             read_file(protocol, &Document::parse("", text).ok()?).ok()?;
         let note = std::fs::read_to_string(to_note_path(&scenario.name, path)).ok()?;
         let (position, fingerprint) = note.split_once('\n')?;
 
-        let mut shrunk = ShrunkRun::begin(protocol, &scenario)?;
-        if shrunk.fingerprint()? != fingerprint {
+        let run = ShrunkRun::repeat(protocol, &scenario)?;
+        if !fingerprint.is_empty() && run.fingerprint()? != fingerprint {
             return None;
         }
-        shrunk.position = position.parse().ok();
-        shrunk.earlier = Some((path.to_owned(), found));
-        shrunk.shrink(keep_going);
-        Some(shrunk)
+        Some(ShrunkRun { position: position.parse().ok(), earlier: Some((path.to_owned(), found)), ..run })
     }
 
-    fn begin(protocol: &'a dyn Protocol, scenario: &Scenario) -> Option<ShrunkRun<'a>> {
+    /// Repeats a run without shrinking it. Returns `None` if it does not fail.
+    pub fn repeat(protocol: &'a dyn Protocol, scenario: &Scenario) -> Option<ShrunkRun<'a>> {
         let smallest = explicit(protocol, scenario);
         let summary = protocol.run_without_digest(&smallest);
         if summary.verdict != Verdict::Fail {
@@ -101,6 +115,8 @@ impl<'a> ShrunkRun<'a> {
             summary,
             position: None,
             earlier: None,
+            first_file: None,
+            _unreported: None,
         })
     }
 
@@ -111,6 +127,49 @@ impl<'a> ShrunkRun<'a> {
     /// Returns the smallest scenario so far.
     pub fn scenario(&self) -> &Scenario {
         &self.smallest
+    }
+
+    /// Returns the problems of the smallest scenario.
+    pub fn problems(&self) -> &[Problem] {
+        &self.summary.problems
+    }
+
+    /// Returns the first problem, and a row with the file of the run as it was found.
+    pub fn introduce(&self) -> String {
+        let problem = self.problems().first().map(|it| printable(&it.text)).unwrap_or_default();
+        match &self.first_file {
+            Some(path) => {
+                format!("{problem}\n  file    {}, until a smaller run replaces it", format_path(path))
+            }
+            None => problem,
+        }
+    }
+
+    /// Removes the file of a run that is not reported.
+    pub fn discard(self) {
+        if let Some(path) = &self.first_file {
+            remove_saved(&self.original.name, path);
+        }
+    }
+
+    /// Takes a shorter walk with the same failure, if the run is a walk and there is one.
+    pub fn shorten_walk(&mut self, failing: &FailingRun, keep_going: &dyn Fn() -> bool) {
+        let shorter = failing.walk.as_ref().and_then(|walk| walk.shorten(self.protocol, keep_going));
+        if let Some(run) = shorter.and_then(|scenario| ShrunkRun::repeat(self.protocol, &scenario)) {
+            self.smallest = run.smallest;
+            self.summary = run.summary;
+        }
+    }
+
+    /// Takes an excerpt with the same failure, if the run is costly and there is one.
+    pub fn try_excerpts(&mut self, keep_going: &dyn Fn() -> bool) {
+        // Each start of a test tries other excerpts.
+        let position = self.position.as_ref().map(ToString::to_string);
+        let key = Key::new(self.smallest.seed, "excerpts").with(hash_of(&position));
+        if let Some(excerpt) = find_excerpt(self.protocol, &self.smallest, &self.summary, key, keep_going) {
+            (self.smallest, self.summary) = excerpt;
+            self.position = None;
+        }
     }
 
     /// Takes a simpler scenario in place of the smallest, if it fails in the same way.
@@ -148,7 +207,12 @@ impl<'a> ShrunkRun<'a> {
         }
     }
 
-    fn shrink(&mut self, keep_going: &dyn Fn() -> bool) {
+    /// Runs the shrinker while `keep_going`, from where it has stopped.
+    pub fn shrink(&mut self, keep_going: &dyn Fn() -> bool) {
+        if self.position.is_none() {
+            self.remove_idle_faults();
+        }
+
         let listed = ExplicitRecorder::new(self.protocol, &self.smallest).finish(&self.smallest, None);
         let search = Search { start: self.position.take(), ..Search::new(self.protocol) };
         if let Ok(shrunk) = search.run(&listed, &self.summary, &mut |_| keep_going()) {
@@ -156,14 +220,14 @@ impl<'a> ShrunkRun<'a> {
             self.summary = shrunk.summary;
             self.position = shrunk.position;
         }
-        if self.position.is_some() {
-            self.remove_needless_paths();
-        }
     }
 
     /// Switches off each rare path without which the run fails, too, so that no diagram blames it.
-    /// That takes one run for each, so it is done although shrinking was cut short.
-    fn remove_needless_paths(&mut self) {
+    /// That takes one run for each. Unless shrinking was cut short, it has done so already.
+    pub fn remove_needless_paths(&mut self) {
+        if self.position.is_none() {
+            return;
+        }
         for name in self.smallest.protocol.list_rare_paths().keys() {
             self.try_simpler(with_chance(&self.smallest, name, Chance::NEVER));
         }
@@ -195,11 +259,13 @@ impl<'a> ShrunkRun<'a> {
         let mut report = explain(*protocol, smallest, summary) + &text.save_for_hosts(&smallest.name);
 
         let path = text.to_path(&to_host_folder(&smallest.name));
-        if let Some((replaced, _)) = self.earlier.as_ref().filter(|_| path.exists()) {
-            _ = std::fs::remove_file(to_note_path(&smallest.name, replaced));
-            if replaced.file_name() != path.file_name() && std::fs::remove_file(replaced).is_ok() {
-                report += "  note    this run was shrunk further, and has replaced its earlier file\n";
-            }
+        let is_replaced = |old: &&PathBuf| path.exists() && old.file_name() != path.file_name();
+        if let Some(old) = self.first_file.as_ref().filter(is_replaced) {
+            remove_saved(&smallest.name, old);
+        }
+        if let Some(old) = self.earlier.as_ref().map(|(old, _)| old).filter(is_replaced) {
+            remove_saved(&smallest.name, old);
+            report += "  note    this run was shrunk further, and has replaced its earlier file\n";
         }
 
         let note_path = to_note_path(&smallest.name, &path);
@@ -214,6 +280,13 @@ impl<'a> ShrunkRun<'a> {
         }
         report + "\n"
     }
+}
+
+/// Removes a saved failure with its note, and its folder if that is then empty.
+fn remove_saved(test_name: &str, saved: &Path) {
+    _ = std::fs::remove_file(to_note_path(test_name, saved));
+    _ = std::fs::remove_file(saved);
+    _ = std::fs::remove_dir(to_host_folder(test_name));
 }
 
 /// Returns the path of the note that says where the shrinking of a saved failure has stopped.

@@ -113,6 +113,11 @@ impl HostSearch {
         cases.count + cases.walk_count
     }
 
+    /// Returns the number of faults in those runs and walks.
+    pub fn count_faults(&self) -> u64 {
+        lock(&self.0.cases).fault_count
+    }
+
     /// Returns the lines with the warnings of the runs, the `others`, and what was forgiven.
     pub fn describe_caveats(&self, others: &[String]) -> String {
         lock(&self.0.cases).describe_caveats(others)

@@ -52,6 +52,8 @@ pub(super) struct JudgedCase {
     pub(super) problem: Option<String>,
     /// The number of further runs that it stands for.
     walk_count: u64,
+    /// The number of faults in all its runs.
+    fault_count: u64,
     warnings: Vec<WarningGroup>,
     forgiven: Forgiven,
     /// Those of its runs that were forgiven something which a pass illustrates.
@@ -68,6 +70,7 @@ impl JudgedCase {
             scripts,
             drawn_count,
             walk_count,
+            walk_fault_count,
             forgiven,
             failing_walk,
             unclaimed_outage,
@@ -103,7 +106,8 @@ impl JudgedCase {
 
         case.add_warnings(earlier_warnings);
         case.forgiven.merge(forgiven);
-        JudgedCase { failing_walk, walk_count, ..case }
+        // The faults of a batch of walks include those of the walk that was repeated.
+        JudgedCase { failing_walk, walk_count, fault_count: case.fault_count.max(walk_fault_count), ..case }
     }
 
     /// Returns the case that consists of one run.
@@ -138,6 +142,7 @@ impl JudgedCase {
             Verdict::Unknown => StormVerdict::Unknown(UnknownCause::Other),
         };
 
+        let deviation_count = scenario.deviations.len();
         let forgiven = count_forgiven(summary);
         let examples = forgiven.list_illustrated().map(|kind| (kind, scenario.clone())).collect();
         JudgedCase {
@@ -146,6 +151,7 @@ impl JudgedCase {
             failing_walk: None,
             problem: summary.problems.first().map(|problem| problem.text.clone()),
             walk_count: 0,
+            fault_count: (summary.faults.len() + deviation_count) as u64,
             warnings,
             forgiven,
             examples,
@@ -159,6 +165,7 @@ impl JudgedCase {
             return;
         }
         self.walk_count += 1;
+        self.fault_count += other.fault_count;
         self.forgiven.merge(other.forgiven);
         self.examples.extend(other.examples);
         self.add_warnings(other.warnings);
@@ -182,6 +189,7 @@ pub(super) struct Cases {
     /// The part of the tally that the search has drawn. The rule for verdicts applies to it.
     drawn: UnknownCount,
     pub(super) walk_count: u64,
+    pub(super) fault_count: u64,
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
     /// The warning that two runs with one seed have sent other bytes.
@@ -234,6 +242,7 @@ impl Cases {
         self.tally.add(CountedRun { verdict, unknown_cause, unknown_text: "", warnings, forgiven });
         self.count += 1;
         self.walk_count += case.walk_count;
+        self.fault_count += case.fault_count;
         for (kind, scenario) in &case.examples {
             if self.examples.iter().filter(|(known, _)| known == kind).count() < MAX_EXAMPLES {
                 self.examples.push((*kind, scenario.clone()));

@@ -13,6 +13,7 @@ use crate::watch::selection::events::repeats::Series;
 use crate::watch::selection::events::requests::{Request, Role};
 use crate::watch::selection::events::{Events, FaultPeriod};
 use crate::watch::selection::ranking::Ranking;
+use crate::watch::selection::timeline::tally::RowKind;
 use crate::watch::selection::timeline::{Event, Fate, Life, Note};
 use crate::watch::selection::wording::fault_words::{describe_beginning, describe_deviation};
 
@@ -139,7 +140,7 @@ fn is_load(events: &Events<'_>, causes: &IndexSet<Position>, request: &Request) 
 fn has_effect(events: &Events<'_>, period: &FaultPeriod<'_>) -> bool {
     match period.fault.fault {
         FaultKind::Partition(_) | FaultKind::Cut { .. } => period.dropped > 0 || !events.is_whole,
-        FaultKind::Link(_) => events.total.messages > 0,
+        FaultKind::Link(_) => events.total[RowKind::Message] > 0,
         _ => describe_beginning(period.fault, &[]).is_some(),
     }
 }

@@ -19,6 +19,10 @@ use crate::watch::descriptions::carried::{
     AsyncEnvelope, CarriedText, StreamPorts, describe_bytes, read_text, strip_frame,
 };
 
+mod own_bytes;
+
+use own_bytes::{is_of_rust_code, label_own_bytes};
+
 /// Keys that match a reply with its request.
 pub(crate) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
 /// Keys that repeat what the arrow shows, if they hold the name of a node.
@@ -40,8 +44,6 @@ const MAX_DEPTH: usize = 8;
 /// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes.
 /// Each word lowers the limit.
 const MAX_HEX_BYTES: usize = 24;
-/// Number of bytes that are shown of a longer write to a stream, if it has no word.
-const FIRST_HEX_BYTES: usize = 16;
 /// Random bytes rarely have this many letters of the same case in a row.
 const MIN_WORD_BYTES: usize = 5;
 
@@ -76,7 +78,7 @@ pub enum Content {
     Words,
     /// Bytes in an unknown encoding, whose numbers mean nothing.
     Opaque,
-    /// Such bytes on the stream of an async node. They are its own data, so they are shown all the same.
+    /// Such bytes from a host or an async node. They are its own data, so they are shown all the same.
     StreamBytes,
     /// A packet that opens a TCP connection. It matters only if it is dropped.
     TcpOpen,
@@ -278,16 +280,8 @@ impl Labeller<'_> {
         let data = STANDARD.decode(base64).unwrap_or_default();
         match packet.get("content") {
             Some(content) => (self.label_decoded(name, &data, content.get()), Content::Readable),
-            None => match label_binary(name, &data) {
-                (mut label, Content::Opaque) if StreamPorts::parse(packet).is_some() => {
-                    // Most binary protocols begin a message with its type and its length.
-                    if data.len() > MAX_HEX_BYTES {
-                        label.fields.push(to_hex(&data[..FIRST_HEX_BYTES]) + "..");
-                    }
-                    (label, Content::StreamBytes)
-                }
-                labelled => labelled,
-            },
+            None if is_of_rust_code(packet) => label_own_bytes(name, &data),
+            None => label_binary(name, &data),
         }
     }
 
@@ -631,5 +625,18 @@ mod tests {
         );
 
         assert_eq!(packet("base64", &STANDARD.encode([1, 0xff])), "tcp:80 2 bytes, 0x01ff");
+    }
+
+    #[test]
+    fn the_packets_of_hosts_show_the_bytes_around_their_text() {
+        let own = |kind: &str, data: &[u8]| {
+            let base64 = STANDARD.encode(data);
+            label(&serde_json::json!({ "type": kind, "base64": base64, "packet_header": "" }).to_string())
+        };
+        assert_eq!(
+            own("stream:data", b"\0\x07hello\x01\xfe{\"a\": 1, \"b\": 2}"),
+            r#"data 25 bytes, 0x0007 "hello" 0x01fe "{"a": 1, "b": 2}""#
+        );
+        assert_eq!(own("udp", &[0xfe; 900]), format!("udp 900 bytes, 0x{}..", "fe".repeat(32)));
     }
 }

@@ -13,7 +13,7 @@ use rumormill_node::internal::streams::{
     to_kernel_finder,
 };
 use rumormill_node::internal::{
-    DetachedContext, HostFaults, RoleLayout, forward_panic, log_queue, to_host_layout,
+    DetachedContext, HostFaults, PanicSite, RoleLayout, log_queue, to_host_layout,
 };
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
@@ -156,7 +156,7 @@ impl Program {
         if let Some(caller) = lock(&self.kernel).looping_caller.take() {
             let text = "a loop keeps using a socket that gives or takes no data. Look for a read of 0 bytes, \
                 or an error, that does not end it";
-            forward_panic(&caller, text);
+            PanicSite { place: caller, stack: None }.forward(text);
         }
 
         let deadline = delay.map(|delay| now + delay);
@@ -426,6 +426,7 @@ impl Node for Machine {
             final_calls: Vec::new(),
             own_packets: (Time::ZERO, 0),
         };
+        machine.run.begin_handler(ctx.me());
         if !machine.run.sim.faults.contains(&NetworkFault::LostReset) {
             machine.stack.lock().repeat_resets();
         }
@@ -436,6 +437,7 @@ impl Node for Machine {
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        self.run.begin_handler(ctx.me());
         if request.step == END_OF_RUN {
             self.run.begin_ending(ctx.host_time());
             self.final_calls.push(call);
@@ -459,6 +461,8 @@ impl Node for Machine {
     }
 
     fn on_message(&mut self, from: NodeId, Packet(segment): Packet, ctx: &mut Context<'_, Self>) {
+        self.run.begin_handler(ctx.me());
+        self.run.time_meter.borrow_mut().count_packet(from, ctx.me(), segment.as_packet());
         self.run.count_event(ctx.host_time());
         if from == ctx.me() {
             self.count_own_packet(ctx.host_time());
@@ -482,6 +486,7 @@ impl Node for Machine {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        self.run.begin_handler(ctx.me());
         self.run.count_event(ctx.host_time());
         match timer {
             Timer::Wake => {

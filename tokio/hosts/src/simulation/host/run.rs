@@ -12,12 +12,14 @@ use rumormill_ambient::internal::{report_clock_loops_with, route_system_calls_wi
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::{has_abandoned_run, spare_work};
 use rumormill_core::workload::HistoryIndex;
+use rumormill_node::NodeId;
 use rumormill_node::internal::files::count_calls;
 use rumormill_node::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::admission::StepCosts;
 use super::idle_meter::IdleMeter;
+use super::time_meter::TimeMeter;
 use crate::Sim;
 use crate::role::RoleKind;
 use crate::simulation::judge::causes::{Causes, MAX_BRIEF_LAG};
@@ -136,6 +138,7 @@ pub(crate) struct Run {
     pub(super) step_costs: StepCosts,
     position_count: Cell<u64>,
     idle_meter: Cell<IdleMeter>,
+    pub(super) time_meter: RefCell<TimeMeter>,
 }
 
 impl Run {
@@ -179,7 +182,12 @@ impl Run {
             step_costs: StepCosts::default(),
             position_count: Cell::new(0),
             idle_meter: Cell::default(),
+            time_meter: RefCell::default(),
         }
+    }
+
+    pub(super) fn begin_handler(&self, host: NodeId) {
+        self.time_meter.borrow_mut().begin_handler(host, &self.session);
     }
 
     pub(crate) fn count_event(&self, now: Time) {
@@ -251,5 +259,6 @@ fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
 impl Drop for Run {
     fn drop(&mut self) {
         lock(&self.session.counts).add_run(self.counts.get_mut());
+        self.time_meter.get_mut().report(&self.session);
     }
 }

@@ -456,7 +456,7 @@ impl Kernel {
         let result = match self.sockets[&key].state {
             State::Unconnected | State::Listening(_) => Err(libc::EPIPE),
             State::Connected(_) if self.is_blocking(key, flags) => self.send_all_tcp(key, data),
-            State::Connected(_) => self.send_tcp(key, data),
+            State::Connected(_) => self.send_some_tcp(key, data),
             State::Udp(_) if flags & libc::MSG_MORE != 0 => {
                 Err(self.refuse(Refusal::Missing("MSG_MORE on UDP")))
             }

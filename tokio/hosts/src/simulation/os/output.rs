@@ -1,10 +1,12 @@
 //! What hosts write to stdout and stderr. It becomes their log if the run is observed, and is dropped if not.
 
 use std::cell::Cell;
+use std::fmt::Display;
 use std::os::fd::RawFd;
 use std::sync::Arc;
 
 use rumormill_core::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
+use rumormill_core::text::printable;
 use rumormill_node::NodeId;
 use rumormill_node::time::Time;
 use rumormill_tokio::internal::is_aborting;
@@ -62,6 +64,12 @@ impl Output {
                 self.line.push(byte);
             }
         }
+    }
+
+    /// Tells reports of a write that has taken only a part of its bytes.
+    pub(crate) fn note_short_write(&self, written_bytes: usize, offered_bytes: usize, target: &dyn Display) {
+        let text = format!("writes only {written_bytes} of {offered_bytes} bytes to {target}");
+        self.log.push_split(self.at, self.node, printable(&text));
     }
 
     fn end_line(&mut self) {

@@ -8,6 +8,7 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::retest::UnreadableFolder;
 use rumormill_core::text::{format_thousands, printable};
 
+use super::coverage::describe_slowness;
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
@@ -71,6 +72,18 @@ pub(super) enum NoVerdict {
     UndecidedRegisters,
 }
 
+impl TestError {
+    /// Returns whether a run has reached a limit on its time or its events.
+    fn is_of_slowness(&self) -> bool {
+        matches!(
+            self,
+            TestError::Lack(Lack::Time | Lack::Events)
+                | TestError::EndlessScript(_)
+                | TestError::UndrawnScript { .. }
+        )
+    }
+}
+
 impl fmt::Display for TestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -83,7 +96,7 @@ impl fmt::Display for TestError {
             TestError::UndrawnScript { problem, waiting_rows } => write!(
                 f,
                 "FAIL  {}.\n\nThe run took too long to be repeated, so it has no diagram.\n\n  cure    end it \
-                 sooner with `set_time_limit`, or use `cargo test --release`\n{waiting_rows}",
+                 sooner with `set_time_limit`\n{waiting_rows}",
                 printable(problem)
             ),
             TestError::EndlessScript(event_count) => writeln!(
@@ -169,6 +182,8 @@ impl fmt::Display for NoVerdict {
 pub struct Report {
     error: Box<TestError>,
     hints: BTreeSet<Hint>,
+    /// The rows that say where the time has gone, if the test was too slow for a verdict.
+    slowness: String,
     /// The reports on further broken promises of channels.
     pub(super) further: Vec<Report>,
     /// The seed of the search. Only the first report has it.
@@ -188,11 +203,15 @@ impl Report {
             }
             (None, Ok(pass)) => return Ok(pass),
         };
-        Err(Report { error: Box::new(error), hints, further: Vec::new(), seed: None })
+        let slowness = if error.is_of_slowness() { describe_slowness(session) } else { String::new() };
+        Err(Report { error: Box::new(error), hints, slowness, further: Vec::new(), seed: None })
     }
 
     fn write_error(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.error)?;
+        for row in self.slowness.lines().filter(|row| !row.is_empty()) {
+            writeln!(f, "{row}")?;
+        }
         for hint in &self.hints {
             writeln!(f, "  note    {}", hint.describe())?;
         }

@@ -1,15 +1,17 @@
-//! Shrinks failing runs for a limited time, and reports them.
+//! Saves failing runs at once, shrinks them for a limited time, and reports them.
 
 use std::cell::Cell;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::hosts::{FailingRun, ShrunkRun};
+use rumormill_core::internal::hosts::{FailingRun, ShrunkRun, print_note};
 use rumormill_core::run::of;
 
 use super::remedies::advise;
+use super::report::{Lack, TestError};
 use super::scenarios::{has_whole_reads, without_short_reads};
+use super::{has_reached_event_limit, to_lost_failure};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
@@ -19,20 +21,78 @@ const SHRINK_TIME: Duration = Duration::from_secs(15);
 /// The same for the run of a warning.
 const WARNING_SHRINK_TIME: Duration = Duration::from_secs(3);
 
-/// Shrinks and saves a run, and returns its report. Returns `None` if it does not fail again.
-pub(super) fn report_failure(session: &Session, run: &FailingRun) -> Option<String> {
-    let keep_going = limit_shrinking(session, SHRINK_TIME);
-    Some(report(session, ShrunkRun::new(of::<Machine>(), run, &keep_going)?))
+/// The percentages of that time at which the stages before the shrinker end, so that none starves the next.
+const END_OF_WALKS: u32 = 30;
+const END_OF_EXCERPTS: u32 = 70;
+
+/// The real time after the limit in which single runs may still make a diagram plainer.
+const OVERTIME: Duration = Duration::from_secs(2);
+
+/// The time for shrinking one run.
+struct TimeLimit {
+    started_at: Instant,
+    time: Duration,
+    /// The number of batches of runs that replaces the time, in the tests of this package.
+    max_batches: Option<u64>,
+    batch_count: Cell<u64>,
 }
 
-/// Does the same for a saved failure whose shrinking was cut short. Returns `None` for any other.
+impl TimeLimit {
+    fn start(session: &Session, time: Duration) -> TimeLimit {
+        let max_batches = session.test.max_shrink_batches;
+        TimeLimit { started_at: Instant::now(), time, max_batches, batch_count: Cell::new(0) }
+    }
+
+    /// Returns whether a further batch of runs may begin within this percentage of the limit, and counts it.
+    fn admit_batch(&self, percent: u32) -> bool {
+        let is_admitted = match self.max_batches {
+            Some(max_count) => self.batch_count.get() < max_count * u64::from(percent) / 100,
+            None => self.started_at.elapsed() < self.time * percent / 100,
+        };
+        self.batch_count.update(|count| count + u64::from(is_admitted));
+        is_admitted
+    }
+
+    fn has_overtime_left(&self) -> bool {
+        self.max_batches.is_some() || self.started_at.elapsed() < self.time + OVERTIME
+    }
+}
+
+/// Saves, shrinks and reports a run that has failed.
+pub(super) fn examine_failure(session: &Session, failing: &FailingRun) -> TestError {
+    if let Some(stop) = session.stop.get() {
+        return TestError::Stop(stop.clone());
+    }
+
+    let limit = TimeLimit::start(session, SHRINK_TIME);
+    let Some(mut run) = ShrunkRun::save_and_repeat(of::<Machine>(), &failing.scenario) else {
+        return to_lost_failure(session);
+    };
+    // A right system may be that busy, too.
+    if has_reached_event_limit(run.problems()) {
+        run.discard();
+        return TestError::Lack(Lack::Events);
+    }
+
+    // The test may be stopped before its report.
+    let name = &session.test.name;
+    print_note(&format!(
+        "`{name}` with the seed {} is shrinking a failure: {}",
+        session.seed(),
+        run.introduce()
+    ));
+    run.shorten_walk(failing, &|| limit.admit_batch(END_OF_WALKS));
+    TestError::Failure(shrink_and_report(session, run, &limit))
+}
+
+/// Goes on with a saved failure whose shrinking was cut short. Returns `None` for any other.
 pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> Option<String> {
-    let keep_going = limit_shrinking(session, SHRINK_TIME);
-    Some(report(session, ShrunkRun::resume(of::<Machine>(), path, text, &keep_going)?))
+    let limit = TimeLimit::start(session, SHRINK_TIME);
+    Some(shrink_and_report(session, ShrunkRun::resume(of::<Machine>(), path, text)?, &limit))
 }
 
-fn report(session: &Session, run: ShrunkRun<'_>) -> String {
-    let run = simplify_reads(run);
+fn shrink_and_report(session: &Session, mut run: ShrunkRun<'_>, limit: &TimeLimit) -> String {
+    shrink(&mut run, limit);
     let needs_short_read = !has_whole_reads(run.scenario());
     let text = run.report();
     advise(session, run.scenario());
@@ -45,26 +105,19 @@ fn report(session: &Session, run: ShrunkRun<'_>) -> String {
 }
 
 /// Shrinks the run of a warning. Returns `None` if it does not fail.
-pub(super) fn shrink_briefly(session: &Session, run: &FailingRun) -> Option<ShrunkRun<'static>> {
-    let keep_going = limit_shrinking(session, WARNING_SHRINK_TIME);
-    ShrunkRun::new(of::<Machine>(), run, &keep_going).map(simplify_reads)
+pub(super) fn shrink_briefly(session: &Session, failing: &FailingRun) -> Option<ShrunkRun<'static>> {
+    let limit = TimeLimit::start(session, WARNING_SHRINK_TIME);
+    let mut run = ShrunkRun::repeat(of::<Machine>(), &failing.scenario)?;
+    shrink(&mut run, &limit);
+    Some(run)
 }
 
-/// Returns a function that says before each batch of runs whether shrinking may go on.
-fn limit_shrinking(session: &Session, time: Duration) -> impl Fn() -> bool {
-    let deadline = Instant::now() + time;
-    let batch_count = Cell::new(0);
-    move || {
-        batch_count.update(|count| count + 1);
-        match session.test.max_shrink_batches {
-            Some(max_count) => batch_count.get() <= max_count,
-            None => Instant::now() < deadline,
-        }
+/// Shrinks a run, and removes the rare paths and the short reads without which it fails, too.
+fn shrink(run: &mut ShrunkRun<'_>, limit: &TimeLimit) {
+    run.try_excerpts(&|| limit.admit_batch(END_OF_EXCERPTS));
+    run.shrink(&|| limit.admit_batch(100));
+    if limit.has_overtime_left() {
+        run.remove_needless_paths();
+        run.try_simpler(without_short_reads(run.scenario()));
     }
-}
-
-/// Removes the short reads of a run that also fails without them, so that its diagram has none.
-fn simplify_reads(mut run: ShrunkRun<'_>) -> ShrunkRun<'_> {
-    run.try_simpler(without_short_reads(run.scenario()));
-    run
 }

@@ -1,21 +1,16 @@
 //! The words for what cannot be simulated, and for mistakes in a test that look like failures of its code.
 
 use std::backtrace::Backtrace;
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::panic::Location;
 use std::path::PathBuf;
 
 use rumormill_ambient::internal::MAX_CLOCK_READINGS;
+use rumormill_core::internal::hosts::list_callers_in;
 use rumormill_core::text::{format_thousands, printable};
 
 use super::remedy::Remedy;
 use super::sharing::Finding;
-
-/// Maximum number of functions that a refusal names.
-const MAX_CALLERS: usize = 10;
-/// The same for each crate, so that the innermost libraries leave room for the one that the user has chosen.
-const MAX_CALLERS_PER_CRATE: usize = 2;
 
 /// The crates with threads of their own for timers or sockets, to which libraries usually offer tokio as an
 /// alternative.
@@ -140,39 +135,9 @@ impl Refusal {
     }
 }
 
-/// Returns the innermost functions on the stack that belong to the user or to a library, with their lines if
-/// the build has any.
+/// Returns the innermost functions on the stack of this thread that belong to the user or to a library.
 pub(crate) fn list_callers() -> Vec<String> {
     list_callers_in(&Backtrace::force_capture().to_string())
-}
-
-/// Like [`list_callers`], for any stack. The standard library offers the frames only as text.
-pub(super) fn list_callers_in(stack: &str) -> Vec<String> {
-    const PLUMBING: [&str; 8] =
-        ["std::", "core::", "alloc::", "tokio::", "mio::", "socket2::", "rumormill_", "__rust"];
-
-    let mut lines = stack.lines().map(str::trim).peekable();
-    let mut callers = Vec::new();
-    while let Some(line) = lines.next() {
-        let place = lines.next_if(|next| next.starts_with("at "));
-        let function = line.split_once(": ").map_or(line, |(_, function)| function);
-        let mut paths = function.split(['<', '&', ' ']).filter(|part| part.contains("::"));
-        if paths.next().is_some_and(|path| !PLUMBING.iter().any(|prefix| path.starts_with(prefix))) {
-            let function = function.trim_end_matches("::{{closure}}");
-            callers.push(place.map_or(function.to_owned(), |place| format!("{function} {place}")));
-        }
-    }
-
-    callers.dedup();
-    let mut counts = BTreeMap::new();
-    callers.retain(|caller| {
-        let crate_name = caller.trim_start_matches(['<', '&']).split("::").next().map(str::to_owned);
-        let count = counts.entry(crate_name).or_insert(0);
-        *count += 1;
-        *count <= MAX_CALLERS_PER_CRATE
-    });
-    callers.truncate(MAX_CALLERS);
-    callers
 }
 
 /// Something that correct code may do, but that often explains a failure.

@@ -66,6 +66,11 @@ impl StepCounts {
         }
     }
 
+    /// Returns the number of steps that have succeeded, or have an unknown outcome.
+    pub(crate) fn count_steps(&self) -> u64 {
+        self.steps.values().map(|outcomes| outcomes.successes + outcomes.unknowns).sum()
+    }
+
     /// Returns a step that has succeeded too rarely for these runs to prove anything.
     pub(crate) fn find_rare_step(&self) -> Option<RareStep> {
         for (&(role, step), &Outcomes { runs, runs_with_success, .. }) in &self.steps {

@@ -253,7 +253,17 @@ impl Kernel {
         self.take_error(key).unwrap_or(error)
     }
 
-    pub(super) fn send_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
+    /// Sends the bytes that fit, and tells reports if those are not all.
+    pub(super) fn send_some_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
+        let sent_bytes = self.send_tcp(key, data)?;
+        if let Some(output) = self.output.as_ref().filter(|_| sent_bytes < data.len()) {
+            let peer = self.stack.lock().call(self.connection_of(key).id).peer();
+            output.note_short_write(sent_bytes, data.len(), &peer);
+        }
+        Ok(sent_bytes)
+    }
+
+    fn send_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
         let id = self.connection_of(key).id;
         let readiness = self.watch_tcp(key);
         if readiness.error.is_some() {

@@ -13,6 +13,7 @@ use super::memory::{as_parts, as_slice, scatter, to_parts};
 use super::refused::is_real_file;
 use super::{DONE, Opaque, on_files, refuse};
 use crate::simulation::os::current::is_in_host;
+use crate::simulation::os::current::with_kernel;
 use crate::simulation::os::file_system::{FileResult, OpenFile, RangeLock, is_file};
 use crate::simulation::os::kernel::Errno;
 use crate::simulation::session::refusal::Refusal;
@@ -87,7 +88,15 @@ pub(super) unsafe fn write_file(fd: c_int, parts: &[iovec], offset: Option<off_t
         // SAFETY: the part has this length.
         bytes.extend_from_slice(unsafe { as_slice(part.iov_base.cast::<u8>(), part.iov_len) }?);
     }
-    on_files(|files| files.edit("write", fd, |file| file.write(&bytes, offset)))
+
+    let written_bytes = on_files(|files| files.edit("write", fd, |file| file.write(&bytes, offset)))?;
+    if written_bytes < bytes.len() {
+        let path = on_files(|files| Ok(files.file(fd)?.path.clone()))?;
+        with_kernel(|kernel| {
+            kernel.output.as_ref().map(|it| it.note_short_write(written_bytes, bytes.len(), &path.display()))
+        });
+    }
+    Ok(written_bytes)
 }
 
 fn allocate(fd: c_int, mode: c_int, offset: off_t, length: off_t) -> Errno<c_int> {

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::hosts::list_callers_in;
 
 use super::Finding;
-use crate::simulation::session::refusal::list_callers_in;
 
 /// Parts of the names of the functions in which a thread waits for a signal: condition variables of std and
 /// parking_lot, and `thread::park`, on which channels and executors build.

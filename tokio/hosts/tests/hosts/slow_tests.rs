@@ -1,0 +1,61 @@
+//! Tests whose runs are costly: when their failures are saved, and what a pass says.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rumormill_hosts::internal;
+use rumormill_hosts::{Budget, Fault, Sim, Test};
+
+use crate::{assert_says, check, is_in_own_process, new_test, run_in_own_process};
+
+fn list_files(test_name: &str) -> Vec<std::path::PathBuf> {
+    let entries = std::fs::read_dir(format!("host-failures/{test_name}")).into_iter().flatten();
+    entries.flatten().map(|entry| entry.path()).collect()
+}
+
+fn add_failing_host(sim: &mut Sim) {
+    sim.host("db", async || Ok(())).step("fail", async |(), _| Err("no luck".into()));
+}
+
+#[test]
+fn a_test_that_is_stopped_while_it_shrinks_has_saved_its_failure_and_goes_on() {
+    static HAS_FILE: AtomicBool = AtomicBool::new(false);
+    if is_in_own_process() {
+        let test = new_test("stopped", |sim| {
+            if HAS_FILE.load(Ordering::Relaxed) {
+                std::process::abort();
+            }
+            let has_file = std::path::Path::new("host-failures/stopped").exists();
+            HAS_FILE.store(has_file, Ordering::Relaxed);
+            add_failing_host(sim);
+        });
+        check(test, 1);
+        return;
+    }
+
+    let name = "slow_tests::a_test_that_is_stopped_while_it_shrinks_has_saved_its_failure_and_goes_on";
+    let output = run_in_own_process(name, &[]);
+    assert!(!output.status.success());
+    assert_eq!(list_files("stopped").len(), 1);
+
+    let message = check(Test::new("stopped", add_failing_host), 1);
+    assert_says(message.as_deref(), &["no luck", "has replaced its earlier file"]);
+    assert_eq!(list_files("stopped").len(), 1);
+}
+
+#[test]
+fn the_warning_of_low_coverage_counts_what_the_test_can_try() {
+    let to_note = |name, describe: fn(&mut Sim)| {
+        internal::check(new_test(name, describe).seed(1), Budget::Cases(1)).unwrap()
+    };
+
+    let note = to_note("few-steps", |sim| {
+        sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("idle", async |(), _| Ok(()));
+    });
+    assert_says(Some(&note), &["low coverage", " steps of the "]);
+    assert!(!note.contains("faults of the") && !note.contains("--release"), "{note}");
+
+    let note =
+        to_note("few-faults", |sim| _ = sim.host("app", async || Ok(())).eventually(async |()| Ok(())));
+    assert_says(Some(&note), &["low coverage", " faults of the "]);
+    assert!(!note.contains("steps of the"), "{note}");
+}
