@@ -94,8 +94,16 @@ fn an_error_of_the_network_is_told_to_be_unknown_but_a_defect_is_not() {
         });
         sim.without_faults([NetworkFault::Reset, NetworkFault::LongOutage]);
     });
-    assert_advises("never-woken", "deadline has elapsed", &[], |sim| {
+}
+
+#[test]
+fn a_lost_wake_up_is_not_told_to_be_unknown_if_a_step_waits_that_began_after_the_faults() {
+    let test = new_test("never-woken", |sim| {
         sim.without_faults([NetworkFault::Partition, NetworkFault::Flaky, NetworkFault::Slow]);
         add_gated_client(sim, false, false);
     });
+    // Shrinking may leave only steps that were under way during a fault, which excuses their errors.
+    let message = check(limit_shrinking(test, 0), 30).unwrap();
+    assert_says(Some(&message), &["deadline has elapsed"]);
+    assert!(!CALLS.iter().any(|call| message.contains(call)), "{message}");
 }

@@ -1,7 +1,11 @@
-//! Tests whose runs are costly: when their failures are saved, and what a pass says.
+//! Tests whose runs are costly: when their failures are saved, how those shrink, and what a pass says.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use rumormill_core::internal::hosts::ShrunkRun;
+use rumormill_core::protocol::flood::Flood;
+use rumormill_core::run::{of, read};
 use rumormill_hosts::internal;
 use rumormill_hosts::{Budget, Fault, Sim, Test};
 
@@ -58,4 +62,21 @@ fn the_warning_of_low_coverage_counts_what_the_test_can_try() {
         to_note("few-faults", |sim| _ = sim.host("app", async || Ok(())).eventually(async |()| Ok(())));
     assert_says(Some(&note), &["low coverage", " faults of the "]);
     assert!(!note.contains("steps of the"), "{note}");
+}
+
+#[test]
+fn ten_excerpts_leave_few_faults_and_a_small_part_of_the_load() {
+    const LOSSY: &str = r#"{
+        "name": "lossy", "nodes": 3, "protocol": { "flood": { "retry": null } },
+        "workload": { "broadcast": { "rate": 20.0, "time_limit": "30s" } },
+        "nemesis": { "kinds": ["partition"], "interval": "300ms" }
+    }"#;
+    let protocol = of::<Flood>();
+    let mut run = ShrunkRun::repeat(protocol, &read(protocol, "the test", LOSSY).unwrap()).unwrap();
+    assert!(run.scenario().faults.len() > 20);
+
+    let run_count = Cell::new(0);
+    run.try_excerpts(&|| run_count.replace(run_count.get() + 1) < 10);
+    assert!(run.scenario().faults.len() <= 4);
+    assert!(run.scenario().operations.as_ref().unwrap().len() < 300);
 }

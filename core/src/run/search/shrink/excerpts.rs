@@ -206,34 +206,3 @@ impl Source {
         periods
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::cell::Cell;
-
-    use super::*;
-    use crate::protocol::flood::Flood;
-    use crate::run::search::explicit::explicit;
-    use crate::run::search::protocol::{of, read};
-
-    #[test]
-    fn ten_runs_leave_few_faults_and_a_small_part_of_the_load() {
-        const LOSSY: &str = r#"{
-            "name": "lossy", "nodes": 3, "protocol": { "flood": { "retry": null } },
-            "workload": { "broadcast": { "rate": 20.0, "time_limit": "30s" } },
-            "nemesis": { "kinds": ["partition"], "interval": "300ms" }
-        }"#;
-        let protocol = of::<Flood>();
-        let scenario = explicit(protocol, &read(protocol, "the test", LOSSY).unwrap());
-        let summary = protocol.run_without_digest(&scenario);
-        assert!(scenario.faults.len() > 20);
-
-        let run_count = Cell::new(0);
-        let keep_going = || run_count.replace(run_count.get() + 1) < 10;
-        let (excerpt, its_summary) =
-            find_excerpt(protocol, &scenario, &summary, Key::new(0, "test"), &keep_going).unwrap();
-        assert!(excerpt.faults.len() <= FEW_FAULTS);
-        assert!(2 * its_summary.counters.events < summary.counters.events);
-        assert_eq!(its_summary.fingerprint(&excerpt), summary.fingerprint(&scenario));
-    }
-}
