@@ -14,7 +14,7 @@ pub struct HostRuntime(Simulated);
 
 /// The time for which slow tasks wait although they are ready.
 pub struct Lags {
-    /// Its limit.
+    /// Its limit. With zero, tasks run in the order of tokio.
     pub max_length: Span,
     /// The length of the one that the handler has begun, or zero.
     pub begun: Span,

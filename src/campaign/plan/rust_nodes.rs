@@ -58,6 +58,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
                 }),
         },
         idle_cost: IdleCost::Low,
+        clients: Vec::new(),
     };
 
     let plan = Plan::from_scenarios(planner.hunt.subject.protocol, scenarios);

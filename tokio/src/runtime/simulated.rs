@@ -256,6 +256,10 @@ impl Simulated {
     /// Calls `begin`, and runs the tasks in a drawn style. Returns the time until there is more work, or else
     /// leaves a lag.
     fn take_turn(&mut self, mut turn: Turn<'_>, begin: &mut dyn FnMut()) -> Option<Duration> {
+        if turn.max_lag.is_zero() {
+            return self.poll_tasks(&turn, Order::Usual, begin);
+        }
+
         let mut rng = Key::new(turn.seed, "order").stream();
         let earlier = self.lag.take();
         let style = rng.pick_one(self.list_styles(earlier));

@@ -7,7 +7,8 @@ use std::ops::Range;
 
 use super::lasting_outage::{LastingOutage, OutageChoice};
 use super::protocol::Protocol;
-use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, Walks};
+use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, Walks, list_replicas};
+use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
@@ -59,6 +60,8 @@ pub struct Scenarios {
     pub open: OpenSettings,
     /// It decides the shares of the strategies.
     pub idle_cost: IdleCost,
+    /// The nodes that only send requests to others, and so never lead.
+    pub clients: Vec<NodeId>,
 }
 
 /// What a seed runs.
@@ -190,8 +193,8 @@ impl Plan {
         let variant = self.draw_variant(seed);
         let length = find_time_limit(&variant)?;
         let period = find_fault_period(&variant, FAILOVER_SHARE)?;
-        let script =
-            mix::to_failovers(&variant)?.draw(seed, length, period, variant.members().iter().collect());
+        let replicas = list_replicas(&variant, &self.scenarios.clients);
+        let script = mix::to_failovers(&variant, replicas.len())?.draw(seed, length, period, replicas);
 
         let calm = Scenario { nemesis: None, ..variant };
         Some(Case { scripts: vec![script], ..Case::new(Strategy::Failovers, calm) })
@@ -220,9 +223,11 @@ impl Scenarios {
             // Faults then also meet the first steps, such as the first election.
             scenario.nemesis.as_mut()?.delay = Span::ZERO;
         }
-        let mut walks = Walks::new(&scenario, self.open, batch_number)?;
-        walks.idle_cost = self.idle_cost;
-        Some(walks)
+        Walks::for_cluster(&scenario, self.open, &self.clients, self.idle_cost, batch_number)
+    }
+
+    fn count_replicas(&self) -> usize {
+        list_replicas(&self.usual, &self.clients).len()
     }
 }
 

@@ -4,7 +4,7 @@
 //! that looks wrong is repeated as an ordinary scenario, with its whole settling and recovery, and only that
 //! run can fail. A batch of walks depends on nothing but its scenario, the seed in it, and its number.
 //!
-//! `size` and `style` draw what a walk is like, `walker` and `moves` choose its faults, and `cluster` carries
+//! `size`, `style` and `succession` draw what a walk is like, `walker` and `moves` choose its faults, and `cluster` carries
 //! them out. `shortening` reduces a walk that fails. A screening does not write, so a bug that only the write
 //! of the recovery shows is found in one walk of each batch.
 
@@ -34,8 +34,10 @@ mod rarity;
 mod shortening;
 pub(crate) mod size;
 mod style;
+mod succession;
 #[cfg(test)]
 mod tests;
+mod traffic;
 mod walker;
 
 use habits::Habits;
@@ -71,7 +73,7 @@ pub struct Walks {
     /// The scenario without its nemesis. Its requests are the upper limit of a walk.
     scenario: Scenario,
     size: WalkSize,
-    pub(super) idle_cost: IdleCost,
+    idle_cost: IdleCost,
     kinds: Vec<NemesisKind>,
     moves: Vec<Move>,
     /// The moves with which a stretch may begin.
@@ -80,6 +82,8 @@ pub struct Walks {
     /// `None` if no walk may wait.
     wait_seconds: Option<[f64; 2]>,
     nodes: Vec<NodeId>,
+    /// The nodes among which one may lead.
+    replicas: Vec<NodeId>,
     /// A time that outlasts a failover.
     unit: Span,
     /// The time in which faults begin and end, and the end of the load. Stretches postpone both ends.
@@ -103,6 +107,8 @@ pub(crate) struct Walk {
     /// The reads of its screening so far.
     early_reads: Vec<ExplicitOperation>,
     last_file_user: Option<NodeId>,
+    /// Whether its replicas have exchanged data over TCP or UDP.
+    has_packets: bool,
 }
 
 /// The scenario of a batch with its load drawn. Walks share it, as drawing can take longer than a walk.
@@ -136,7 +142,7 @@ enum Rank {
     NeedsWholeRun,
 }
 
-/// The walk that stands for a batch: the first that fails, or else the last of the best rank.
+/// The walk that stands for a batch: the first that fails, or else one of the best rank.
 #[derive(Debug)]
 pub struct ChosenWalk {
     /// An ordinary scenario that lists its faults and requests.
@@ -158,6 +164,17 @@ impl Walks {
     /// Returns `None` if the scenario has no nemesis, if walks can use none of its kinds, or if the load
     /// leaves no time for faults. That does not depend on the number.
     pub fn new(scenario: &Scenario, open: OpenSettings, batch_number: u64) -> Option<Walks> {
+        Walks::for_cluster(scenario, open, &[], IdleCost::Low, batch_number)
+    }
+
+    /// Does the same for a cluster in which these nodes are only `clients`, and whose idle time has this cost.
+    pub(super) fn for_cluster(
+        scenario: &Scenario,
+        open: OpenSettings,
+        clients: &[NodeId],
+        idle_cost: IdleCost,
+        batch_number: u64,
+    ) -> Option<Walks> {
         let nemesis = scenario.nemesis.as_ref()?;
         let nodes: Vec<_> = scenario.members().iter().collect();
         let kinds = nemesis.kinds_to_mix();
@@ -179,7 +196,7 @@ impl Walks {
         } else {
             None
         };
-        let size = match WalkSize::of_batch(batch_number) {
+        let size = match WalkSize::of_batch(batch_number, idle_cost) {
             _ if moves.is_empty() => WalkSize::Waiting,
             WalkSize::Waiting if wait_seconds.is_none() => WalkSize::Usual,
             WalkSize::Loaded if !open.time_limit => WalkSize::Usual,
@@ -189,12 +206,14 @@ impl Walks {
         let mut scenario = Scenario { nemesis: None, ..scenario.clone() };
         size.fit_load(&mut scenario, open, length, unit);
         Some(Walks {
+            replicas: list_replicas(&scenario, clients),
+            habits: Habits::default(),
             outages: Move::list_outages(&kinds, nodes.len()),
             latenesses: omissions::list_latenesses(&scenario, &kinds),
             storm_end: load_start + length,
             scenario,
             size,
-            idle_cost: IdleCost::Low,
+            idle_cost,
             wait_seconds,
             kinds,
             moves,
@@ -202,7 +221,6 @@ impl Walks {
             unit,
             period,
             max_latency: scale(length, 1.0 - FAULT_SHARE),
-            habits: Habits::default(),
         })
     }
 
@@ -218,6 +236,7 @@ impl Walks {
         let mut rarity = Rarity::default();
         let mut best = Walk::default();
         let mut best_rank = Rank::Unknown;
+        let mut best_event_count = u64::MAX;
         // The best walk is counted apart, because it may become a run.
         let mut forgiven_in_best = Forgiven::default();
         let mut forgiven = Forgiven::default();
@@ -256,12 +275,16 @@ impl Walks {
                 }
             };
             walks.habits.learn(&screening);
+            *walks.habits.uses_packets.get_or_insert_default() |= walk.has_packets;
             walks.habits.uses_files |= walk.last_file_user.is_some();
 
             let needs_whole_run =
                 screening.awaits_power_loss || forgiven_in_walk.list_illustrated().next().is_some();
             let rank = if needs_whole_run { Rank::NeedsWholeRun } else { walk.rank(verdict) };
-            if rank >= best_rank {
+            // The whole run that follows rarely finds more than the screening, so costly nodes get a short one.
+            let is_cheap = self.idle_cost == IdleCost::Low || screening.event_count <= best_event_count;
+            if rank > best_rank || (rank == best_rank && is_cheap) {
+                best_event_count = screening.event_count;
                 best = walk;
                 best_rank = rank;
                 forgiven.merge(forgiven_in_best);
@@ -275,6 +298,11 @@ impl Walks {
         Some(ChosenWalk { scenario, walk_count, fault_count, forgiven, failing: None })
     }
 
+    /// Returns whether replicas talk over TCP or UDP. Until a walk has shown that, busy hosts are assumed to.
+    fn uses_packets(&self) -> bool {
+        self.habits.uses_packets.unwrap_or(self.idle_cost == IdleCost::High)
+    }
+
     /// Returns whether turns make no clock wrong until a node has read its wall clock.
     /// They need not wait if they have nothing else to do.
     fn defers_skew(&self) -> bool {
@@ -282,6 +310,11 @@ impl Walks {
             && self.moves.iter().any(|other| *other != Move::SKEW)
             && !self.habits.reads_wall_clock
     }
+}
+
+/// Returns the members that are not only clients.
+pub(super) fn list_replicas(scenario: &Scenario, clients: &[NodeId]) -> Vec<NodeId> {
+    scenario.members().iter().filter(|node| !clients.contains(node)).collect()
 }
 
 impl DrawnBase {

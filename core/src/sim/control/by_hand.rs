@@ -7,6 +7,7 @@
 
 use std::mem::discriminant;
 
+use super::stepping::PacketContent;
 use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
 use crate::base::time::{Span, Time};
@@ -20,7 +21,7 @@ use crate::workload::{Entry, EventCollector, Operation};
 /// What kind of event was due. It may have been dropped, queued or ignored.
 #[derive(Clone, Copy)]
 pub(in crate::sim) enum ProcessedEvent {
-    Message { src: NodeId, type_hash: u64 },
+    Message { src: NodeId, type_hash: u64, packet: Option<PacketContent> },
     Timer { type_hash: u64 },
     Sync(NodeId),
     Faults,
@@ -102,7 +103,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         match event.unpack() {
             Ok((slot, _)) => {
                 let (envelope, message) = self.in_flight.get(slot);
-                ProcessedEvent::Message { src: envelope.src, type_hash: hash_of(&type_of(message)) }
+                let type_name = type_of(message);
+                let packet = if Self::HAS_STREAMS { type_name.and_then(PacketContent::of) } else { None };
+                ProcessedEvent::Message { src: envelope.src, type_hash: hash_of(&type_name), packet }
             }
             Err(ScheduledEvent::Alarm(slot)) => {
                 ProcessedEvent::Timer { type_hash: hash_of(&discriminant(&self.alarms.get(slot).timer)) }

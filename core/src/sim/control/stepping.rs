@@ -4,6 +4,8 @@
 //! because an observer that follows steps back to their causes would cost more than the nodes themselves.
 
 use rumormill_node::internal::files::has_files;
+use rumormill_node::internal::streams::Segment;
+use rumormill_node::internal::tcp::PacketType;
 
 use super::by_hand::ProcessedEvent;
 use crate::base::hash::hash_of;
@@ -27,6 +29,25 @@ pub(crate) struct HandledStep {
     pub(crate) is_multicast: bool,
     /// Whether the node has used its files. The kind then depends on its last and its next call, too.
     pub(crate) uses_files: bool,
+    /// `Some` if the input is a packet of TCP or UDP.
+    pub(crate) packet: Option<PacketContent>,
+}
+
+/// Whether a packet has bytes of a node, or only concerns its kernel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PacketContent {
+    Data,
+    Control,
+}
+
+impl PacketContent {
+    /// Returns `None` unless messages of this type are packets.
+    pub(super) fn of(type_name: &str) -> Option<PacketContent> {
+        Some(match Segment::find_kind(type_name)? {
+            PacketType::Data | PacketType::Udp | PacketType::ConnectedUdp => PacketContent::Data,
+            _ => PacketContent::Control,
+        })
+    }
 }
 
 /// The counters that show what a node does.
@@ -83,7 +104,7 @@ impl Stepper {
         #[inline(always)]
         fn identify_input(event: ProcessedEvent, call: HandlerCall) -> (NodeId, u64) {
             match event {
-                ProcessedEvent::Message { src, type_hash } => (src, type_hash),
+                ProcessedEvent::Message { src, type_hash, .. } => (src, type_hash),
                 // Inverted, to keep the types of timers apart from those of messages.
                 ProcessedEvent::Timer { type_hash } => (call.node, !type_hash),
                 ProcessedEvent::Sync(_) | ProcessedEvent::Faults | ProcessedEvent::Other => {
@@ -101,6 +122,9 @@ impl Stepper {
             }
             _ => None,
         };
+        if let (Some(step), ProcessedEvent::Message { packet, .. }) = (&mut self.step, event) {
+            step.packet = packet;
+        }
         if let (Some(step), Some(calls)) = (&mut self.step, file_step) {
             step.kind ^= calls;
             step.uses_files = true;
@@ -133,6 +157,7 @@ impl Stepper {
             is_timer: input == Some(InputKind::Timer),
             is_multicast: sent > 1,
             uses_files: false,
+            packet: None,
         }
     }
 

@@ -67,7 +67,7 @@ impl SegmentBody {
 
     /// Returns `None` if the type or a field is invalid.
     pub fn into_segment(self, type_name: &str) -> Option<Segment> {
-        let (kind, _) = *TYPE_NAMES.iter().find(|(_, name)| *name == type_name)?;
+        let kind = Segment::find_kind(type_name)?;
         let words = self.packet_header.as_ref()?.split(' ');
         // The numbers leave room for what is added to them.
         let numbers = words.map(|word| word.parse().ok().filter(|number| *number < u64::MAX / 2));
@@ -102,6 +102,11 @@ impl Segment {
     pub fn as_datagram(&self) -> Option<&Packet> {
         let is_udp = self.packet.is_datagram() || self.packet.kind == PacketType::Unreachable;
         (is_udp && !self.is_handled).then_some(&self.packet)
+    }
+
+    /// Returns the kind of packet that messages of this type carry, if any.
+    pub fn find_kind(type_name: &str) -> Option<PacketType> {
+        TYPE_NAMES.iter().find(|(_, name)| *name == type_name).map(|(kind, _)| *kind)
     }
 
     pub fn type_name(&self) -> &'static str {

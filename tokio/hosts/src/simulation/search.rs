@@ -45,7 +45,6 @@ use report::{Lack, NoVerdict, Report, TestError};
 use shrinking::examine_failure;
 
 const CALM_RUN_COUNT: u64 = 4;
-const COLLIDING_RUN_COUNT: u64 = 2;
 
 /// If a budget of seconds has allowed fewer runs than this, and they prove nothing, so many further cases
 /// follow. Otherwise a busy machine could fail a test.
@@ -215,18 +214,6 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
         return SearchEnd::Pass;
     }
 
-    let colliding_run_count = match session.idle_cost() {
-        IdleCost::Low => COLLIDING_RUN_COUNT,
-        IdleCost::High => 1,
-    };
-    let seed = u64::from(cycle) * COLLIDING_RUN_COUNT;
-    let colliding = (0..colliding_run_count).map(|number| scenarios::to_colliding(session, seed + number));
-    for scenario in colliding.chain(scenarios::to_first_crowded(session, cycle.into())) {
-        if let Some(run) = search.try_run(scenario, allowance) {
-            return SearchEnd::Fail(Box::new(run));
-        }
-    }
-
     search.plan(scenarios::to_plan(session));
     lock(&session.counts).forget_steps();
     let end = search.run(allowance, cycle);
@@ -249,9 +236,10 @@ fn try_calm_runs(
     let failing = search.try_first_run(scenarios::to_measuring(session, seed), allowance);
     session.idle_cost.get_or_init(|| lock(&session.measured_idle_cost).unwrap_or(IdleCost::High));
 
+    // Costly hosts get further ones with their first cases.
+    let count = if session.idle_cost() == IdleCost::Low { CALM_RUN_COUNT } else { 1 };
     failing.or_else(|| {
-        (1..CALM_RUN_COUNT)
-            .find_map(|number| search.try_run(scenarios::to_calm(session, seed + number), allowance))
+        (1..count).find_map(|number| search.try_run(scenarios::to_calm(session, seed + number), allowance))
     })
 }
 

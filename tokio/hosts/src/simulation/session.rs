@@ -16,6 +16,7 @@ use rumormill_core::scenario::Date;
 use rumormill_node::NodeId;
 use rumormill_node::ratio::Rate;
 
+use crate::role::RoleKind;
 use crate::sim::HostPlan;
 use crate::{Fault, Files, NetworkFault, Promise, Sim, Test};
 
@@ -92,6 +93,7 @@ pub(crate) struct Outline {
 #[derive(PartialEq)]
 pub(crate) struct RoleOutline {
     pub(crate) name: &'static str,
+    pub(crate) kind: RoleKind,
     pub(crate) steps: BTreeMap<&'static str, &'static Location<'static>>,
     pub(crate) has_checks: bool,
     pub(crate) is_concurrent: bool,
@@ -106,6 +108,7 @@ impl Outline {
             let steps = role.steps.iter().map(|step| (step.name, step.place)).collect();
             roles.push(RoleOutline {
                 name: role.name,
+                kind: role.kind,
                 steps,
                 has_checks: !role.checks.is_empty(),
                 is_concurrent: role.clone_state.is_some(),
@@ -138,6 +141,11 @@ impl Outline {
 
     pub(crate) fn has_concurrent_steps(&self) -> bool {
         self.roles.iter().any(|role| role.is_concurrent && !role.steps.is_empty())
+    }
+
+    pub(crate) fn list_clients(&self) -> Vec<NodeId> {
+        let hosts = (0..).map(NodeId).zip(&self.hosts);
+        hosts.filter(|(_, host)| self.roles[host.role].kind == RoleKind::Clients).map(|(id, _)| id).collect()
     }
 
     pub(crate) fn allows(&self, fault: Fault) -> bool {

@@ -17,6 +17,7 @@ mod failing_reads;
 mod file_calls;
 mod files;
 mod guide;
+mod leaders;
 mod limits;
 mod linux;
 mod omissions;

@@ -102,7 +102,13 @@ pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
 pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
     let ScenarioTrials { given, open, .. } = *trials;
     let Some(nemesis) = &given.nemesis else {
-        return Scenarios { usual: given.clone(), variants: Vec::new(), open, idle_cost: IdleCost::Low };
+        return Scenarios {
+            usual: given.clone(),
+            variants: Vec::new(),
+            open,
+            idle_cost: IdleCost::Low,
+            clients: Vec::new(),
+        };
     };
 
     let mut pace = Pace::default();
@@ -133,7 +139,7 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
 
     let usual = Load::usual(interval, nemesis.delay, given_time_limit, cost);
     let variants = usual.list_variants().map(with_load).into();
-    Scenarios { usual: with_load(usual), variants, open, idle_cost: IdleCost::Low }
+    Scenarios { usual: with_load(usual), variants, open, idle_cost: IdleCost::Low, clients: Vec::new() }
 }
 
 /// Returns the setting of a workload that says how large its data is, with the values that searches also try.

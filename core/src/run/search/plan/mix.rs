@@ -50,20 +50,20 @@ impl Strategy {
         let has_only_long_outages =
             usual.nemesis.iter().any(|nemesis| nemesis.kinds_to_mix() == [NemesisKind::LongOutage]);
         let has_churn = usual.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Churn));
-        let is_costly = scenarios.idle_cost == IdleCost::High;
+        let has_failovers = to_failovers(usual, scenarios.count_replicas()).is_some();
 
         match self {
             Strategy::Walks | Strategy::Failovers if is_limited => Err("max_faults is given; leave it out"),
-            Strategy::Walks if has_walks => Ok(if is_costly { 50 } else { 80 }),
+            Strategy::Walks if has_walks => Ok(80),
             Strategy::Walks => Err("they can use none of the faults, or the delay leaves no time"),
 
-            Strategy::Failovers if to_failovers(usual).is_some() => Ok(if is_costly { 30 } else { 8 }),
+            Strategy::Failovers if has_failovers => Ok(8),
             Strategy::Failovers => Err("no fault of the hunt may take a replica away"),
 
             Strategy::Nemesis if has_walks && has_only_long_outages => Err("walks take its place"),
             // No other strategy changes the members.
             Strategy::Nemesis if has_churn => Ok(80),
-            Strategy::Nemesis if has_walks => Ok(if is_costly { 10 } else { 5 }),
+            Strategy::Nemesis if has_walks => Ok(5),
             Strategy::Nemesis => Ok(28),
 
             Strategy::LastingOutages if !LastingOutage::is_possible(protocol, usual) => {
@@ -99,10 +99,15 @@ impl Mix {
             }
         }
 
-        // Small walks come first, because slow nodes may get no further. Then each strategy has a run.
-        let all: Vec<_> = (0..dealt.len()).collect();
-        let mut deal = Deal::new(&shares, &all);
-        if let Some(index) = dealt.iter().position(|strategy| *strategy == Strategy::Walks) {
+        // Small walks come first, because slow nodes may get no further. Then each strategy has a run,
+        // unless idle time makes such long runs costly.
+        let walks = dealt.iter().position(|strategy| *strategy == Strategy::Walks);
+        let openers = match (walks, scenarios.idle_cost) {
+            (Some(index), IdleCost::High) => vec![index],
+            (None, _) | (_, IdleCost::Low) => (0..dealt.len()).collect(),
+        };
+        let mut deal = Deal::new(&shares, &openers);
+        if let Some(index) = walks {
             deal = deal.with_first(index, SMALL_BATCH_COUNT as usize);
         }
         Mix { dealt, deal, absent }
@@ -124,11 +129,7 @@ pub(crate) fn list_absences(nemesis: &Nemesis) -> Vec<Absence> {
 }
 
 /// Returns the failovers that can replace the nemesis of a scenario, if any.
-pub(super) fn to_failovers(scenario: &Scenario) -> Option<Failovers> {
+pub(super) fn to_failovers(scenario: &Scenario, replica_count: usize) -> Option<Failovers> {
     let nemesis = scenario.nemesis.as_ref()?;
-    let node_count = scenario.members().present_count() as usize;
-    if node_count < 2 {
-        return None;
-    }
-    Failovers::new(&list_absences(nemesis), node_count, nemesis.interval)
+    Failovers::new(&list_absences(nemesis), replica_count, nemesis.interval)
 }

@@ -11,10 +11,10 @@ use rumormill_node::internal::{AmbientKind, take_wall_clock_read};
 
 use super::{Screening, Walk, Walker};
 use crate::base::abandonment::check_abandonment_after;
-use crate::base::id::NodeId;
+use crate::base::id::{ClientId, NodeId};
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
-use crate::node::wire::Payload as _;
+use crate::node::wire::{Payload as _, type_of};
 use crate::node::{Node, RequestOf};
 use crate::run::execution::build::to_run_context;
 use crate::run::execution::panics::catch_node_panic;
@@ -46,7 +46,9 @@ const FAR_FUTURE: Time = Time::from_nanos(u64::MAX / 2);
 pub(super) struct DrawnRequest {
     pub(super) due: Time,
     pub(super) node: NodeId,
+    pub(super) client: ClientId,
     pub(super) effect: ReadOrWrite,
+    pub(super) type_name: Option<&'static str>,
 }
 
 /// A running cluster of any node type.
@@ -78,6 +80,9 @@ pub(super) trait WalkedCluster {
 
     /// Returns false for a request that would have to wait for its client.
     fn may_send(&self, index: usize) -> bool;
+
+    /// Returns whether the previous request of this one's client has ended.
+    fn is_client_idle(&self, index: usize) -> bool;
 
     fn send_request(&mut self, at: Time, index: usize);
 }
@@ -133,7 +138,13 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             setup: Setup { when_busy: WhenBusy::StandIn, ..setup },
             drawn_requests: drawn
                 .iter()
-                .map(|&Operation { at, node, effect, .. }| DrawnRequest { due: at, node, effect })
+                .map(|&Operation { at, node, client, effect, ref request, .. }| DrawnRequest {
+                    due: at,
+                    node,
+                    client,
+                    effect,
+                    type_name: type_of(request),
+                })
                 .collect(),
             drawn,
             final_reads,
@@ -454,9 +465,10 @@ impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
 
     /// Returns whether the request's client is idle. In the ideal profile, any request may be sent.
     fn may_send(&self, index: usize) -> bool {
-        if self.shared.setup.profile == Profile::Ideal {
-            return true;
-        }
+        self.shared.setup.profile == Profile::Ideal || self.is_client_idle(index)
+    }
+
+    fn is_client_idle(&self, index: usize) -> bool {
         let client = self.shared.drawn[index].client;
         let latest = self.cluster.sim.operations().iter().rposition(|sent| sent.client == client);
         latest.is_none_or(|operation| self.has_ended(operation))

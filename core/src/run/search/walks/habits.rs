@@ -3,7 +3,7 @@
 //!
 //! A walk looks wrong if more nodes ignore its reads than before. So a node that has gone silent is noticed,
 //! while followers that are always silent cost nothing. Likewise, wrong clocks take no turns from other
-//! faults until a node has read its wall clock, and the styles for files wait until a node has used one.
+//! faults until a node has read its wall clock, and the styles for files and packets wait until nodes use them.
 
 use super::Screening;
 use crate::workload::Verdict;
@@ -13,6 +13,8 @@ use crate::workload::Verdict;
 pub(super) struct Habits {
     pub(super) reads_wall_clock: bool,
     pub(super) uses_files: bool,
+    /// Whether replicas have talked over TCP or UDP. `None` before the first walk.
+    pub(super) uses_packets: Option<bool>,
     /// The fewest silent nodes at the end of a walk that has passed its screening.
     fewest_silent: Option<usize>,
     /// The most silent nodes at the end of a walk whose whole run has not failed.

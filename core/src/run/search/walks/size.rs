@@ -15,13 +15,21 @@ pub const SMALL_BATCH_COUNT: u64 = SMALL_BATCH_EVENTS.len() as u64;
 /// The events of any other batch. They cost a few times as much as the whole run that follows it.
 const BATCH_EVENTS: u64 = 30_000;
 
-/// The same if idle time is costly. Whole runs then get about half of all events.
-const SHORT_BATCH_EVENTS: u64 = 4_000;
+/// The same if idle time is costly. Such nodes are mostly slow, too.
+const SHORT_BATCH_EVENTS: u64 = 8_000;
 
 /// The sizes that the later batches take in turn.
 const CYCLE: [WalkSize; 7] = {
     use WalkSize::{Loaded, Usual, Waiting};
     [Usual, Waiting, Usual, Loaded, Usual, Waiting, Usual]
+};
+
+/// The same if idle time is costly. A walk that waits or floods then costs as much as ten others.
+const COSTLY_CYCLE: [WalkSize; 20] = {
+    let mut cycle = [WalkSize::Usual; 20];
+    cycle[5] = WalkSize::Waiting;
+    cycle[12] = WalkSize::Loaded;
+    cycle
 };
 
 /// The most requests in a unit of time if the rate is open: in loaded walks, and in others.
@@ -57,8 +65,8 @@ pub enum IdleCost {
     /// Next to nothing, or it was not measured.
     #[default]
     Low,
-    /// Heartbeats or timers make most events. The steps of a walk are then mostly idle ones, and faults that
-    /// last for a failover find more.
+    /// Heartbeats or timers make most events. Most steps are then idle ones, so a fault that follows a random
+    /// step finds little.
     High,
 }
 
@@ -78,10 +86,14 @@ pub(super) enum WalkSize {
 
 impl WalkSize {
     /// Returns the size of the batch with this number, from 0, if the scenario allows all sizes.
-    pub(super) fn of_batch(number: u64) -> WalkSize {
+    pub(super) fn of_batch(number: u64, idle_cost: IdleCost) -> WalkSize {
+        let cycle = match idle_cost {
+            IdleCost::Low => &CYCLE[..],
+            IdleCost::High => &COSTLY_CYCLE,
+        };
         match number.checked_sub(SMALL_BATCH_COUNT) {
             None => WalkSize::Small { batch_events: SMALL_BATCH_EVENTS[number as usize] },
-            Some(later) => CYCLE[later as usize % CYCLE.len()],
+            Some(later) => cycle[later as usize % cycle.len()],
         }
     }
 

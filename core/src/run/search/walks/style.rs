@@ -8,7 +8,8 @@
 
 use super::Walks;
 use super::moves::{MIN_VOTERS, Move};
-use super::size::WalkSize;
+use super::size::{IdleCost, WalkSize};
+use super::succession::Succession;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
@@ -35,6 +36,14 @@ const CLOCK_JUMP_SHARE: f64 = 0.15;
 
 /// The share of the usual walks that only load their nodes and restart them, once a node has used a file.
 const STEADY_SHARE: f64 = 0.4;
+
+/// The share of the short walks that consist of successions, if replicas talk over TCP or UDP. It is higher if
+/// idle time is costly, because other faults then mostly follow a heartbeat.
+const SUCCESSION_SHARE: f64 = 0.3;
+const COSTLY_SUCCESSION_SHARE: f64 = 0.8;
+
+/// The share of those that may also have late messages, and faults that last throughout.
+const DISTURBED_SHARE: f64 = 0.25;
 
 /// The most requests of a small walk.
 const MAX_SMALL_REQUESTS: usize = 12;
@@ -78,6 +87,8 @@ pub(super) struct Style {
     pub(super) max_requests: usize,
     /// The nodes that are down throughout, so that the others are a smaller cluster.
     pub(super) spare_nodes: NodeSet,
+    /// `Some` if all its turns are successions.
+    pub(super) succession: Option<Succession>,
 }
 
 impl Style {
@@ -116,12 +127,17 @@ impl Style {
             has_background: true,
             has_clock_jumps: false,
             has_failover: false,
+            succession: None,
             has_last_restart: walks.habits.uses_files && stream.below(2) == 0,
         };
 
+        if let Some(succession) = draw_succession(walks, stream) {
+            return style.into_successions(succession, walks, stream);
+        }
+
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
         let allows_clock_jumps = walks.size == WalkSize::Usual && allowed_moves.contains(&Move::SKEW);
-        let allows_deposals = may_aim_at_leaders(walks) && walks.nodes.len() >= MIN_VOTERS;
+        let allows_deposals = may_aim_at_leaders(walks) && walks.replicas.len() >= MIN_VOTERS;
         let tests_files = walks.habits.uses_files && walks.moves.iter().any(|allowed| allowed.is_restart());
         if tests_files && walks.size == WalkSize::Usual && draw_share(stream) < STEADY_SHARE {
             style.into_steady(walks, stream)
@@ -141,6 +157,20 @@ impl Style {
             }
         } else {
             style
+        }
+    }
+
+    /// Returns the style with a steady load, and one leader after another.
+    fn into_successions(self, succession: Succession, walks: &Walks, stream: &mut Stream) -> Style {
+        let is_disturbed = draw_share(stream) < DISTURBED_SHARE;
+        Style {
+            request_gap: scale(walks.unit, draw_between(0.02, 0.3, stream)),
+            late_messages: self.late_messages.filter(|_| is_disturbed),
+            has_background: is_disturbed,
+            max_requests: usize::MAX,
+            spare_nodes: NodeSet::default(),
+            succession: Some(succession),
+            ..self
         }
     }
 
@@ -214,8 +244,23 @@ impl Style {
     }
 }
 
+/// Returns whether partitions may be aimed at the node that multicasts. On TCP and UDP, successions do that.
 fn may_aim_at_leaders(walks: &Walks) -> bool {
-    walks.size == WalkSize::Usual && walks.moves.contains(&Move::Split)
+    walks.size == WalkSize::Usual && walks.moves.contains(&Move::Split) && !walks.uses_packets()
+}
+
+/// Draws whether a walk consists of successions, and what these are like.
+fn draw_succession(walks: &Walks, stream: &mut Stream) -> Option<Succession> {
+    if !walks.uses_packets() || walks.replicas.len() < 2 {
+        return None;
+    }
+
+    let share = match (walks.size, walks.idle_cost) {
+        (WalkSize::Waiting | WalkSize::Loaded, _) => 0.0,
+        (WalkSize::Small { .. } | WalkSize::Usual, IdleCost::High) => COSTLY_SUCCESSION_SHARE,
+        (WalkSize::Small { .. } | WalkSize::Usual, IdleCost::Low) => SUCCESSION_SHARE,
+    };
+    if draw_share(stream) < share { Succession::draw(walks, stream) } else { None }
 }
 
 fn draw_late_messages(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {

@@ -5,10 +5,11 @@ use std::sync::{Arc, Mutex};
 
 use super::cluster::WalkedCluster;
 use super::habits::Habits;
-use super::moves::{Ending, Move, Targets, draw_background};
+use super::moves::{Ending, MIN_VOTERS, Move, Targets, draw_background};
 use super::rarity::Rarity;
 use super::size::{IdleCost, WalkSize};
 use super::style::{Style, draw_share};
+use super::traffic::{Exchange, Sign, Traffic};
 use super::{Walk, Walks};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
@@ -18,10 +19,11 @@ use crate::run::search::shrink::times::round_up;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
-use crate::sim::stepping::HandledStep;
+use crate::sim::stepping::{HandledStep, PacketContent};
 
 mod leaders;
 mod stretches;
+mod successions;
 
 /// The time without faults that a scenario gains at its end, as a share of its stretches.
 /// Nodes that have backed off during an outage need it.
@@ -72,13 +74,14 @@ pub(super) struct Turn {
     pub(super) length: TurnLength,
 }
 
-/// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over) or a
-/// restart replaces it.
+/// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over), a
+/// [succession](successions) or a restart replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TurnLength {
     Short,
     Stretched,
     Failover,
+    Succession,
     Restart,
 }
 
@@ -119,8 +122,14 @@ struct Course<'a> {
     turns: Vec<Turn>,
     /// The steps since the last turn.
     steps: Vec<HandledStep>,
-    /// The node that has last sent several messages at once. In many protocols no other serves requests.
-    leader: Option<NodeId>,
+    /// The replica that has last sent several messages at once, other than packets.
+    multicaster: Option<NodeId>,
+    traffic: Traffic,
+    /// The data between replicas that the last step has received, if any.
+    exchange: Option<Exchange>,
+    /// The time that recent failovers have taken, and whether each absent leader has had a successor.
+    failover: Span,
+    expects_successor: bool,
     active: Vec<ActiveFault>,
     /// The indices of the requests that may still be sent, the next one last.
     unsent: Vec<usize>,
@@ -144,12 +153,16 @@ impl<'a> Walker<'a> {
         let walk = Walk { storm_end: to_storm_end(walks, max_stretched), ..Walk::default() };
         let course = Course {
             walks,
+            failover: style.succession.as_ref().map_or(walks.unit, |succession| succession.failover),
             style,
             key,
             walk: Arc::new(Mutex::new(walk)),
             turns: Vec::new(),
             steps: Vec::new(),
-            leader: None,
+            multicaster: None,
+            traffic: Traffic::default(),
+            exchange: None,
+            expects_successor: walks.replicas.len() >= MIN_VOTERS,
             active: Vec::new(),
             unsent: Vec::new(),
             clock: Time::ZERO,
@@ -185,10 +198,20 @@ impl<'a> Walker<'a> {
     pub(super) fn run(&mut self, cluster: &mut dyn WalkedCluster) -> Time {
         let course = &mut self.course;
         course.begin(cluster);
-        match &mut self.guide {
-            Guide::Rarity { rarity, max_turns } => course.draw_turns(rarity, *max_turns, cluster),
-            Guide::Recipe(recipe) => course.repeat_turns(&recipe.turns, cluster),
+        match (&mut self.guide, course.style.succession.clone()) {
+            (Guide::Rarity { rarity, max_turns }, None) => course.draw_turns(rarity, *max_turns, cluster),
+            (Guide::Recipe(recipe), None) => {
+                course.repeat_turns(&recipe.turns, cluster);
+                course.await_harm(recipe.turns.len(), cluster);
+            }
+            (Guide::Rarity { max_turns, .. }, Some(plan)) => {
+                let turns = course.draw_successions(plan.turn_count.min(*max_turns));
+                course.run_successions(&plan, &turns, cluster);
+            }
+            (Guide::Recipe(recipe), Some(plan)) => course.run_successions(&plan, &recipe.turns, cluster),
         }
+        lock(&course.walk).has_packets = course.traffic.links_replicas();
+
         let end = course.next_instant(cluster);
         course.end_faults(end, cluster, &|_| true);
         cluster.end_late_messages(end);
@@ -231,6 +254,8 @@ fn draw_restart(moves: &[Move], stream: &mut Stream) -> Option<Move> {
 impl Course<'_> {
     /// Sends only requests until faults may begin, then begins the faults that last for the whole walk.
     fn begin(&mut self, cluster: &mut dyn WalkedCluster) {
+        self.traffic = Traffic::new(self.list_voters(cluster));
+
         let stream = &mut self.key.with(1).stream();
         // The walks of a batch share their requests, so half of them begin further on in the list.
         // A flood may need all of them.
@@ -354,9 +379,11 @@ impl Course<'_> {
                 self.take_turn(cue, turn.key, turn.length, cluster);
             }
         }
+    }
 
-        // The last fault may need some time to do its harm.
-        let share = draw_share(&mut self.key.with(turns.len() as u64).stream());
+    /// Gives the last of so many repeated turns some time to do its harm.
+    fn await_harm(&mut self, turn_count: usize, cluster: &mut dyn WalkedCluster) {
+        let share = draw_share(&mut self.key.with(turn_count as u64).stream());
         let deadline = self.clock + scale(self.walks.unit, share);
         while self.next_step(deadline, cluster).is_some() {}
     }
@@ -371,19 +398,12 @@ impl Course<'_> {
 
     /// Returns the next step, or `None` at the deadline or the end of the period, or for a broken cluster.
     ///
-    /// Records the step, and takes a node that multicasts for the leader. Without a step, the clock advances
-    /// to the deadline.
+    /// Records the step. Without a step, the clock advances to the deadline.
     fn next_step(&mut self, deadline: Time, cluster: &mut dyn WalkedCluster) -> Option<HandledStep> {
         let deadline = deadline.min(self.period_end());
         let step = cluster.next_step(deadline);
         if let Some(step) = step {
-            self.steps.push(step);
-            if step.is_multicast {
-                self.leader = Some(step.node);
-            }
-            if step.uses_files {
-                lock(&self.walk).last_file_user = Some(step.node);
-            }
+            self.record_step(step, cluster.now());
         } else if !cluster.is_broken() {
             self.clock = self.clock.max(deadline);
         }
@@ -397,6 +417,26 @@ impl Course<'_> {
         step
     }
 
+    fn record_step(&mut self, step: HandledStep, now: Time) {
+        self.steps.push(step);
+        self.exchange = None;
+        match step.packet {
+            Some(PacketContent::Data) => self.exchange = self.traffic.add(step.sender, step.node, now),
+            None if step.is_multicast && self.walks.replicas.binary_search(&step.node).is_ok() => {
+                self.multicaster = Some(step.node)
+            }
+            Some(PacketContent::Control) | None => {}
+        }
+        if step.uses_files {
+            lock(&self.walk).last_file_user = Some(step.node);
+        }
+    }
+
+    /// Returns the node that seems to lead. In many protocols no other serves requests.
+    fn find_leader(&self) -> Option<NodeId> {
+        self.traffic.find_leader(Sign::Busiest).or(self.multicaster)
+    }
+
     /// Returns how often a step has happened since the last turn.
     fn count_steps(&self, step: HandledStep) -> usize {
         self.steps.iter().filter(|earlier| **earlier == step).count()
@@ -404,7 +444,7 @@ impl Course<'_> {
 
     /// Returns the node that should get requests, if this walk prefers the leader and knows one.
     fn preferred_node(&self) -> Option<NodeId> {
-        if self.style.asks_leader { self.leader } else { None }
+        if self.style.asks_leader { self.find_leader() } else { None }
     }
 
     /// Returns the cue for a turn after `step`, which must be the step that was recorded last.
@@ -434,6 +474,10 @@ impl Course<'_> {
         }
         if length == TurnLength::Failover {
             self.fail_over(at, key, cluster, stream);
+            return;
+        }
+        if length == TurnLength::Succession {
+            self.take_succession(at, key, cluster, stream);
             return;
         }
 
@@ -605,6 +649,11 @@ impl Course<'_> {
     /// Only the next `REQUEST_LOOKAHEAD` requests count, and these are at the end of `unsent`.
     fn choose_request(&self, node: Option<NodeId>, cluster: &dyn WalkedCluster) -> Option<usize> {
         let drawn = cluster.drawn_requests();
+        if self.style.succession.as_ref().is_some_and(|succession| succession.has_patient_clients) {
+            let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
+            return upcoming.find(|position| cluster.is_client_idle(self.unsent[*position]));
+        }
+
         let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
         for position in upcoming.clone() {
             let index = self.unsent[position];

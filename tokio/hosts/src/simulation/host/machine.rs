@@ -127,7 +127,9 @@ impl Program {
                 spawn(Rc::clone(&self.process));
             }
         };
-        let mut lags = Lags { max_length: self.process.find_max_lag(), begun: Span::ZERO };
+        let max_length =
+            if self.process.run.has_plain_order { Span::ZERO } else { self.process.find_max_lag() };
+        let mut lags = Lags { max_length, begun: Span::ZERO };
         let scope = HostScope::enter(&self.kernel);
         let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, &mut lags, ctx)));
         drop(scope);

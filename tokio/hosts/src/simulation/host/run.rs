@@ -52,9 +52,12 @@ pub(crate) struct Config {
     /// The call whose effect this run tries, before a report advises it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) remedy: Option<Remedy>,
-    /// Whether shrinking has found that the failure needs no short read.
+    /// Whether each read takes all that has arrived.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_whole_reads: bool,
+    /// Whether tasks run in the order of tokio, which needs fewer polls than any other.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_plain_order: bool,
     /// The faults that the test allowed. Only a retest reads them.
     pub(crate) network_faults: Vec<String>,
     #[serde(skip)]
@@ -115,6 +118,7 @@ pub(crate) struct Run {
     pub(crate) remedy: Option<Remedy>,
     pub(crate) max_lag: Span,
     pub(crate) has_whole_reads: bool,
+    pub(crate) has_plain_order: bool,
     /// One for each host.
     pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
     pub(crate) awaited: RefCell<Awaited>,
@@ -167,6 +171,7 @@ impl Run {
             remedy: config.remedy,
             max_lag: config.max_lag.unwrap_or(MAX_BRIEF_LAG),
             has_whole_reads: config.has_whole_reads,
+            has_plain_order: config.has_plain_order,
             awaited: RefCell::default(),
             counts: RefCell::default(),
             causes: RefCell::default(),

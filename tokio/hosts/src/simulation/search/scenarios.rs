@@ -4,7 +4,7 @@
 //! so the seeds have several paces instead.
 
 use rumormill_core::internal::hosts::HOST_WORKLOAD;
-use rumormill_core::internal::plan::{IdleCost, Scenarios};
+use rumormill_core::internal::plan::{IdleCost, SEEDS_PER_CYCLE, Scenarios};
 use rumormill_core::internal::{Forgivable, OpenSettings, with_random_rare_paths};
 use rumormill_core::run::{of, read};
 use rumormill_core::scenario::Scenario;
@@ -27,6 +27,9 @@ const PACES: [u64; 4] = [1_000, 100, 300, 3_000];
 /// Those that costly hosts get, each as often as it should be drawn. They mostly have elections, which short
 /// faults do not outlast.
 const COSTLY_PACES: [u64; 6] = [1_000, 1_000, 1_000, 1_000, 300, 3_000];
+/// For each run with faults that also disturbs tasks and streams, the number of those that do not.
+const PLAIN_RUNS: usize = 1;
+const COSTLY_PLAIN_RUNS: usize = 3;
 /// The length of a load, in such intervals, and the steps in each.
 const INTERVALS_PER_RUN: u64 = 20;
 const STEPS_PER_INTERVAL: f64 = 6.0;
@@ -40,7 +43,7 @@ const LONG_CALM_LOADS: [(f64, u64); 4] = [(10.0, 10), (10.0, 30), (10.0, 30), (4
 
 /// The one load of such runs for costly hosts, and the number of cases that share a run.
 const COSTLY_CALM_LOAD: (f64, u64) = (15.0, 10);
-const CASES_PER_COSTLY_CALM_RUN: u64 = 8;
+const CASES_PER_COSTLY_CALM_RUN: u64 = 10;
 
 /// The time between the load and the end of a run: for costly hosts, and in the run that measures the cost.
 /// Hosts that need longer to recover get it.
@@ -54,7 +57,7 @@ const COLLIDING_STEPS: f64 = 300.0;
 
 /// The steps of such a run for costly hosts, and the number of cases that share one.
 const COSTLY_COLLIDING_STEPS: f64 = 150.0;
-const CASES_PER_COSTLY_COLLIDING_RUN: u64 = 4;
+const CASES_PER_COSTLY_COLLIDING_RUN: u64 = 5;
 
 /// The longest lag in such a run, as the number of steps that begin meanwhile, and the chance of a lag.
 const STEPS_PER_LAG: f64 = 4.0;
@@ -64,10 +67,11 @@ const LAG_CHANCE: f64 = 0.75;
 const CROWD_SIZES: [usize; 2] = [600, 150];
 /// The steps per second before and after a crowd, and the length of that load.
 const CROWDED_LOAD: (f64, Span) = (15.0, Span::from_secs(2));
-/// The number of cases that share a run with a crowd: usually, and for costly hosts. Both are odd, so that
-/// crowds replace each other kind of run equally often.
+/// The number of cases that share a run with a crowd: usually, and for costly hosts.
 const CASES_PER_CROWD: u64 = 5;
 const CASES_PER_COSTLY_CROWD: u64 = 15;
+/// The first such case of costly hosts. It has no other run without faults.
+const FIRST_COSTLY_CROWD: u64 = 4;
 
 /// The steps of a run with a very long outage. About a tenth come before the outage.
 const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
@@ -85,6 +89,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         max_lag: None,
         remedy: None,
         has_whole_reads: false,
+        has_plain_order: false,
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
@@ -123,28 +128,29 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
 }
 
 /// Returns the run without faults that belongs to a case, if it has one.
+///
+/// The first cases of a cycle are small, and find the shallow bugs. Long runs would only delay them.
 pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
     let session = &Session::find(&usual.name);
-    let cases_per_crowd = match session.idle_cost() {
-        IdleCost::Low => CASES_PER_CROWD,
-        IdleCost::High => CASES_PER_COSTLY_CROWD,
-    };
-    if session.outline.has_concurrent_steps() && seed % cases_per_crowd == cases_per_crowd - 1 {
-        let size = CROWD_SIZES[(seed / cases_per_crowd) as usize % CROWD_SIZES.len()];
+    if let Some(size) = choose_crowd(session, seed) {
         return Some(to_crowded(session, size, seed));
     }
 
-    match session.idle_cost() {
-        IdleCost::Low if seed.is_multiple_of(2) => {
+    match (session.idle_cost(), seed % SEEDS_PER_CYCLE) {
+        (IdleCost::Low, 0 | 2) => None,
+        (IdleCost::Low, _) if seed.is_multiple_of(2) => {
             let load = LONG_CALM_LOADS[(seed / 2) as usize % LONG_CALM_LOADS.len()];
             Some(to_long_calm(session, load, seed / 2))
         }
-        IdleCost::Low => Some(to_colliding(session, seed / 2)),
-        IdleCost::High if seed % CASES_PER_COSTLY_CALM_RUN == 1 => {
-            Some(to_long_calm(session, COSTLY_CALM_LOAD, seed))
+        (IdleCost::Low, _) => Some(to_colliding(session, seed / 2)),
+        (IdleCost::High, 1 | 3) => Some(to_calm(session, seed)),
+        (IdleCost::High, _) if seed % CASES_PER_COSTLY_CALM_RUN == 6 => {
+            Some(to_long_calm(session, COSTLY_CALM_LOAD, seed / CASES_PER_COSTLY_CALM_RUN))
         }
-        IdleCost::High if seed % CASES_PER_COSTLY_COLLIDING_RUN == 3 => Some(to_colliding(session, seed)),
-        IdleCost::High => None,
+        (IdleCost::High, _) if seed % CASES_PER_COSTLY_COLLIDING_RUN == 2 => {
+            Some(to_colliding(session, seed))
+        }
+        (IdleCost::High, _) => None,
     }
 }
 
@@ -155,10 +161,16 @@ fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Sc
     with_calm_paths(json, seed)
 }
 
-/// Returns the run with the largest crowd, if that belongs to the first runs of this test.
-pub(super) fn to_first_crowded(session: &Session, seed: u64) -> Option<Scenario> {
-    let is_worthwhile = session.outline.has_concurrent_steps() && session.idle_cost() == IdleCost::Low;
-    is_worthwhile.then(|| to_crowded(session, CROWD_SIZES[0], seed))
+/// Returns the size of the crowd that a case has, if it has one. Unless hosts are costly, the first case has
+/// the largest.
+fn choose_crowd(session: &Session, seed: u64) -> Option<usize> {
+    let number = seed % SEEDS_PER_CYCLE;
+    let (period, first) = match session.idle_cost() {
+        IdleCost::Low => (CASES_PER_CROWD, 0),
+        IdleCost::High => (CASES_PER_COSTLY_CROWD, FIRST_COSTLY_CROWD),
+    };
+    let has_crowd = session.outline.has_concurrent_steps() && number % period == first;
+    has_crowd.then(|| CROWD_SIZES[(number / period) as usize % CROWD_SIZES.len()])
 }
 
 /// Returns a run without faults, in which so many steps begin at one instant.
@@ -249,10 +261,10 @@ pub(super) fn to_stormy(session: &Session, seed: u64) -> Scenario {
         IdleCost::Low => PACES[0],
         IdleCost::High => PACES[1],
     };
-    with_random_rare_paths(Scenario { seed, ..to_paced(session, pace) })
+    with_random_rare_paths(Scenario { seed, ..to_scenario(&to_paced(session, pace)) })
 }
 
-fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
+fn to_paced(session: &Session, interval_millis: u64) -> Value {
     let outline = &session.outline;
     let mut faults = outline.faults.clone();
     if Some(&interval_millis) != PACES.last() {
@@ -274,6 +286,18 @@ fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
         kinds.extend(["swarm", "reactive"]);
         json["nemesis"] = json!({ "kinds": kinds, "interval": interval });
     }
+    json
+}
+
+/// Returns the same runs without the disturbances of tasks and streams, which leaves more time for faults.
+fn to_plain(session: &Session, mut json: Value) -> Scenario {
+    let config = &mut json["protocol"][PROTOCOL];
+    config["has_plain_order"] = json!(true);
+    config["has_whole_reads"] = json!(true);
+    // The other rare paths are those of a disk that fails.
+    if !session.outline.allows(Fault::FailingDisk) {
+        config["@rare_paths"] = json!({});
+    }
     to_scenario(&json)
 }
 
@@ -284,7 +308,23 @@ pub(super) fn to_plan(session: &Session) -> Scenarios {
         IdleCost::Low => &PACES[..],
         IdleCost::High => &COSTLY_PACES,
     };
-    let variants: Vec<_> = paces.iter().map(|interval| to_paced(session, *interval)).collect();
+    let plain_count = match idle_cost {
+        IdleCost::Low => PLAIN_RUNS,
+        IdleCost::High => COSTLY_PLAIN_RUNS,
+    };
+    let mut variants = Vec::new();
+    for interval in paces {
+        let json = to_paced(session, *interval);
+        variants.push(to_scenario(&json));
+        variants.extend(std::iter::repeat_n(to_plain(session, json), plain_count));
+    }
+
     let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
-    Scenarios { usual: variants[0].clone(), variants, open, idle_cost }
+    Scenarios {
+        usual: variants[0].clone(),
+        variants,
+        open,
+        idle_cost,
+        clients: session.outline.list_clients(),
+    }
 }

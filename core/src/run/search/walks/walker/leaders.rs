@@ -1,5 +1,6 @@
 //! Partitions that are aimed at the node that seems to lead. This module knows no protocol: that node is the
-//! last one that has sent several messages at once, which may also be a candidate.
+//! last one that has sent several messages at once, which may also be a candidate. On TCP and UDP that says
+//! nothing, so such replicas get `successions` instead.
 //!
 //! In `benches/bugs`, the last failover was tuned on `StaleAck`. The partitions that depose one leader after
 //! another were tuned on `OldTermCommit`, `AcceptsWithoutPromise`, `ChangesTooEarly` and
@@ -28,7 +29,7 @@ impl Course<'_> {
     pub(super) fn draw_deposal(&self, cluster: &dyn WalkedCluster, stream: &mut Stream) -> FaultKind {
         let mut voters = self.list_voters(cluster);
         stream.shuffle(&mut voters);
-        voters.sort_by_key(|node| Some(*node) != self.leader);
+        voters.sort_by_key(|node| Some(*node) != self.multicaster);
 
         let size = stream.pick_one(&[(voters.len() - 1) / 2, voters.len() / 2]);
         let others = voters.split_off(size);
@@ -39,11 +40,11 @@ impl Course<'_> {
         FaultKind::Partition(Partition::Groups(sides.into()))
     }
 
-    /// Returns the nodes without clients if they are enough for a vote, and otherwise all nodes.
-    fn list_voters(&self, cluster: &dyn WalkedCluster) -> Vec<NodeId> {
-        let mut inner = self.walks.nodes.clone();
+    /// Returns the replicas without clients if they are enough for a vote, and otherwise all replicas.
+    pub(super) fn list_voters(&self, cluster: &dyn WalkedCluster) -> Vec<NodeId> {
+        let mut inner = self.walks.replicas.clone();
         inner.retain(|node| !cluster.has_clients(*node));
-        if inner.len() >= MIN_VOTERS { inner } else { self.walks.nodes.clone() }
+        if inner.len() >= MIN_VOTERS { inner } else { self.walks.replicas.clone() }
     }
 
     pub(super) fn failover_length(&self) -> Span {
@@ -62,7 +63,7 @@ impl Course<'_> {
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
     ) {
-        let Some(leader) = self.leader else { return };
+        let Some(leader) = self.multicaster else { return };
         let Some(partition) = to_partition(self.walks, draw_side(leader, cluster, stream)) else { return };
         self.end_faults(at, cluster, &|fault| fault.cause.is_some());
         self.begin_fault(at, partition, Some(Move::Isolate), key, cluster);

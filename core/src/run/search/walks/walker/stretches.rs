@@ -84,7 +84,7 @@ impl Course<'_> {
         let peer = Some(targets.peer);
         Flood {
             count,
-            node: stream.pick_one(&[None, None, peer, peer, Some(targets.node), self.leader]),
+            node: stream.pick_one(&[None, None, peer, peer, Some(targets.node), self.find_leader()]),
             effect: stream.pick_one(&[None, Some(ReadOrWrite::Changes), Some(ReadOrWrite::Changes)]),
             gap: scale(self.walks.unit, draw_between(0.003, 0.1, stream)),
         }

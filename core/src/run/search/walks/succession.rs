@@ -1,0 +1,125 @@
+//! What a walk of successions draws for itself: its faults, how it aims them, and its clients.
+//!
+//! As with other styles, no mixture suits all bugs. `walker::successions` takes the turns.
+
+use super::Walks;
+use super::moves::Move;
+use super::size::WalkSize;
+use super::style::{draw_between, draw_share};
+use super::traffic::Sign;
+use crate::base::rng::Stream;
+use crate::base::time::Span;
+use crate::sim::script::scale;
+
+/// A way to take a replica away from the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Absence {
+    /// A partition of the replicas. Clients reach both sides.
+    Isolation,
+    /// The same, with each client on one side.
+    Division,
+    /// Its packets from and to other replicas are kept back. TCP then needs no retransmission afterwards.
+    Hold,
+    OneWayCut,
+    /// A pause, an outage or a restart.
+    Move(Move),
+}
+
+impl Absence {
+    /// Returns the absences that a move allows, each with the weights of which a walk picks one.
+    fn list_of(allowed: Move) -> Vec<(Absence, &'static [usize])> {
+        match allowed {
+            Move::Split => vec![(Absence::Isolation, &[0, 4, 8]), (Absence::Division, &[0, 0, 4])],
+            Move::Hold => vec![(Absence::Hold, &[0, 4, 8])],
+            Move::Cut => vec![(Absence::OneWayCut, &[0, 0, 0, 2])],
+            Move::Pause | Move::Suspend => vec![(Absence::Move(allowed), &[0, 0, 2])],
+            Move::TakeDown(_) | Move::Restart(_) => vec![(Absence::Move(allowed), &[0, 0, 0, 1])],
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// Draws a weight for each allowed absence, and returns a list that repeats each that often.
+/// It is empty only if none is allowed.
+fn draw_absences(walks: &Walks, stream: &mut Stream) -> Vec<Absence> {
+    let allowed: Vec<_> = walks.moves.iter().flat_map(|allowed| Absence::list_of(*allowed)).collect();
+    let mut absences = Vec::new();
+    while absences.is_empty() && !allowed.is_empty() {
+        for (absence, weights) in &allowed {
+            absences.extend(std::iter::repeat_n(*absence, stream.pick_one(weights)));
+        }
+    }
+    absences
+}
+
+/// What such a walk keeps from its start to its end.
+#[derive(Clone, Debug)]
+pub(super) struct Succession {
+    pub(super) turn_count: usize,
+    pub(super) sign: Sign,
+    /// Each is listed as often as it should be drawn.
+    pub(super) absences: Vec<Absence>,
+    /// The moves of which one may accompany an absence, such as a jump of that replica's clock.
+    pub(super) companions: Vec<Move>,
+    pub(super) restarts: Vec<Move>,
+    /// The first guess at the length of a failover.
+    pub(super) failover: Span,
+    /// The probability that a turn takes the leader away, and not a random replica.
+    pub(super) leader_chance: f64,
+    /// The probability that a new leader may serve for a while before the next turn.
+    pub(super) term_chance: f64,
+    /// The probability that a turn ends with the restart of another replica.
+    pub(super) restart_chance: f64,
+    /// The probability that the absent replica may catch up before the next turn. Some protocols can fail over
+    /// only then.
+    pub(super) rest_chance: f64,
+    /// Whether a turn ignores the calls of a former leader that has just returned.
+    pub(super) awaits_election: bool,
+    /// Whether each client sends only one type of request.
+    pub(super) has_fixed_requests: bool,
+    /// Whether a client gets a request only after it has answered the previous one.
+    pub(super) has_patient_clients: bool,
+}
+
+impl Succession {
+    /// Returns `None` if the scenario allows no way to take a replica away.
+    pub(super) fn draw(walks: &Walks, stream: &mut Stream) -> Option<Succession> {
+        let absences = draw_absences(walks, stream);
+        if absences.is_empty() {
+            return None;
+        }
+
+        let is_small = matches!(walks.size, WalkSize::Small { .. });
+        Some(Succession {
+            turn_count: stream.pick_one(if is_small { &[3, 6] } else { &[8, 20] }),
+            sign: stream.pick_one(&[Sign::Calls, Sign::Calls, Sign::Busiest]),
+            absences,
+            companions: draw_companions(walks, stream),
+            restarts: walks.moves.iter().copied().filter(|it| matches!(it, Move::Restart(_))).collect(),
+            failover: scale(walks.unit, draw_between(0.2, 0.6, stream)),
+            leader_chance: stream.pick_one(&[0.6, 0.9]),
+            term_chance: stream.pick_one(&[0.1, 0.3, 0.7]),
+            restart_chance: stream.pick_one(&[0.0, 0.2, 0.7]),
+            rest_chance: stream.pick_one(&[0.0, 0.2, 0.6]),
+            awaits_election: draw_share(stream) < 0.5,
+            has_fixed_requests: draw_share(stream) < 0.4,
+            has_patient_clients: draw_share(stream) < 0.75,
+        })
+    }
+}
+
+/// Draws few companions, because most of them keep a cluster from getting anywhere. A wrong clock does not.
+fn draw_companions(walks: &Walks, stream: &mut Stream) -> Vec<Move> {
+    let mut companions = Vec::new();
+    for &allowed in &walks.moves {
+        let (companion, chance) = match allowed {
+            Move::SKEW => (Move::JumpClock, 0.5),
+            Move::Drawn(_) | Move::Garble | Move::Delay | Move::SlowSync | Move::FillDisk => (allowed, 0.1),
+            _ => continue,
+        };
+        if draw_share(stream) < chance {
+            companions.push(companion);
+        }
+    }
+    companions
+}

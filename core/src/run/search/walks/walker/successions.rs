@@ -1,0 +1,282 @@
+//! Successions: the turns of a walk that takes one leader after another away, for replicas on TCP or UDP.
+//!
+//! A turn takes the leader away, waits until other replicas begin to talk, and lets a few more packets
+//! arrive. So no time passes in a stable cluster, and no timeout has to be known. Requests go on throughout.
+//!
+//! It was tuned on `three-simulators`, `hosts-raft` and `hosts-primary` in `benches/trials`.
+
+use std::ops::ControlFlow;
+
+use super::{Course, Cue, Turn, TurnLength};
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::Stream;
+use crate::base::time::{Span, Time};
+use crate::run::search::walks::cluster::WalkedCluster;
+use crate::run::search::walks::moves::{Move, Targets};
+use crate::run::search::walks::style::draw_share;
+use crate::run::search::walks::succession::{Absence, Succession};
+use crate::run::search::walks::traffic::Exchange;
+use crate::sim::fault::{FaultKind, Group, Partition};
+use crate::sim::script::scale;
+
+/// The longest wait for a first leader or for the next one, in units.
+const MAX_ELECTION_UNITS: f64 = 2.0;
+
+/// The numbers of packets between replicas that may follow the first sign of a new leader.
+const PACKET_COUNTS: [u64; 8] = [0, 1, 1, 2, 3, 4, 6, 10];
+
+/// The longest times for which a new leader may serve, in failovers.
+const MAX_TERMS: [f64; 4] = [0.5, 1.0, 2.0, 6.0];
+
+impl Course<'_> {
+    /// Takes these turns, with requests before and after them.
+    pub(super) fn run_successions(
+        &mut self,
+        plan: &Succession,
+        turns: &[Turn],
+        cluster: &mut dyn WalkedCluster,
+    ) {
+        self.await_first_leader(plan, cluster);
+        self.repeat_turns(turns, cluster);
+        self.rest([0.3, 2.0], cluster, &mut self.key.with(5).stream());
+    }
+
+    /// Sends requests until there is a leader, and a little longer.
+    fn await_first_leader(&mut self, plan: &Succession, cluster: &mut dyn WalkedCluster) {
+        let stream = &mut self.key.with(4).stream();
+        if plan.has_fixed_requests {
+            self.keep_one_request_type_per_client(cluster, stream);
+        }
+        if !self.traffic.links_replicas() {
+            let limit = scale(self.walks.unit, MAX_ELECTION_UNITS);
+            self.serve(limit, cluster, stream, &mut |_, _| ControlFlow::Break(()));
+        }
+        self.serve_between([0.0, 1.0], cluster, stream);
+        self.last_turn = self.next_instant(cluster);
+    }
+
+    /// Lets each client send only one type of request, so that a write that hangs keeps no read back.
+    fn keep_one_request_type_per_client(&mut self, cluster: &dyn WalkedCluster, stream: &mut Stream) {
+        let drawn = cluster.drawn_requests();
+        let mut types = vec![Vec::new(); drawn.iter().map(|it| it.client.0 as usize + 1).max().unwrap_or(0)];
+        for request in drawn {
+            let own = &mut types[request.client.0 as usize];
+            if let Err(position) = own.binary_search(&request.type_name) {
+                own.insert(position, request.type_name);
+            }
+        }
+
+        let offset = stream.below(1 << 16) as usize;
+        self.unsent.retain(|index| {
+            let client = drawn[*index].client.0 as usize;
+            drawn[*index].type_name == types[client][(client + offset) % types[client].len()]
+        });
+    }
+
+    /// Draws the turns of the walk. Each waits by itself, so it needs no cue.
+    pub(super) fn draw_successions(&self, count: usize) -> Vec<Turn> {
+        let stream = &mut self.key.with(2).stream();
+        let to_turn = |key| Turn { cue: Cue::Silence, wait: Span::ZERO, key, length: TurnLength::Succession };
+        (0..count).map(|_| to_turn(stream.next_word())).collect()
+    }
+
+    /// Replaces the faults of the previous turn by the absence of one replica, and lets the others react.
+    pub(super) fn take_succession(
+        &mut self,
+        at: Time,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        let plan = self.style.succession.clone().expect("only its style has such turns");
+        let leader = self.traffic.find_leader(plan.sign);
+        let random = stream.pick_one(self.traffic.replicas());
+        let absent = leader.filter(|_| draw_share(stream) < plan.leader_chance).unwrap_or(random);
+
+        self.end_faults(at, cluster, &|fault| fault.cause.is_some());
+        self.traffic.clear_window();
+        let targets = Targets { node: absent, peer: stream.pick_one(&self.list_other_replicas(absent)) };
+        self.begin_absence(at, stream.pick_one(&plan.absences), targets, key, cluster, stream);
+        if !plan.companions.is_empty() && stream.below(2) == 0 {
+            self.make_move(at, stream.pick_one(&plan.companions), targets, key, cluster, stream);
+        }
+
+        if leader == Some(absent) {
+            self.await_successor(absent, &plan, cluster, stream);
+        } else {
+            self.serve_between([0.3, 1.5], cluster, stream);
+        }
+        let latest = self.pass_packets(stream.pick_one(&PACKET_COUNTS), cluster, stream);
+        if draw_share(stream) < plan.term_chance {
+            self.serve_between([0.1, stream.pick_one(&MAX_TERMS)], cluster, stream);
+        }
+
+        // The receiver of the latest packet may just have promised something.
+        let random = stream.pick_one(self.traffic.replicas());
+        let node = latest.filter(|_| stream.below(2) == 0).map_or(random, |exchange| exchange.ends[1]);
+        if node != absent && !plan.restarts.is_empty() && draw_share(stream) < plan.restart_chance {
+            let at = self.next_instant(cluster);
+            self.make_move(at, stream.pick_one(&plan.restarts), targets.aim_at(node), key, cluster, stream);
+        }
+        if draw_share(stream) < plan.rest_chance {
+            self.rest([0.1, 2.0], cluster, stream);
+        }
+        self.last_turn = self.next_instant(cluster);
+    }
+
+    /// Ends the faults of all turns, and sends requests for a time between two multiples of a failover.
+    fn rest(&mut self, failovers: [f64; 2], cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
+        let at = self.next_instant(cluster);
+        self.end_faults(at, cluster, &|fault| fault.cause.is_some());
+        self.serve_between(failovers, cluster, stream);
+    }
+
+    fn list_other_replicas(&self, node: NodeId) -> Vec<NodeId> {
+        self.traffic.replicas().iter().copied().filter(|other| *other != node).collect()
+    }
+
+    fn begin_absence(
+        &mut self,
+        at: Time,
+        absence: Absence,
+        targets: Targets,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        let own = NodeSet::from_nodes([targets.node]);
+        let others = NodeSet::from_nodes(self.list_other_replicas(targets.node));
+        let faults = match absence {
+            Absence::Move(chosen) => return self.make_move(at, chosen, targets, key, cluster, stream),
+            Absence::Isolation => vec![self.draw_minority(targets.node, &[], stream)],
+            Absence::Division => {
+                let mut clients = self.walks.nodes.clone();
+                clients.retain(|node| !self.traffic.replicas().contains(node));
+                vec![self.draw_minority(targets.node, &clients, stream)]
+            }
+            Absence::Hold => vec![
+                FaultKind::Hold { from: own.clone(), to: others.clone() },
+                FaultKind::Hold { from: others, to: own },
+            ],
+            Absence::OneWayCut => vec![match stream.below(3) {
+                0 => FaultKind::Cut { from: own, to: others },
+                1 => FaultKind::Cut { from: others, to: own },
+                _ => FaultKind::Cut { from: own, to: NodeSet::from_nodes([targets.peer]) },
+            }],
+        };
+        for fault in faults {
+            self.begin_fault(at, fault, Some(Move::Isolate), key, cluster);
+        }
+    }
+
+    /// Draws a partition that leaves a replica in a minority. Each of the `clients` is on a random side, and
+    /// all others reach both.
+    fn draw_minority(&self, node: NodeId, clients: &[NodeId], stream: &mut Stream) -> FaultKind {
+        let mut others = self.list_other_replicas(node);
+        stream.shuffle(&mut others);
+        let follower_count = stream.below((others.len() as u64 / 2).max(1)) as usize;
+        let mut own = others.split_off(others.len() - follower_count);
+        own.push(node);
+
+        let mut sides = [own, others];
+        for &client in clients {
+            sides[stream.below(2) as usize].push(client);
+        }
+        let groups = sides.map(|mut side| {
+            side.sort_unstable();
+            Group::Nodes(NodeSet::from_nodes(side))
+        });
+        FaultKind::Partition(Partition::Groups(groups.into()))
+    }
+
+    /// Waits until another replica breaks a silence, and learns from that how long a failover takes.
+    ///
+    /// Replicas that all send heartbeats have no such silence, and those with a fixed primary never break it.
+    /// Both get a random time.
+    fn await_successor(
+        &mut self,
+        absent: NodeId,
+        plan: &Succession,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        let began = self.clock;
+        let guess = self.draw_failovers([0.5, 3.0], stream);
+        let limit = if self.expects_successor { scale(self.walks.unit, MAX_ELECTION_UNITS) } else { guess };
+        let min_silence = scale(self.failover, 0.5);
+        // A former leader that has just returned calls at once.
+        let earliest = began + if plan.awaits_election { scale(self.failover, 0.3) } else { Span::ZERO };
+
+        let mut has_successor = false;
+        let last = self.serve(limit, cluster, stream, &mut |exchange, now| {
+            has_successor =
+                !exchange.ends.contains(&absent) && exchange.silence >= min_silence && now >= earliest;
+            if has_successor || now >= began + guess {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        });
+
+        self.expects_successor &= last.is_some();
+        if has_successor {
+            // A short wait may only show a former leader, so it says little.
+            let length = self.clock.since(began).max(scale(self.failover, 0.75));
+            self.failover = scale(self.failover, 0.75) + scale(length, 0.25);
+        }
+    }
+
+    /// Lets an election get so many packets further, and returns the last one.
+    fn pass_packets(
+        &mut self,
+        mut count: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) -> Option<Exchange> {
+        if count == 0 {
+            return None;
+        }
+        self.serve(self.failover, cluster, stream, &mut |_, _| {
+            count -= 1;
+            if count == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        })
+    }
+
+    /// Draws a time between two multiples of a failover.
+    fn draw_failovers(&self, [least, most]: [f64; 2], stream: &mut Stream) -> Span {
+        stream.span(scale(self.failover, least), scale(self.failover, most))
+    }
+
+    fn serve_between(&mut self, failovers: [f64; 2], cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
+        let length = self.draw_failovers(failovers, stream);
+        self.serve(length, cluster, stream, &mut |_, _| ControlFlow::Continue(()));
+    }
+
+    /// Runs the cluster and sends requests, for at most the `limit`.
+    /// Returns the data between replicas at which `watch` has ended that early, if it has.
+    fn serve(
+        &mut self,
+        limit: Span,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+        watch: &mut dyn FnMut(Exchange, Time) -> ControlFlow<()>,
+    ) -> Option<Exchange> {
+        let end = self.clock + limit;
+        while self.clock < end && !self.is_over(cluster) {
+            let deadline = end.min(self.clock + stream.exponential(self.style.request_gap));
+            while self.next_step(deadline, cluster).is_some() {
+                if let Some(exchange) = self.exchange
+                    && watch(exchange, cluster.now()).is_break()
+                {
+                    self.clock = self.clock.max(cluster.now());
+                    return Some(exchange);
+                }
+            }
+
+            if deadline < end && !self.is_over(cluster) {
+                self.send_request(None, cluster, stream);
+            }
+        }
+        None
+    }
+}
