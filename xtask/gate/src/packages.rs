@@ -13,14 +13,14 @@ use serde_json::Value;
 use super::{Outcome, command, files, output, root};
 
 /// Maximum number of workspaces in the repository, including the main one.
-const MAX_WORKSPACES: usize = 7;
+const MAX_WORKSPACES: usize = 8;
 
 /// The folders of the workspaces that get rustfmt and clippy.
 const WORKSPACES: &[&str] =
     &["tokio", "examples/libraries", "examples/servers/redb", "examples/sockets/tokio", "benches/trials"];
 
-/// A workspace that gets only rustfmt, because clippy would need minutes for its libraries.
-const UNCOMPILED_WORKSPACE: &str = "benches/trials/replicas";
+/// The workspaces that get only rustfmt, because clippy would need minutes for their libraries.
+const UNCOMPILED_WORKSPACES: &[&str] = &["benches/trials/replicas", "benches/trials/three-simulators/madsim"];
 
 /// The flags and the profile of `tokio/`, whose tests thus share macros and build scripts with this stage.
 const SETTINGS: [(&str, &str); 6] = [
@@ -41,10 +41,9 @@ struct Package {
 pub(super) fn check_workspaces() -> Outcome {
     check_membership(&files(&["*Cargo.toml"])?)?;
 
-    for workspace in WORKSPACES {
+    for workspace in WORKSPACES.iter().chain(UNCOMPILED_WORKSPACES) {
         check_format(workspace)?;
     }
-    check_format(UNCOMPILED_WORKSPACE)?;
 
     let mut times = String::new();
     for workspace in WORKSPACES {
@@ -57,7 +56,7 @@ pub(super) fn check_workspaces() -> Outcome {
 
 /// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.
 fn check_membership(manifests: &[String]) -> Result<(), String> {
-    let workspaces = [&["."], WORKSPACES, &[UNCOMPILED_WORKSPACE]].concat();
+    let workspaces = [&["."], WORKSPACES, UNCOMPILED_WORKSPACES].concat();
     if workspaces.len() > MAX_WORKSPACES {
         return Err(format!("there are more than {MAX_WORKSPACES} workspaces: merge two of {workspaces:?}"));
     }
