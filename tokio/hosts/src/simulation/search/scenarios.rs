@@ -129,7 +129,7 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
 
 /// Returns the run without faults that belongs to a case, if it has one.
 ///
-/// The first cases of a cycle are small, and find the shallow bugs. Long runs would only delay them.
+/// The first case of a cycle is small, and finds the shallowest bugs. A long run would only delay the next.
 pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
     let session = &Session::find(&usual.name);
     if let Some(size) = choose_crowd(session, seed) {
@@ -137,10 +137,10 @@ pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
     }
 
     match (session.idle_cost(), seed % SEEDS_PER_CYCLE) {
-        (IdleCost::Low, 0 | 2) => None,
+        (IdleCost::Low, 0) => None,
         (IdleCost::Low, _) if seed.is_multiple_of(2) => {
-            let load = LONG_CALM_LOADS[(seed / 2) as usize % LONG_CALM_LOADS.len()];
-            Some(to_long_calm(session, load, seed / 2))
+            let number = seed / 2 - 1;
+            Some(to_long_calm(session, LONG_CALM_LOADS[number as usize % LONG_CALM_LOADS.len()], number))
         }
         (IdleCost::Low, _) => Some(to_colliding(session, seed / 2)),
         (IdleCost::High, 1 | 3) => Some(to_calm(session, seed)),
