@@ -93,12 +93,12 @@ fn the_variable_of_proptest_seeds_a_test_that_has_no_seed() {
 
 #[test]
 fn a_pass_counts_the_runs_of_all_stages() {
-    // The one case has two runs, because there is no fault to try. Six runs precede it, and one is repeated.
+    // The two cases have three runs, because there is no fault to try. Four precede them, and one is repeated.
     let test = new_test("counted", |sim| {
         sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("idle", async |(), _| Ok(()));
     });
-    let note = internal::check(test.seed(1), Budget::Cases(1)).unwrap();
-    assert_says(Some(&note), &["passed 9 runs"]);
+    let note = internal::check(test.seed(1), Budget::Cases(2)).unwrap();
+    assert_says(Some(&note), &["passed 8 runs"]);
 }
 
 #[test]

@@ -265,7 +265,7 @@ fn a_step_that_succeeds_only_without_faults_does_not_pass() {
     let test = new_test("rare", |sim| {
         // The first runs have no faults.
         static RUN_COUNT: AtomicU64 = AtomicU64::new(0);
-        let is_calm = RUN_COUNT.fetch_add(1, Ordering::Relaxed) <= 6;
+        let is_calm = RUN_COUNT.fetch_add(1, Ordering::Relaxed) <= 4;
         // In the others, a restart is the cause of each error.
         let must_fail = Cell::new(!is_calm);
         sim.host("app", async move || if must_fail.take() { Err("once".into()) } else { Ok(is_calm) })
