@@ -4,9 +4,9 @@
 //! that looks wrong is repeated as an ordinary scenario, with its whole settling and recovery, and only that
 //! run can fail. A batch of walks depends on nothing but its scenario, the seed in it, and its number.
 //!
-//! `size`, `style` and `succession` draw what a walk is like, `walker` and `moves` choose its faults, and `cluster` carries
-//! them out. `shortening` reduces a walk that fails. A screening does not write, so a bug that only the write
-//! of the recovery shows is found in one walk of each batch.
+//! `size`, `style` and `succession` draw what a walk is like, `walker` and `moves` choose its faults, and
+//! `cluster` carries them out. `shortening` reduces a walk that fails. A screening does not write, so a bug
+//! that only the write of the recovery shows is found in one walk of each batch.
 
 use std::ops::Range;
 
@@ -167,7 +167,8 @@ impl Walks {
         Walks::for_cluster(scenario, open, &[], IdleCost::Low, batch_number)
     }
 
-    /// Does the same for a cluster in which these nodes are only `clients`, and whose idle time has this cost.
+    /// Does the same for a cluster in which these nodes are only `clients`, and whose idle time has this
+    /// cost.
     pub(super) fn for_cluster(
         scenario: &Scenario,
         open: OpenSettings,
@@ -281,7 +282,8 @@ impl Walks {
             let needs_whole_run =
                 screening.awaits_power_loss || forgiven_in_walk.list_illustrated().next().is_some();
             let rank = if needs_whole_run { Rank::NeedsWholeRun } else { walk.rank(verdict) };
-            // The whole run that follows rarely finds more than the screening, so costly nodes get a short one.
+            // The whole run that follows rarely finds more than the screening, so costly nodes get a short
+            // one.
             let is_cheap = self.idle_cost == IdleCost::Low || screening.event_count <= best_event_count;
             if rank > best_rank || (rank == best_rank && is_cheap) {
                 best_event_count = screening.event_count;

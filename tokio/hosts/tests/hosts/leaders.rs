@@ -17,8 +17,8 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
 /// A follower takes a term for short if it has got at most so many of its heartbeats.
 const SHORT_TERM_HEARTBEATS: u32 = 3;
 
-/// Follows the leader with the highest term, or leads after a silence. A heartbeat has the term, and the number
-/// of short terms in a row before it.
+/// Follows the leader with the highest term, or leads after a silence. A heartbeat has the term, and the
+/// number of short terms in a row before it.
 async fn elect(me: usize, longest_streak: Rc<Cell<u8>>) -> Result {
     let socket = UdpSocket::bind("0.0.0.0:7").await?;
     let patience = (6 + me as u32) * HEARTBEAT_INTERVAL;

@@ -93,7 +93,8 @@ fn the_variable_of_proptest_seeds_a_test_that_has_no_seed() {
 
 #[test]
 fn a_pass_counts_the_runs_of_all_stages() {
-    // The two cases have three runs, because there is no fault to try. Four precede them, and one is repeated.
+    // The two cases have three runs, because there is no fault to try. Four precede them, and one is
+    // repeated.
     let test = new_test("counted", |sim| {
         sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("idle", async |(), _| Ok(()));
     });

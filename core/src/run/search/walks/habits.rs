@@ -3,7 +3,8 @@
 //!
 //! A walk looks wrong if more nodes ignore its reads than before. So a node that has gone silent is noticed,
 //! while followers that are always silent cost nothing. Likewise, wrong clocks take no turns from other
-//! faults until a node has read its wall clock, and the styles for files and packets wait until nodes use them.
+//! faults until a node has read its wall clock, and the styles for files and packets wait until nodes use
+//! them.
 
 use super::Screening;
 use crate::workload::Verdict;

@@ -37,8 +37,8 @@ const CLOCK_JUMP_SHARE: f64 = 0.15;
 /// The share of the usual walks that only load their nodes and restart them, once a node has used a file.
 const STEADY_SHARE: f64 = 0.4;
 
-/// The share of the short walks that consist of successions, if replicas talk over TCP or UDP. It is higher if
-/// idle time is costly, because other faults then mostly follow a heartbeat.
+/// The share of the short walks that consist of successions, if replicas talk over TCP or UDP. It is higher
+/// if idle time is costly, because other faults then mostly follow a heartbeat.
 const SUCCESSION_SHARE: f64 = 0.3;
 const COSTLY_SUCCESSION_SHARE: f64 = 0.8;
 

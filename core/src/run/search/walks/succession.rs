@@ -70,8 +70,8 @@ pub(super) struct Succession {
     pub(super) term_chance: f64,
     /// The probability that a turn ends with the restart of another replica.
     pub(super) restart_chance: f64,
-    /// The probability that the absent replica may catch up before the next turn. Some protocols can fail over
-    /// only then.
+    /// The probability that the absent replica may catch up before the next turn. Some protocols can fail
+    /// over only then.
     pub(super) rest_chance: f64,
     /// Whether a turn ignores the calls of a former leader that has just returned.
     pub(super) awaits_election: bool,
