@@ -1,17 +1,40 @@
 //! A power loss can destroy a record of persy whose commit has returned. `commit` changes the page with the
 //! record's address, and then logs that it is done, without a sync between the two. If only the log reaches
 //! the disk, the recovery frees the page to which the old address points, and a read never returns.
+//!
+//! The program replaces `fsync` and `fdatasync` of the C library, to lose only what no sync has followed.
 
 use std::error::Error;
-use std::path::Path;
+use std::ffi::c_int;
+use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode};
-use std::sync::mpsc;
+use std::sync::{Mutex, mpsc};
 use std::time::Duration;
 use std::{env, fs, thread};
 
 use persy::{Config, Persy};
 
 const BLOCK_BYTES: usize = 4096;
+
+/// The content of the store's file at its last sync.
+static SYNCED: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+
+// SAFETY: the signature is that of the C library.
+#[unsafe(no_mangle)]
+extern "C" fn fsync(_: c_int) -> c_int {
+    *SYNCED.lock().expect("no thread has panicked") = fs::read(find_path()).expect("the file exists");
+    0
+}
+
+// SAFETY: the signature is that of the C library.
+#[unsafe(no_mangle)]
+extern "C" fn fdatasync(fd: c_int) -> c_int {
+    fsync(fd)
+}
+
+fn find_path() -> PathBuf {
+    env::temp_dir().join(format!("persy-power-loss-{}", process::id()))
+}
 
 fn read_records(path: &Path) -> Result<Vec<String>, Box<dyn Error>> {
     let store = Persy::open(path, Config::new())?;
@@ -22,7 +45,7 @@ fn read_records(path: &Path) -> Result<Vec<String>, Box<dyn Error>> {
         let records = scan.map(|(_, record)| String::from_utf8_lossy(&record).into_owned()).collect();
         sender.send(records)
     });
-    Ok(receiver.recv_timeout(Duration::from_secs(10)).map_err(|_| "the scan does not end")?)
+    Ok(receiver.recv_timeout(Duration::from_secs(10)).map_err(|_| "the scan hangs or panics")?)
 }
 
 fn main() -> ExitCode {
@@ -30,7 +53,7 @@ fn main() -> ExitCode {
 }
 
 fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
-    let path = env::temp_dir().join(format!("persy-power-loss-{}", process::id()));
+    let path = find_path();
     Persy::create(&path)?;
     let store = Persy::open(&path, Config::new())?;
 
@@ -41,24 +64,23 @@ fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let id = transaction.insert("records", b"old")?;
     transaction.prepare()?.commit()?;
 
-    // The last sync is that of `prepare`.
     let mut transaction = store.begin()?;
     transaction.update("records", &id, b"new")?;
-    let prepared = transaction.prepare()?;
-    let before = fs::read(&path)?;
-    prepared.commit()?;
-    let after = fs::read(&path)?;
+    transaction.prepare()?.commit()?;
+    let synced = SYNCED.lock()?.clone();
+    let written = fs::read(&path)?;
+    assert!(!synced.is_empty(), "the linker has not used the sync functions of this program");
     drop(store);
 
-    // Each state lacks what `commit` has written to one block.
+    // Each state lacks what was written to one block after the last sync.
     let mut is_durable = true;
-    for (index, block) in before.chunks(BLOCK_BYTES).enumerate() {
-        let mut state = after.clone();
+    for (index, block) in synced[..synced.len().min(written.len())].chunks(BLOCK_BYTES).enumerate() {
+        let mut state = written.clone();
         state[index * BLOCK_BYTES..][..block.len()].copy_from_slice(block);
         fs::write(&path, state)?;
 
         let records = read_records(&path);
-        println!("without the last write to block {index}: {records:?}");
+        println!("without the unsynced writes to block {index}: {records:?}");
         is_durable = records.is_ok_and(|records| records == ["new"]);
         if !is_durable {
             break;
