@@ -4,6 +4,8 @@
 pub(crate) mod clocks;
 pub(crate) mod current;
 pub(crate) mod file_system;
+pub(crate) mod identity;
+mod interfaces;
 pub(crate) mod kernel;
 #[expect(unsafe_code, reason = "it defines functions of the C library")]
 pub(crate) mod libc_functions;

@@ -23,10 +23,10 @@ const PATIENCE: Duration = Duration::from_millis(100);
 
 /// The outcomes of the calls that a case has made.
 #[derive(Debug, Default, PartialEq)]
-struct Log(Vec<String>);
+pub(crate) struct Log(Vec<String>);
 
 impl Log {
-    fn add(&mut self, result: io::Result<impl Debug>) {
+    pub(crate) fn add(&mut self, result: io::Result<impl Debug>) {
         self.0.push(format!("{:?}", result.map_err(|error| error.kind())));
     }
 
@@ -53,7 +53,7 @@ impl Log {
 }
 
 #[track_caller]
-fn compare(case: impl AsyncFn(&mut Log) -> Result + Copy + Send + Sync + 'static) {
+pub(crate) fn compare(case: impl AsyncFn(&mut Log) -> Result + Copy + Send + Sync + 'static) {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().build().expect("Linux has epoll");
     let mut real = Log::default();

@@ -17,6 +17,8 @@ mod failing_reads;
 mod file_calls;
 mod files;
 mod guide;
+mod identity;
+mod interfaces;
 mod leaders;
 mod limits;
 mod linux;

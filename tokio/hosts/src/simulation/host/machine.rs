@@ -33,6 +33,7 @@ use crate::simulation::judge::workload::{Request, Response, Steps, Success};
 use crate::simulation::os::current::{
     HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel,
 };
+use crate::simulation::os::identity::Identity;
 use crate::simulation::os::kernel::{Inheritance, Kernel};
 use crate::simulation::os::libc_functions::allocator::ALLOCATOR_HOOKS;
 use crate::simulation::os::output;
@@ -194,12 +195,14 @@ impl Machine {
         }
 
         let file_attributes = Arc::clone(&self.run.file_attributes[me.index()]);
-        Inheritance { stack: self.stack.clone(), file_attributes, variables }
+        let identity = Identity::new(host.ip, self.run.process_count.get());
+        Inheritance { identity, stack: self.stack.clone(), file_attributes, variables }
     }
 
     fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
         assert!(self.run.session.stop.get().is_none(), "the test was refused");
         self.program = Some(Program::boot(self, ctx));
+        self.run.process_count.update(|count| count + 1);
         let uptime = ctx.host_time().since(Time::ZERO);
         self.run_tasks(ctx, |process| process.start(uptime.into()));
     }

@@ -121,6 +121,8 @@ pub(crate) struct Run {
     pub(crate) has_plain_order: bool,
     /// One for each host.
     pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
+    /// The processes that all hosts have started.
+    pub(super) process_count: Cell<u32>,
     pub(crate) awaited: RefCell<Awaited>,
     pub(crate) counts: RefCell<StepCounts>,
     pub(crate) causes: RefCell<Causes>,
@@ -164,6 +166,7 @@ impl Run {
         let duties = Duty::list_whole(&sim).map(Cell::new).collect();
         Run {
             file_attributes: sim.hosts.iter().map(|_| Arc::default()).collect(),
+            process_count: Cell::new(0),
             session,
             sim,
             is_calm: config.is_calm,

@@ -19,6 +19,7 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_node::fs::{self, File, Metadata};
 use rumormill_node::internal::files::report_failed_read;
 
+use super::identity::Identity;
 use crate::simulation::session::refusal::Refusal;
 use crate::simulation::session::sharing::Sharing;
 
@@ -27,6 +28,7 @@ mod open_file;
 mod paths;
 mod range_locks;
 mod read_faults;
+mod system_files;
 
 use attributes::find_inode;
 pub(crate) use attributes::{Attributes, Status};
@@ -35,6 +37,7 @@ use paths::Resolver;
 pub(crate) use paths::{Contents, Entry, OwnPath, Place};
 pub(crate) use range_locks::RangeLock;
 use read_faults::ReadFaults;
+pub(crate) use system_files::{SystemFile, find_link_target};
 
 /// The descriptors of simulated files. They lie below those of sockets, and above any that Linux gives out.
 const FIRST_FD: RawFd = 1 << 29;
@@ -45,6 +48,8 @@ const UMASK: u32 = 0o022;
 
 /// What Linux appends to the path of a descriptor whose file has been removed.
 const REMOVED_MARK: &[u8] = b" (deleted)";
+/// What it puts before the name of a file in memory. The name of an open [`SystemFile`] is its path.
+const MEMORY_MARK: &[u8] = b"/memfd:";
 
 /// How many descriptors and devices all processes have used.
 static USED_FD_COUNT: AtomicU64 = AtomicU64::new(0);
@@ -98,6 +103,7 @@ pub(crate) struct FileSystem {
     pub(crate) read_faults: ReadFaults,
     /// SQLite keeps the locks of all files in a static, by device and inode. So each process has a device.
     device: u64,
+    identity: Identity,
     attributes: Arc<Mutex<Attributes>>,
     sharing: Arc<Sharing>,
     working_folder: PathBuf,
@@ -106,11 +112,16 @@ pub(crate) struct FileSystem {
 
 impl FileSystem {
     /// Returns the files of a new process. `attributes` are those of its host.
-    pub(crate) fn new(attributes: Arc<Mutex<Attributes>>, sharing: Arc<Sharing>) -> FileSystem {
+    pub(crate) fn new(
+        identity: Identity,
+        attributes: Arc<Mutex<Attributes>>,
+        sharing: Arc<Sharing>,
+    ) -> FileSystem {
         FileSystem {
             now: Duration::ZERO,
             read_faults: ReadFaults::default(),
             device: (1 << 31) | USED_DEVICE_COUNT.fetch_add(1, Ordering::Relaxed),
+            identity,
             attributes,
             working_folder: sharing.real_paths.top.clone(),
             sharing,
@@ -119,7 +130,11 @@ impl FileSystem {
     }
 
     fn to_resolver(&self) -> Resolver<'_> {
-        Resolver { real_paths: &self.sharing.real_paths, attributes: &self.attributes }
+        Resolver {
+            identity: self.identity,
+            real_paths: &self.sharing.real_paths,
+            attributes: &self.attributes,
+        }
     }
 
     /// Returns where a path leads that is relative to an open folder, or to `AT_FDCWD`.
@@ -141,6 +156,7 @@ impl FileSystem {
 
         let target = std::fs::read_link(format!("/proc/self/fd/{fd}")).or(Err(EBADF))?;
         let bytes = target.as_os_str().as_bytes();
+        let bytes = bytes.strip_prefix(MEMORY_MARK).filter(|name| name.starts_with(b"/")).unwrap_or(bytes);
         Ok(OsStr::from_bytes(bytes.strip_suffix(REMOVED_MARK).unwrap_or(bytes)).into())
     }
 
@@ -152,6 +168,7 @@ impl FileSystem {
         let (is_folder, path) = match place {
             Place::Real(path) => (std::fs::metadata(&path)?.is_dir(), path.canonicalize()?),
             Place::Own(own) => (fs::metadata(&own.on_disk)?.is_dir(), own.absolute),
+            Place::System(file) => (file.text.is_none(), file.path),
         };
         if !is_folder {
             return Err(ENOTDIR.into());
@@ -279,6 +296,7 @@ impl FileSystem {
                 self.sharing.real_paths.note_wanted_folder(path);
                 return Err(EEXIST.into());
             }
+            Place::System(_) => return Err(EEXIST.into()),
             Place::Own(own) => own,
         };
         fs::create_dir(&own.on_disk)?;

@@ -23,6 +23,7 @@ use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Time;
 
 use super::file_system::{Attributes, FileError, FileResult, FileSystem};
+use super::identity::Identity;
 use super::output::Output;
 use super::variables::Variables;
 use crate::channel::Record;
@@ -34,14 +35,19 @@ use crate::simulation::session::stop::Stop;
 mod addresses;
 mod events;
 mod limits;
+mod netlink;
 mod options;
 mod ports;
+mod rtnetlink;
+mod signals;
 mod tcp;
 mod udp;
 
+pub(crate) use addresses::Address;
 use addresses::Family;
 pub(crate) use events::note_foreign_removal;
 use events::{Events, Watch};
+pub(crate) use netlink::NetlinkAddress;
 use options::Options;
 use ports::Ports;
 
@@ -106,6 +112,7 @@ enum State {
     Listening(tcp::Backlog),
     Connected(tcp::Connection),
     Udp(udp::Inbox),
+    Netlink(netlink::Endpoint),
 }
 
 /// What a call has received.
@@ -113,13 +120,14 @@ enum State {
 pub(crate) struct Received {
     /// A datagram may be longer than the caller's buffer.
     pub(crate) data: Vec<u8>,
-    pub(crate) from: Option<SocketAddr>,
+    pub(crate) from: Option<Address>,
     /// Ancillary data, as in cmsg(3).
     pub(crate) control: Vec<u8>,
 }
 
 /// What a new process gets from its host.
 pub(crate) struct Inheritance {
+    pub(crate) identity: Identity,
     pub(crate) stack: SharedStack,
     pub(crate) file_attributes: Arc<Mutex<Attributes>>,
     pub(crate) variables: Variables,
@@ -127,6 +135,7 @@ pub(crate) struct Inheritance {
 
 pub(crate) struct Kernel {
     me: NodeId,
+    pub(super) identity: Identity,
     pub(crate) session: Arc<Session>,
     stack: SharedStack,
     phase: Phase,
@@ -170,11 +179,12 @@ pub(crate) fn is_of_runtime(fd: RawFd) -> bool {
 
 impl Kernel {
     pub(crate) fn new(me: NodeId, session: Arc<Session>, inherited: Inheritance, seed: u64) -> Kernel {
-        let Inheritance { stack, file_attributes, variables } = inherited;
+        let Inheritance { identity, stack, file_attributes, variables } = inherited;
         stack.lock().expect_datagrams();
-        let files = FileSystem::new(file_attributes, Arc::clone(&session.sharing));
+        let files = FileSystem::new(identity, file_attributes, Arc::clone(&session.sharing));
         Kernel {
             me,
+            identity,
             session,
             stack,
             phase: Phase::Booting,
@@ -360,10 +370,16 @@ impl Kernel {
             libc::AF_INET => Family::V4,
             libc::AF_INET6 => Family::V6,
             libc::AF_UNIX => return Err(self.refuse(Refusal::Missing("a Unix socket"))),
-            libc::AF_NETLINK => return Err(self.refuse(Refusal::Missing("a netlink socket"))),
+            libc::AF_NETLINK => Family::Netlink,
             _ => return Err(self.refuse(Refusal::Missing("a socket without IP"))),
         };
         let state = match (kind & !(libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC), protocol) {
+            (libc::SOCK_RAW | libc::SOCK_DGRAM, libc::NETLINK_ROUTE) if family == Family::Netlink => {
+                State::Netlink(netlink::Endpoint::default())
+            }
+            _ if family == Family::Netlink => {
+                return Err(self.refuse(Refusal::Missing("another protocol of netlink than NETLINK_ROUTE")));
+            }
             (libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => State::Unconnected,
             (libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => State::Udp(udp::Inbox::default()),
             _ => return Err(self.refuse(Refusal::Missing("another protocol than TCP and UDP"))),
@@ -397,7 +413,7 @@ impl Kernel {
         let port = socket.port();
         self.ports.remove(port, key);
         match socket.state {
-            State::Unconnected | State::Udp(_) => {}
+            State::Unconnected | State::Udp(_) | State::Netlink(_) => {}
             State::Listening(backlog) => self.close_listener(port, backlog),
             State::Connected(connection) => self.stack.lock().close(connection.id),
         }
@@ -423,28 +439,24 @@ impl Kernel {
     }
 
     /// Connects a socket. `None` stands for AF_UNSPEC.
-    pub(crate) fn connect(&mut self, fd: RawFd, peer: Option<SocketAddr>) -> Errno<()> {
+    pub(crate) fn connect(&mut self, fd: RawFd, address: Option<Address>) -> Errno<()> {
         let key = self.find_socket(fd)?;
+        let peer = address.map(Address::into_ip).transpose();
         if self.has_ended() {
-            self.socket_mut(key).peer = peer;
+            self.socket_mut(key).peer = peer.unwrap_or_default();
             return Ok(());
         }
 
         match self.sockets[&key].state {
-            State::Unconnected => self.connect_tcp(key, peer.ok_or(libc::EAFNOSUPPORT)?),
+            State::Unconnected => self.connect_tcp(key, peer?.ok_or(libc::EAFNOSUPPORT)?),
             State::Listening(_) => Err(libc::EISCONN),
             State::Connected(_) => Err(self.explain_second_connect(key)),
-            State::Udp(_) => self.connect_udp(key, peer),
+            State::Udp(_) => self.connect_udp(key, peer?),
+            State::Netlink(_) => self.connect_netlink(key, address),
         }
     }
 
-    pub(crate) fn send(
-        &mut self,
-        fd: RawFd,
-        data: &[u8],
-        to: Option<SocketAddr>,
-        flags: i32,
-    ) -> Errno<usize> {
+    pub(crate) fn send(&mut self, fd: RawFd, data: &[u8], to: Option<Address>, flags: i32) -> Errno<usize> {
         let key = self.find_socket(fd)?;
         if self.has_ended() {
             return Ok(data.len());
@@ -460,7 +472,8 @@ impl Kernel {
             State::Udp(_) if flags & libc::MSG_MORE != 0 => {
                 Err(self.refuse(Refusal::Missing("MSG_MORE on UDP")))
             }
-            State::Udp(_) => self.send_udp(key, data, to),
+            State::Udp(_) => self.send_udp(key, data, to.map(Address::into_ip).transpose()?),
+            State::Netlink(_) => self.send_netlink(key, data, to),
         };
         if result != Ok(data.len()) {
             self.sockets[&key].watch.rearm(libc::EPOLLOUT);
@@ -489,6 +502,7 @@ impl Kernel {
             State::Unconnected | State::Listening(_) => Err(ENOTCONN),
             State::Connected(_) => self.receive_tcp(key, max_bytes, flags),
             State::Udp(_) => self.receive_udp(key, flags),
+            State::Netlink(_) => self.receive_netlink(key, flags),
         };
         if flags & libc::MSG_PEEK != 0 || result.as_ref().map_or(0, |received| received.data.len()) == 0 {
             self.count_empty_call(key);
@@ -504,6 +518,7 @@ impl Kernel {
             State::Listening(_) => Err(libc::EINVAL),
             State::Connected(_) => Ok(self.watch_tcp(key).readable_bytes),
             State::Udp(inbox) => Ok(inbox.datagrams.front().map_or(0, |first| first.data.len())),
+            State::Netlink(_) => Err(libc::ENOTTY),
         }
     }
 
@@ -524,7 +539,7 @@ impl Kernel {
         }
 
         let error = match &mut self.socket_mut(key).state {
-            State::Unconnected | State::Listening(_) => None,
+            State::Unconnected | State::Listening(_) | State::Netlink(_) => None,
             State::Connected(_) => self.take_tcp_error(key),
             State::Udp(inbox) => inbox.error.take(),
         }?;

@@ -108,10 +108,12 @@ macro_rules! real_function {
 pub(crate) mod allocator;
 mod descriptors;
 mod files;
+mod interfaces;
 mod listings;
 mod memory;
 mod paths;
 pub(crate) mod plain_thread;
+mod processes;
 mod rare_paths;
 mod refused;
 mod sockets;

@@ -34,6 +34,7 @@ pub(crate) enum Refusal {
     Process,
     /// The status that the host has given.
     Exit(i32),
+    Signal,
     Sleep,
     ClockLoop,
     Quanta,
@@ -59,6 +60,7 @@ impl Refusal {
             Refusal::BlockInPlace => "calls `block_in_place`".to_owned(),
             Refusal::Process => "starts a process".to_owned(),
             Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
+            Refusal::Signal => "sends itself a signal".to_owned(),
             Refusal::Sleep => "puts its thread to sleep".to_owned(),
             Refusal::ClockLoop => {
                 format!("reads the clock {} times while no time passes", format_thousands(MAX_CLOCK_READINGS))
@@ -87,6 +89,7 @@ impl Refusal {
             }
             Refusal::Process => "make that program a host",
             Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
+            Refusal::Signal => "tell its tasks through a channel, or return from the `main` of the host",
             Refusal::Sleep => "use `tokio::time::sleep`",
             Refusal::ClockLoop => {
                 "wait with `tokio::time::sleep`, because clocks stand still between two `await`s. If the work \

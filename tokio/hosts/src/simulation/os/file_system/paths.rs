@@ -19,6 +19,10 @@ use rumormill_node::hash::stable_hash;
 
 use super::FileResult;
 use super::attributes::{Attributes, find_inode};
+use super::system_files::{
+    PROCESSES, Replacement, SystemFile, find_replacement, list_processes, list_system_folder, to_process_id,
+};
+use crate::simulation::os::identity::Identity;
 use crate::simulation::session::refusal::Refusal;
 use crate::simulation::session::sharing::real_paths::{RealEntry, RealPaths, View};
 
@@ -35,6 +39,7 @@ pub(crate) enum Place {
     /// To something that exists on the real disk. The path is absolute.
     Real(PathBuf),
     Own(OwnPath),
+    System(SystemFile),
 }
 
 /// A path on the host's disk, which need not exist.
@@ -66,6 +71,7 @@ impl Place {
         match self {
             Place::Real(path) => Err(Refusal::RealFile(call, path).into()),
             Place::Own(own) => Ok(own),
+            Place::System(_) => Err(libc::EACCES.into()),
         }
     }
 }
@@ -77,9 +83,11 @@ enum Position {
     /// A real file or link.
     Leaf(PathBuf),
     Own(OwnPath),
+    System(SystemFile),
 }
 
 pub(super) struct Resolver<'a> {
+    pub(super) identity: Identity,
     pub(super) real_paths: &'a RealPaths,
     pub(super) attributes: &'a Mutex<Attributes>,
 }
@@ -98,6 +106,7 @@ impl Resolver<'_> {
             Position::Folder(path) | Position::Leaf(path) => Place::Real(path),
             Position::RemovedFolder(absolute) => Place::Own(OwnPath { absolute, on_disk: DISK_TOP.into() }),
             Position::Own(own) => Place::Own(own),
+            Position::System(file) => Place::System(file),
         };
 
         // `components` leaves out these endings, with which a path must lead to a folder.
@@ -106,6 +115,7 @@ impl Resolver<'_> {
         let end = match &mut place {
             Place::Real(path) => path,
             Place::Own(own) => &mut own.on_disk,
+            Place::System(_) => return Ok(place),
         };
         if last_part == b"." || last_part == b".." {
             end.push(".");
@@ -123,7 +133,8 @@ impl Resolver<'_> {
         let mut path = match position {
             Position::Folder(folder) | Position::RemovedFolder(folder) => folder,
             Position::Leaf(path) if path.metadata()?.is_dir() => path.canonicalize()?,
-            Position::Leaf(_) => return Err(libc::ENOTDIR.into()),
+            Position::System(SystemFile { path, text: None }) => path,
+            Position::Leaf(_) | Position::System(_) => return Err(libc::ENOTDIR.into()),
             Position::Own(own) => return self.follow_own(own, component),
         };
         if component == Component::ParentDir {
@@ -151,6 +162,14 @@ impl Resolver<'_> {
 
     /// Returns what an entry of a real folder is.
     fn look_up(&self, path: PathBuf) -> FileResult<Position> {
+        match find_replacement(self.identity, &path)? {
+            Some(Replacement::RealFolder(folder)) => Ok(Position::Folder(folder)),
+            Some(Replacement::File(file)) => Ok(Position::System(file)),
+            None => self.look_up_on_disks(path),
+        }
+    }
+
+    fn look_up_on_disks(&self, path: PathBuf) -> FileResult<Position> {
         let view = self.find_view(&path, || match path.symlink_metadata() {
             Ok(metadata) => Ok(to_real_entry(&path, metadata.file_type())),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(RealEntry::Missing),
@@ -193,6 +212,7 @@ impl Resolver<'_> {
             Place::Real(path) => return self.list_real(&path.canonicalize()?),
             Place::Own(own) if own.on_disk == Path::new(DISK_TOP) => self.list_own_in_real(&own.absolute)?,
             Place::Own(own) => list_on_disk(&own.on_disk, |name| Some(name.to_owned()))?,
+            Place::System(folder) => list_system_folder(self.identity, &folder.path),
         };
         Ok(Contents { entries, is_all_real: false })
     }
@@ -204,9 +224,13 @@ impl Resolver<'_> {
 
     fn list_real(&self, folder: &Path) -> FileResult<Contents> {
         let mut entries = self.list_own_in_real(folder)?;
+        if folder == Path::new(PROCESSES) {
+            entries.extend(list_processes(self.identity));
+        }
         let mut is_all_real = entries.is_empty();
 
         let mut real_entries = std::fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
+        real_entries.retain(|entry| to_process_id(&entry.path()).is_none());
         real_entries.sort_by_cached_key(std::fs::DirEntry::file_name);
         for entry in real_entries {
             let path = entry.path();

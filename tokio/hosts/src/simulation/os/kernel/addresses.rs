@@ -12,24 +12,50 @@ use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCON
 use rumormill_node::NodeId;
 
 use super::ports::PortUse;
-use super::{Errno, Kernel, Socket, SocketKey, State};
+use super::{Errno, Kernel, NetlinkAddress, Socket, SocketKey, State};
 use crate::names::to_ip;
 use crate::simulation::session::refusal::{Hint, Refusal};
 
 /// The ports that a socket gets if it asks for none, as on Linux.
 const EPHEMERAL_PORTS: Range<u16> = 32_768..61_000;
 
+/// The address of any socket.
+#[derive(Clone, Copy)]
+pub(crate) enum Address {
+    Ip(SocketAddr),
+    Netlink(NetlinkAddress),
+}
+
+impl Address {
+    pub(super) fn into_ip(self) -> Errno<SocketAddr> {
+        match self {
+            Address::Ip(address) => Ok(address),
+            Address::Netlink(_) => Err(EAFNOSUPPORT),
+        }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Family {
     V4,
     V6,
+    Netlink,
 }
 
 impl Family {
+    pub(super) fn to_domain(self) -> i32 {
+        match self {
+            Family::V4 => libc::AF_INET,
+            Family::V6 => libc::AF_INET6,
+            Family::Netlink => libc::AF_NETLINK,
+        }
+    }
+
     fn to_wildcard(self) -> IpAddr {
         match self {
             Family::V4 => Ipv4Addr::UNSPECIFIED.into(),
             Family::V6 => Ipv6Addr::UNSPECIFIED.into(),
+            Family::Netlink => unreachable!("a socket of netlink has no address of IP"),
         }
     }
 
@@ -37,7 +63,7 @@ impl Family {
     pub(super) fn show(self, address: SocketAddr) -> SocketAddr {
         match (self, address.ip()) {
             (Family::V6, IpAddr::V4(ip)) => (ip.to_ipv6_mapped(), address.port()).into(),
-            (Family::V4, _) | (_, IpAddr::V6(_)) => address,
+            (Family::V4 | Family::Netlink, _) | (_, IpAddr::V6(_)) => address,
         }
     }
 }
@@ -52,6 +78,11 @@ pub(super) struct Route {
 /// Returns the address from which a host reaches one of its own.
 pub(super) fn to_local_source(target: IpAddr) -> IpAddr {
     if target.is_ipv4() && target.is_loopback() { Ipv4Addr::LOCALHOST.into() } else { target }
+}
+
+/// Returns whether an address is one of multicast or broadcast. No host has one that ends with 255.
+fn is_for_many(ip: IpAddr) -> bool {
+    ip.is_multicast() || matches!(ip, IpAddr::V4(ip) if ip.octets()[3] == u8::MAX)
 }
 
 impl Socket {
@@ -172,7 +203,7 @@ impl Kernel {
         }
 
         let ip = address.ip().to_canonical();
-        if ip.is_multicast() || matches!(ip, IpAddr::V4(ip) if ip.octets()[3] == u8::MAX) {
+        if is_for_many(ip) {
             return Err(self.refuse(Refusal::Missing("multicast or broadcast")));
         }
 
@@ -181,6 +212,17 @@ impl Kernel {
             self.session.add_hint(Hint::UnknownAddress(address));
         }
         Ok((SocketAddr::new(ip, address.port()), node))
+    }
+
+    /// Returns whether a socket has a route to an address, although no host has that address.
+    pub(super) fn is_routed_nowhere(&self, key: SocketKey, address: SocketAddr) -> bool {
+        let socket = &self.sockets[&key];
+        let can_leave = (address.is_ipv4() || socket.family == Family::V6)
+            && !socket.is_only_v6()
+            && !socket.local.is_some_and(|local| local.ip().is_loopback());
+
+        let ip = address.ip().to_canonical();
+        can_leave && ip.is_ipv4() && !is_for_many(ip) && self.find_node(ip).is_none()
     }
 
     pub(super) fn find_route(&mut self, key: SocketKey, address: SocketAddr) -> Errno<Route> {
@@ -219,8 +261,15 @@ impl Kernel {
         Ok(Route { node, source, target })
     }
 
-    pub(crate) fn bind(&mut self, fd: RawFd, address: SocketAddr) -> Errno<()> {
+    pub(crate) fn bind(&mut self, fd: RawFd, address: Address) -> Errno<()> {
         let key = self.find_socket(fd)?;
+        match self.sockets[&key].family {
+            Family::V4 | Family::V6 => self.bind_ip(key, address.into_ip()?),
+            Family::Netlink => self.bind_netlink(key, address),
+        }
+    }
+
+    fn bind_ip(&mut self, key: SocketKey, address: SocketAddr) -> Errno<()> {
         let socket = &self.sockets[&key];
         if socket.local.is_some() || (address.is_ipv4() && socket.family == Family::V6) {
             return Err(EINVAL);
@@ -243,7 +292,7 @@ impl Kernel {
         self.socket_mut(key).local = local;
 
         let usage = match self.sockets[&key].state {
-            State::Unconnected | State::Listening(_) | State::Udp(_) => PortUse::Bound,
+            State::Unconnected | State::Listening(_) | State::Udp(_) | State::Netlink(_) => PortUse::Bound,
             State::Connected(_) => PortUse::Connected,
         };
         if let Some(local) = local {
@@ -312,18 +361,23 @@ impl Kernel {
         Some(ranked[usize::from(from.port()) % ranked.len()].1)
     }
 
-    pub(crate) fn find_local_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
+    pub(crate) fn find_local_address(&mut self, fd: RawFd) -> Errno<Address> {
         let key = self.find_socket(fd)?;
+        if let State::Netlink(endpoint) = &self.sockets[&key].state {
+            return Ok(Address::Netlink(endpoint.address));
+        }
+
         let Socket { family, local, .. } = self.sockets[&key];
-        Ok(self.show(key, local.unwrap_or(SocketAddr::new(family.to_wildcard(), 0))))
+        Ok(Address::Ip(self.show(key, local.unwrap_or(SocketAddr::new(family.to_wildcard(), 0)))))
     }
 
-    pub(crate) fn find_peer_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
+    pub(crate) fn find_peer_address(&mut self, fd: RawFd) -> Errno<Address> {
         let key = self.find_socket(fd)?;
         let socket = &self.sockets[&key];
         match socket.peer {
+            _ if socket.family == Family::Netlink => Ok(Address::Netlink(NetlinkAddress::KERNEL)),
             Some(peer) if socket.is_udp() || self.has_ended() || self.is_established(key) => {
-                Ok(self.show(key, peer))
+                Ok(Address::Ip(self.show(key, peer)))
             }
             Some(_) | None => Err(ENOTCONN),
         }

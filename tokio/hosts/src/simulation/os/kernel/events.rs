@@ -163,6 +163,7 @@ impl Kernel {
                 connection.to_events(readiness)
             }
             State::Udp(inbox) => inbox.to_events(),
+            State::Netlink(endpoint) => endpoint.to_events(),
         };
 
         if events & !socket.watch.events.replace(events) != 0 || has_new_bytes {

@@ -81,6 +81,7 @@ impl Kernel {
         let key = self.find_socket(fd)?;
         let exists = match level {
             SOL_SOCKET => name != libc::SO_ZEROCOPY,
+            _ if self.sockets[&key].family == Family::Netlink => level == libc::SOL_NETLINK,
             SOL_IP => true,
             SOL_IPV6 => self.sockets[&key].family == Family::V6,
             SOL_TCP => !self.sockets[&key].is_udp() && name != libc::TCP_ULP,
@@ -123,10 +124,11 @@ impl Kernel {
         let number = match (level, name) {
             (SOL_SOCKET, libc::SO_ERROR) => self.take_error(key).unwrap_or(0),
             (SOL_SOCKET, libc::SO_ACCEPTCONN) => socket.is_listening().into(),
-            (SOL_SOCKET, libc::SO_DOMAIN) if socket.family == Family::V4 => libc::AF_INET,
-            (SOL_SOCKET, libc::SO_DOMAIN) => libc::AF_INET6,
+            (SOL_SOCKET, libc::SO_DOMAIN) => socket.family.to_domain(),
+            (SOL_SOCKET, libc::SO_TYPE) if socket.family == Family::Netlink => libc::SOCK_RAW,
             (SOL_SOCKET, libc::SO_TYPE) if socket.is_udp() => libc::SOCK_DGRAM,
             (SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
+            (SOL_SOCKET, libc::SO_PROTOCOL) if socket.family == Family::Netlink => libc::NETLINK_ROUTE,
             (SOL_SOCKET, libc::SO_PROTOCOL) if socket.is_udp() => SOL_UDP,
             (SOL_SOCKET, libc::SO_PROTOCOL) => SOL_TCP,
             (SOL_SOCKET, libc::SO_COOKIE) => return Ok(key.to_ne_bytes().to_vec()),

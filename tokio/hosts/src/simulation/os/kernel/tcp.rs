@@ -110,7 +110,7 @@ impl Kernel {
                 return Ok(());
             }
             State::Connected(_) => return Err(EINVAL),
-            State::Udp(_) => return Err(EOPNOTSUPP),
+            State::Udp(_) | State::Netlink(_) => return Err(EOPNOTSUPP),
         }
 
         let port = self.ensure_bound(key)?;
@@ -207,7 +207,7 @@ impl Kernel {
         let next = match &mut self.socket_mut(listener).state {
             State::Listening(backlog) => backlog.sockets.pop_front(),
             State::Unconnected | State::Connected(_) => return Err(EINVAL),
-            State::Udp(_) => return Err(EOPNOTSUPP),
+            State::Udp(_) | State::Netlink(_) => return Err(EOPNOTSUPP),
         };
 
         let key = next.ok_or_else(|| self.check_wait(listener, EAGAIN, "accept", 0))?;
@@ -330,6 +330,7 @@ impl Kernel {
             _ if self.has_ended() => return Ok(()),
             State::Connected(connection) if self.is_established(key) => connection,
             State::Connected(_) | State::Unconnected => return Err(ENOTCONN),
+            State::Netlink(_) => return Err(EOPNOTSUPP),
             State::Listening(_) | State::Udp(_) => {
                 return Err(self.refuse(Refusal::Missing("`shutdown` on a listener or on UDP")));
             }

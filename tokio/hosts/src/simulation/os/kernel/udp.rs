@@ -9,7 +9,8 @@ use rumormill_node::internal::streams::Segment;
 use rumormill_node::internal::tcp::{Packet, PacketType};
 
 use super::addresses::Route;
-use super::{Errno, Kernel, Received, Socket, SocketKey, State};
+use super::{Address, Errno, Kernel, Received, Socket, SocketKey, State};
+use crate::simulation::os::interfaces::Interface;
 
 /// Maximum length of a datagram of IPv4, in bytes.
 const MAX_DATAGRAM_BYTES: usize = 65_507;
@@ -38,7 +39,8 @@ impl Socket {
 
     /// Returns the ancillary data that names the target of a datagram, if the socket has asked for it.
     fn describe_target(&self, target: SocketAddr) -> Vec<u8> {
-        let interface = if target.ip().is_loopback() { 1_u32 } else { 2 }.to_ne_bytes();
+        let interface = if target.ip().is_loopback() { Interface::Loopback } else { Interface::Ethernet };
+        let interface = interface.index().to_ne_bytes();
         let (level, kind, data) = match (self.family.show(target).ip(), target.ip()) {
             (IpAddr::V6(ip), _) if self.options.is_on(libc::SOL_IPV6, libc::IPV6_RECVPKTINFO) => {
                 (libc::SOL_IPV6, libc::IPV6_PKTINFO, [&ip.octets()[..], &interface].concat())
@@ -61,7 +63,12 @@ impl Kernel {
             return Ok(());
         };
 
-        let Route { source, target, .. } = self.find_route(key, peer)?;
+        // Programs connect to an arbitrary address to learn their own. Only a datagram for it fails.
+        let (source, target) = if self.is_routed_nowhere(key, peer) {
+            (self.host().ip, SocketAddr::new(peer.ip().to_canonical(), peer.port()))
+        } else {
+            self.find_route(key, peer).map(|route| (route.source, route.target))?
+        };
         let port = self.ensure_bound(key)?;
         self.set_local_address(key, Some(SocketAddr::new(source, port)));
         self.socket_mut(key).peer = Some(target);
@@ -129,6 +136,6 @@ impl Kernel {
             if flags & libc::MSG_PEEK == 0 { datagrams.pop_front() } else { datagrams.front().cloned() };
         let Packet { from, to, data, .. } = next.ok_or(libc::EAGAIN)?;
         let control = socket.describe_target(to);
-        Ok(Received { data, from: Some(self.show(key, from)), control })
+        Ok(Received { data, from: Some(Address::Ip(self.show(key, from))), control })
     }
 }

@@ -11,10 +11,11 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
 use libc::{
-    AF_INET, AF_INET6, EFAULT, EINVAL, cmsghdr, iovec, msghdr, sockaddr, sockaddr_in, sockaddr_in6, socklen_t,
+    AF_INET, AF_INET6, AF_NETLINK, EFAULT, EINVAL, cmsghdr, iovec, msghdr, sockaddr, sockaddr_in,
+    sockaddr_in6, sockaddr_nl, socklen_t,
 };
 
-use crate::simulation::os::kernel::{Errno, MAX_SEND_BYTES};
+use crate::simulation::os::kernel::{Address, Errno, MAX_SEND_BYTES, NetlinkAddress};
 
 /// Returns initialised items, which must not change while the call lasts.
 pub(super) unsafe fn as_slice<'a, T>(start: *const T, count: usize) -> Errno<&'a [T]> {
@@ -135,7 +136,7 @@ pub(super) unsafe fn write_sized(value: &[u8], buffer: *mut c_void, size: *mut s
 }
 
 /// Returns `None` for no address, and for AF_UNSPEC. It reads no padding.
-pub(super) unsafe fn read_address(address: *const sockaddr, size: socklen_t) -> Errno<Option<SocketAddr>> {
+pub(super) unsafe fn read_address(address: *const sockaddr, size: socklen_t) -> Errno<Option<Address>> {
     let size = size as usize;
     if address.is_null() || size == 0 {
         return Ok(None);
@@ -146,19 +147,25 @@ pub(super) unsafe fn read_address(address: *const sockaddr, size: socklen_t) -> 
 
     let v4 = address.cast::<sockaddr_in>();
     let v6 = address.cast::<sockaddr_in6>();
+    let netlink = address.cast::<sockaddr_nl>();
     // SAFETY: each field lies within the size that was checked before.
     unsafe {
         match read_value(address.cast::<libc::sa_family_t>())?.into() {
             libc::AF_UNSPEC => Ok(None),
             AF_INET if size >= size_of::<sockaddr_in>() => {
                 let ip = read_value(&raw const (*v4).sin_addr)?.s_addr.to_ne_bytes();
-                Ok(Some((ip, u16::from_be(read_value(&raw const (*v4).sin_port)?)).into()))
+                Ok(Some(Address::Ip((ip, u16::from_be(read_value(&raw const (*v4).sin_port)?)).into())))
             }
             AF_INET6 if size >= size_of::<sockaddr_in6>() => {
                 let ip = read_value(&raw const (*v6).sin6_addr)?.s6_addr;
-                Ok(Some((ip, u16::from_be(read_value(&raw const (*v6).sin6_port)?)).into()))
+                Ok(Some(Address::Ip((ip, u16::from_be(read_value(&raw const (*v6).sin6_port)?)).into())))
             }
-            AF_INET | AF_INET6 => Err(EINVAL),
+            AF_NETLINK if size >= size_of::<sockaddr_nl>() => {
+                let port = read_value(&raw const (*netlink).nl_pid)?;
+                let groups = read_value(&raw const (*netlink).nl_groups)?;
+                Ok(Some(Address::Netlink(NetlinkAddress { port, groups })))
+            }
+            AF_INET | AF_INET6 | AF_NETLINK => Err(EINVAL),
             _ => Err(libc::EAFNOSUPPORT),
         }
     }
@@ -166,7 +173,7 @@ pub(super) unsafe fn read_address(address: *const sockaddr, size: socklen_t) -> 
 
 /// Writes an address unless the buffer is null. `*size` gets its whole length, even if it was cut.
 pub(super) unsafe fn write_address(
-    address: Option<SocketAddr>,
+    address: Option<Address>,
     buffer: *mut sockaddr,
     size: *mut socklen_t,
 ) -> Errno<()> {
@@ -183,11 +190,18 @@ pub(super) unsafe fn write_address(
     Ok(())
 }
 
-/// Returns the bytes of a `sockaddr_in` or a `sockaddr_in6`.
-fn encode_address(address: SocketAddr) -> Vec<u8> {
+/// Returns the bytes of a `sockaddr_in`, a `sockaddr_in6` or a `sockaddr_nl`.
+pub(super) fn encode_address(address: Address) -> Vec<u8> {
     let (family, rest) = match address {
-        SocketAddr::V4(address) => (AF_INET, [&address.ip().octets()[..], &[0; 8]].concat()),
-        SocketAddr::V6(address) => (AF_INET6, [&[0; 4], &address.ip().octets()[..], &[0; 4]].concat()),
+        Address::Ip(SocketAddr::V4(address)) => {
+            (AF_INET, [&address.port().to_be_bytes()[..], &address.ip().octets(), &[0; 8]].concat())
+        }
+        Address::Ip(SocketAddr::V6(address)) => {
+            (AF_INET6, [&address.port().to_be_bytes()[..], &[0; 4], &address.ip().octets(), &[0; 4]].concat())
+        }
+        Address::Netlink(NetlinkAddress { port, groups }) => {
+            (AF_NETLINK, [&[0; 2][..], &port.to_ne_bytes(), &groups.to_ne_bytes()].concat())
+        }
     };
-    [&(family as u16).to_ne_bytes()[..], &address.port().to_be_bytes(), &rest].concat()
+    [&(family as u16).to_ne_bytes()[..], &rest].concat()
 }

@@ -4,7 +4,10 @@
 //! Each `unsafe fn` here needs arguments that are valid for the function of the C library which calls it.
 
 use std::ffi::{CString, c_char, c_int, c_uint};
+use std::fs::File;
+use std::os::fd::{FromRawFd as _, IntoRawFd as _};
 use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::FileExt as _;
 use std::ptr::null_mut;
 
 use libc::{AT_FDCWD, O_CREAT, O_TRUNC, O_WRONLY, mode_t, off_t};
@@ -12,9 +15,9 @@ use rumormill_node::fs;
 
 use super::files::is_for_host;
 use super::memory::{read_path, scatter, to_parts};
-use super::{DONE, Nullable, Path, on_files, to_errno};
-use crate::simulation::os::current::{is_in_host, with_kernel};
-use crate::simulation::os::file_system::{OwnPath, Place};
+use super::{DONE, Nullable, Path, on_files, on_host, to_errno};
+use crate::simulation::os::current::{OutsideHost, is_in_host, with_kernel};
+use crate::simulation::os::file_system::{OwnPath, Place, SystemFile, find_link_target};
 use crate::simulation::os::kernel::Errno;
 use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal;
@@ -114,7 +117,21 @@ pub(super) unsafe fn open_at(folder: c_int, path: Path, flags: c_int, mode: mode
     match unsafe { locate(folder, path) }? {
         Place::Real(path) => open_real(&path, flags),
         Place::Own(own) => on_files(|files| files.open(&own, flags, mode)),
+        Place::System(file) => open_system_file(&file, flags),
     }
+}
+
+/// Opens a real file in memory that has the text of a system file, and its path as a name.
+fn open_system_file(file: &SystemFile, flags: c_int) -> Errno<c_int> {
+    file.check_flags(flags)?;
+
+    // SAFETY: the name is a string of C.
+    let fd = check_limit(unsafe { libc::memfd_create(to_c_path(&file.path).as_ptr(), libc::MFD_CLOEXEC) })?;
+    let _outside = OutsideHost::begin();
+    // SAFETY: nothing else owns the new descriptor.
+    let copy = unsafe { File::from_raw_fd(fd) };
+    copy.write_all_at(file.text.as_deref().unwrap_or_default().as_bytes(), 0).or(Err(libc::ENOMEM))?;
+    Ok(copy.into_raw_fd())
 }
 
 fn open_real(path: &std::path::Path, flags: c_int) -> Errno<c_int> {
@@ -135,7 +152,12 @@ fn open_real(path: &std::path::Path, flags: c_int) -> Errno<c_int> {
     // An output may be redirected to a file, whose earlier content must stay.
     let flags = if may_change { (flags & !(O_CREAT | O_TRUNC)) | libc::O_APPEND } else { flags };
     // SAFETY: the path is a string of C.
-    let result = to_errno(unsafe { real::open64(to_c_path(path).as_ptr(), flags, 0) });
+    check_limit(unsafe { real::open64(to_c_path(path).as_ptr(), flags, 0) })
+}
+
+/// Returns the result of a real function that has just opened a file. Ends the test if too many are open.
+fn check_limit(fd: c_int) -> Errno<c_int> {
+    let result = to_errno(fd);
     if matches!(result, Err(libc::EMFILE | libc::ENFILE)) {
         with_kernel(|kernel| kernel.stop_at(Limit::OpenFiles));
     }
@@ -179,6 +201,7 @@ unsafe fn resolve(path: Path, result: *mut c_char) -> Errno<Nullable> {
     let path = on_files(|_| match place {
         Place::Real(path) => Ok(path.canonicalize()?),
         Place::Own(own) => Ok(fs::metadata(&own.on_disk).and(Ok(own.absolute))?),
+        Place::System(file) => Ok(file.path),
     })?;
 
     // SAFETY: the result is null, or has PATH_MAX bytes.
@@ -214,7 +237,13 @@ unsafe fn read_link(folder: c_int, path: Path, buffer: *mut c_char, length: usiz
     // SAFETY: the path is null or a string of C, and the buffer has this length.
     unsafe {
         match locate(folder, path)? {
-            Place::Real(path) => to_errno(real::readlink(to_c_path(&path).as_ptr(), buffer, length)),
+            Place::Real(path) => match on_host(|kernel| Ok(find_link_target(kernel.identity, &path)))? {
+                Some(target) => {
+                    scatter(target.as_bytes(), &to_parts(buffer.cast(), length)).map(usize::cast_signed)
+                }
+                None => to_errno(real::readlink(to_c_path(&path).as_ptr(), buffer, length)),
+            },
+            Place::System(_) => Err(libc::EINVAL),
             Place::Own(own) => on_files(|_| Ok(fs::metadata(&own.on_disk)?)).and(Err(libc::EINVAL)),
         }
     }

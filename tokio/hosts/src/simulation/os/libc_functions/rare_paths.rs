@@ -64,6 +64,7 @@ unsafe fn route<T: PartialEq + From<i8>>(
     match unsafe { locate(folder, path) }? {
         Place::Real(path) => to_errno(on_real(to_c_path(&path).as_ptr())),
         Place::Own(own) => on_files(|_| Ok(fs::metadata(&own.on_disk)?)).and_then(|_| on_own()),
+        Place::System(_) => on_own(),
     }
 }
 

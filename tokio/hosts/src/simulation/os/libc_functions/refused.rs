@@ -110,8 +110,6 @@ functions! {
         if is_copy_for_host(from, to) => refuse_copy(from, to, "`sendfile`", libc::EINVAL);
     fn splice(from: c_int, offset: Opaque, to: c_int, to_offset: Opaque, length: usize, flags: u32) -> isize,
         if is_copy_for_host(from, to) => refuse_copy(from, to, "`splice`", libc::EINVAL);
-    fn getifaddrs(list: Opaque) -> c_int,
-        if is_in_host() => refuse(Missing("the list of network interfaces (`getifaddrs`)"));
     fn gethostbyname(name: Path) -> Opaque,
         if is_in_host() => refuse_with(0, Missing("`gethostbyname`"));
     fn gethostbyname_r(

@@ -8,6 +8,7 @@ use std::ptr::{null, null_mut};
 
 use libc::{EFAULT, EINVAL, addrinfo, epoll_event, iovec, mmsghdr, msghdr, sockaddr, socklen_t, timespec};
 
+use super::interfaces::query_interface;
 use super::memory::{
     as_parts, as_slice, gather, has_control, read_address, read_header, read_text, read_value, scatter,
     to_parts, write_address, write_sized,
@@ -15,7 +16,7 @@ use super::memory::{
 use super::refused::is_network;
 use super::{DONE, is_ours, on_host, refuse};
 use crate::simulation::os::current::{is_in_host, with_kernel};
-use crate::simulation::os::kernel::{Descriptor, Errno, note_foreign_removal};
+use crate::simulation::os::kernel::{Address, Descriptor, Errno, note_foreign_removal};
 use crate::simulation::session::refusal::Refusal;
 
 functions! {
@@ -134,14 +135,16 @@ pub(super) unsafe fn control_device(fd: c_int, command: c_ulong, argument: *mut 
             // SAFETY: the argument of this command is a place for an integer.
             unsafe { scatter(&count.to_ne_bytes(), &to_parts(argument, size_of::<c_int>())) }.and(DONE)
         }
-        _ => refuse(Refusal::Missing("a rare command of `ioctl` on a socket")),
+        // SAFETY: the argument suits the command.
+        _ => unsafe { query_interface(command, argument) }
+            .unwrap_or_else(|| refuse(Refusal::Missing("a rare command of `ioctl` on a socket"))),
     }
 }
 
 unsafe fn accept_with(fd: c_int, address: *mut sockaddr, size: *mut socklen_t, flags: c_int) -> Errno<c_int> {
     let (accepted, peer) = on_host(|kernel| kernel.accept(fd, flags))?;
     // SAFETY: the address is null, or has `*size` bytes.
-    unsafe { write_address(peer, address, size) }.and(Ok(accepted))
+    unsafe { write_address(peer.map(Address::Ip), address, size) }.and(Ok(accepted))
 }
 
 pub(super) unsafe fn send_parts(

@@ -133,6 +133,7 @@ unsafe fn find_target(folder: c_int, path: Path, flags: c_int) -> Errno<Target> 
 
     match place {
         Place::Real(path) => Ok(Target::Real(AT_FDCWD, to_c_path(&path))),
+        Place::System(file) => Ok(Target::Real(AT_FDCWD, to_c_path(file.to_stand_in()))),
         Place::Own(own) => on_files(|files| Ok(Target::Own(files.to_status(&fs::metadata(&own.on_disk)?)))),
     }
 }

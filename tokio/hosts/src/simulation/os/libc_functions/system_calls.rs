@@ -1,8 +1,9 @@
-//! Passes a host's calls of `syscall` on to our functions for files. Libraries use it where an old C library
-//! may lack a function.
+//! Passes a host's calls of `syscall` on to our functions for files, processes and cores. Libraries use it
+//! where an old C library may lack a function.
 
 use std::ffi::c_long;
 
+use super::processes::{ITSELF, write_cores};
 use super::{refuse, set_errno};
 use crate::simulation::os::current::is_in_host;
 use crate::simulation::os::file_system::is_file;
@@ -116,6 +117,25 @@ pub(crate) unsafe fn route_system_call(number: c_long, arguments: [c_long; 6]) -
         libc::SYS_statx => call!(statx(a, b, c, d, e)),
         libc::SYS_utimensat if b == 0 => call!(futimens(a, c)),
         libc::SYS_utimensat => call!(utimensat(a, b, c, d)),
+
+        libc::SYS_getpid => call!(getpid()),
+        libc::SYS_getppid => call!(getppid()),
+        libc::SYS_getpgid => call!(getpgid(a)),
+        libc::SYS_getsid => call!(getsid(a)),
+        libc::SYS_kill | libc::SYS_rt_sigqueueinfo => call!(kill(a, b)),
+        libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo => call!(kill(a, c)),
+        libc::SYS_tkill => call!(kill(ITSELF, b)),
+        libc::SYS_sched_setaffinity => call!(sched_setaffinity(a, b, c)),
+        libc::SYS_sched_getaffinity => {
+            // SAFETY: the caller promises that.
+            unsafe { write_cores(b as _, c as _) }.map_or_else(fail, |length| length as c_long)
+        }
+        // Callers do without these, as on an old kernel.
+        libc::SYS_pidfd_open
+        | libc::SYS_pidfd_send_signal
+        | libc::SYS_io_uring_setup
+        | libc::SYS_io_uring_enter
+        | libc::SYS_io_uring_register => fail(libc::ENOSYS),
         _ => return None,
     })
 }
