@@ -9,7 +9,7 @@ use rumormill_hosts::{Fault, Sim};
 use crate::excuses::{assert_passes_without_warning, report};
 use crate::{assert_says, new_test};
 
-const CONTENTS: [u8; 20_000] = [1; 20_000];
+static CONTENTS: [u8; 20_000] = [1; 20_000];
 
 /// Adds a host whose step loads a file of several pages, and another host that checks what it has got.
 fn add_reader(sim: &mut Sim, load: fn() -> io::Result<Vec<u8>>) {
