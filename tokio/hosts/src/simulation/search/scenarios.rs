@@ -39,7 +39,7 @@ const CALM_RATES: [u64; 4] = [20, 100, 400, 100];
 const CALM_STEPS: u64 = 40;
 
 /// The loads of the later runs without faults, as steps per second and seconds. None of them is a flood.
-const LONG_CALM_LOADS: [(f64, u64); 4] = [(10.0, 10), (10.0, 30), (10.0, 30), (4.0, 100)];
+const LONG_CALM_LOADS: [(f64, u64); 4] = [(10.0, 10), (4.0, 100), (10.0, 30), (10.0, 30)];
 
 /// The one load of such runs for costly hosts, and the number of cases that share a run.
 const COSTLY_CALM_LOAD: (f64, u64) = (15.0, 10);
