@@ -4,7 +4,7 @@
 //! This module runs no code of a node, and is compiled only for nodes that can have streams.
 
 use rumormill_node::internal::streams::{
-    KernelOf, Output, Segment, SharedStack, Stack, StreamKernel, find_kernel,
+    KernelOf, Output, Segment, SharedStack, Stack, StreamKernel, find_kernel, note_release,
 };
 use rumormill_node::internal::tcp::Peer;
 
@@ -97,10 +97,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         for (to, segment) in self.flush_kernel(id, &kernel, &mut Stack::handle_timer) {
-            if let (Some(finder), NodeState::Up(node)) =
-                (N::FIND_STREAM_KERNEL, &self.hosts[id.index()].state)
-            {
-                finder.note_release(node, id, to, &segment, self.now);
+            if let NodeState::Up(node) = &self.hosts[id.index()].state {
+                note_release(node, id, to, &segment, self.now);
             }
             let message = (kernel.to_message)(segment);
             if to == id { self.send_to_itself(id, message) } else { self.send_owned(id, to, message) }

@@ -67,21 +67,21 @@ pub struct KernelFinder<N: Node> {
 /// the node's disk. The simulator sends such a segment outside any handler.
 type ReleaseObserver<N> = fn(&N, NodeId, NodeId, &Segment, Time);
 
-impl<N: Node> KernelFinder<N> {
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_release_observer(self, on_release: ReleaseObserver<N>) -> KernelFinder<N> {
-        KernelFinder { on_release, ..self }
-    }
-
-    #[doc(hidden)]
-    pub fn note_release(&self, node: &N, from: NodeId, to: NodeId, segment: &Segment, now: Time) {
-        (self.on_release)(node, from, to, segment, now);
-    }
-}
-
 pub const fn to_kernel_finder<N: Node>(find: fn(&N) -> Option<KernelOf<N>>) -> KernelFinder<N> {
     KernelFinder { find, on_release: |_, _, _, _, _| {} }
+}
+
+pub const fn with_release_observer<N: Node>(
+    finder: KernelFinder<N>,
+    on_release: ReleaseObserver<N>,
+) -> KernelFinder<N> {
+    KernelFinder { on_release, ..finder }
+}
+
+pub fn note_release<N: Node>(node: &N, from: NodeId, to: NodeId, segment: &Segment, now: Time) {
+    if let Some(finder) = N::FIND_STREAM_KERNEL {
+        (finder.on_release)(node, from, to, segment, now);
+    }
 }
 
 pub fn find_kernel<N: Node>(node: &N) -> Option<KernelOf<N>> {

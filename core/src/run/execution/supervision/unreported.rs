@@ -16,10 +16,10 @@ pub(super) struct FailedRun {
 
 /// A guard during which the report of a stuck handler includes a failure.
 #[derive(Debug)]
-#[cfg_attr(not(any(test, feature = "proptest")), allow(dead_code, reason = "only property tests shrink"))]
+#[cfg(any(test, feature = "proptest"))]
 pub(crate) struct UnreportedFailure(Arc<FailedRun>);
 
-#[cfg_attr(not(any(test, feature = "proptest")), allow(dead_code, reason = "only property tests shrink"))]
+#[cfg(any(test, feature = "proptest"))]
 impl UnreportedFailure {
     /// Keeps a scenario that fails with this problem.
     pub(crate) fn keep(scenario: &Scenario, problem: &str) -> UnreportedFailure {
@@ -29,6 +29,7 @@ impl UnreportedFailure {
     }
 }
 
+#[cfg(any(test, feature = "proptest"))]
 impl Drop for UnreportedFailure {
     fn drop(&mut self) {
         lock(&FAILURES).retain(|run| !Arc::ptr_eq(run, &self.0));

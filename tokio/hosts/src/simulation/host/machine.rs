@@ -10,7 +10,7 @@ use rumormill_node::NodeId;
 use rumormill_node::internal::files::{end_process, offer_sync_timer, pin_calls, wake_tasks};
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
-    to_kernel_finder,
+    to_kernel_finder, with_release_observer,
 };
 use rumormill_node::internal::{
     DetachedContext, HostFaults, PanicSite, RoleLayout, log_queue, to_host_layout,
@@ -414,7 +414,7 @@ impl Node for Machine {
     const FILES: Files = Files::STRICT;
     const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
-        Some(to_kernel_finder(Self::find_kernel).with_release_observer(Self::note_sent));
+        Some(with_release_observer(to_kernel_finder(Self::find_kernel), Self::note_sent));
 
     type Workload = Steps;
     type Config = Config;

@@ -38,7 +38,8 @@ impl TimeMeter {
         }
     }
 
-    /// Counts a packet that has arrived. UDP has no handshake, so there the lower port counts as the server's.
+    /// Counts a packet that has arrived.
+    /// UDP has no handshake, so there the lower port counts as the server's.
     pub(super) fn count_packet(&mut self, from: NodeId, to: NodeId, packet: &Packet) {
         let source = (from, packet.from.port());
         let target = (to, packet.to.port());
