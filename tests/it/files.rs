@@ -278,6 +278,7 @@ fn a_diagram_has_the_offsets_of_writes_a_lost_renaming_and_what_reads_find() {
           5.100 s  ●  c0: echo → no answer
           5.300 s  ●  c1: echo remember → no answer
           5.500 s  ●  c2: echo "try-read a, try-read b" → no answer
+                   not shown: 2 disk operations
     "#]]
     .assert_eq(&diagram);
 }
