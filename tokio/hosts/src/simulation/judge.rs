@@ -1,6 +1,8 @@
 //! The verdict on one run: no closure has failed, the registers are linearizable, unknown outcomes have a
 //! cause, the channels keep their promises, every host has ended its run, and some step has succeeded.
 
+use std::collections::BTreeMap;
+
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::note_progress;
 use rumormill_core::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
@@ -18,6 +20,7 @@ mod closings;
 mod crowds;
 pub(crate) mod delivery;
 mod registers;
+mod silences;
 mod unknowns;
 pub(crate) mod variant;
 pub(crate) mod workload;
@@ -107,8 +110,13 @@ fn judge_unknowns(
     }
 
     let faults = Faults::new(context);
+    let mut requests = BTreeMap::<NodeId, Vec<Time>>::new();
+    for entry in history {
+        requests.entry(entry.node).or_default().push(entry.invoked.at);
+    }
+
     for (node, unknown) in unknowns {
-        let kind = match faults.explain(unknown) {
+        let kind = match faults.explain(unknown, requests.entry(node).or_default()) {
             Explanation::Caused => continue,
             Explanation::Doubtful(doubt) if settings.forbids.as_deref() != Some(doubt.id()) => {
                 forgive(context, doubt, 1);

@@ -7,11 +7,11 @@ use std::time::Duration;
 use rumormill_hosts::internal::find_problem;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::excuses::{assert_passes_without_warning, report, rule_out_faults};
-use crate::{SECOND, assert_says, new_test};
+use crate::{SECOND, assert_says, echo, new_test};
 
 const SERVED: u8 = 0;
 const REFUSED: u8 = 1;
@@ -159,4 +159,59 @@ fn closed_idle_connections_do_not_hide_a_refusal() {
         add_plain_clients(sim, "db:7");
     });
     assert_says(Some(&report(test, 4)), &["`ask` on app", ": refused"]);
+}
+
+/// Adds a server on UDP, which refuses a request if `refuses` says so for the times since the last request
+/// and since its start, and one client.
+fn add_datagram_service(sim: &mut Sim, refuses: fn(Duration, Duration) -> bool) {
+    let server = rule_out_faults(sim).host::<()>("db", async move || {
+        let socket = UdpSocket::bind("0.0.0.0:7").await?;
+        let started_at = Instant::now();
+        loop {
+            let idle_since = Instant::now();
+            let (_, client) = socket.recv_from(&mut [0]).await?;
+            let is_refused = refuses(idle_since.elapsed(), started_at.elapsed());
+            socket.send_to(&[if is_refused { REFUSED } else { SERVED }], client).await?;
+        }
+    });
+    server.without_faults([Fault::Pause]);
+
+    let connect = async |_| Ok(UdpSocket::bind("0.0.0.0:0").await?);
+    sim.clients("app", 1, connect).without_faults([Fault::Pause]).step("ask", async |socket, _| {
+        let mut answer = [0];
+        socket.send_to(&[0], "db:7").await?;
+        socket.recv(&mut answer).await?;
+        if answer == [SERVED] { Ok(()) } else { Err("refused").or_unknown() }
+    });
+}
+
+#[test]
+fn a_session_on_udp_may_expire_while_it_is_idle() {
+    let expires = |idle_time, _| idle_time > SECOND * 6 / 10;
+    let test = new_test("udp-expires", move |sim| add_datagram_service(sim, expires));
+    let note = report(test, 3);
+    assert_passes_without_warning(&note);
+    assert!(!note.contains(" 0 unknown"), "{note}");
+}
+
+#[test]
+fn a_busy_session_on_udp_explains_nothing() {
+    let refuses = |_, uptime: Duration| uptime.as_secs() == 5;
+    assert_has_no_cause(Test::new("udp-refuses", move |sim| add_datagram_service(sim, refuses)));
+}
+
+#[test]
+fn a_client_may_notice_a_kill_long_after_it() {
+    let test = new_test("notices-late", |sim| {
+        rule_out_faults(sim).host("db", echo).with_faults([Fault::Kill]);
+        // Like a library, a task reads the connection, and drops it at its end.
+        let connect = async |_| {
+            let mut stream = TcpStream::connect("db:7").await.or_unknown()?;
+            Ok(tokio::spawn(async move { stream.read_u8().await }))
+        };
+        sim.clients("app", 3, connect).reconnect().step("ask", async |reader, _| {
+            if reader.is_finished() { Err("closed").or_unknown() } else { Ok(()) }
+        });
+    });
+    assert_passes_without_warning(&report(test, 6));
 }

@@ -472,12 +472,7 @@ impl Node for Machine {
         if from == ctx.me() {
             self.count_own_packet(ctx.host_time());
         }
-        self.run.causes.borrow_mut().closings.note_received(
-            from,
-            ctx.me(),
-            segment.as_packet(),
-            ctx.host_time(),
-        );
+        self.run.causes.borrow_mut().note_received(from, ctx.me(), segment.as_packet(), ctx.host_time());
         self.stack.note_dead_stream(from, &segment, ctx);
         if let Some(program) = self.program.as_ref().filter(|_| !segment.as_packet().data.is_empty()) {
             program.process.received_at.set(ctx.host_time());

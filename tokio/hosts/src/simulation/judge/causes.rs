@@ -4,9 +4,11 @@
 use std::collections::VecDeque;
 
 use rumormill_node::NodeId;
+use rumormill_node::internal::tcp::Packet;
 use rumormill_node::time::{Span, Time};
 
 use super::closings::{Closings, Recency};
+use super::silences::Silences;
 
 /// More than this many steps within this time are a flood, under which a right server may shed load.
 pub(crate) const FLOOD_STEPS: usize = 40;
@@ -23,6 +25,7 @@ pub(crate) struct Causes {
     flooded_at: Option<Time>,
     faulted_at: Option<Time>,
     pub(crate) closings: Closings,
+    silences: Silences,
 }
 
 /// What may have made one step fail.
@@ -36,6 +39,11 @@ pub(crate) struct SeenCauses {
 impl Causes {
     pub(crate) fn note_fault(&mut self, now: Time) {
         self.faulted_at = Some(now);
+    }
+
+    pub(crate) fn note_received(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
+        self.closings.note_received(from, to, packet, now);
+        self.silences.note_received(from, to, packet, now);
     }
 
     /// Notes that ready tasks are made to wait.
@@ -66,6 +74,8 @@ impl Causes {
 
     /// Returns the causes for a step of this host that has begun at this time, and fails now.
     pub(crate) fn find_for_step(&self, host: NodeId, began: Time) -> SeenCauses {
-        SeenCauses { faulted_at: self.faulted_at, closed_connection: self.closings.find_cause(host, began) }
+        let closed_connection =
+            self.closings.find_cause(host, began).max(self.silences.find_cause(host, began));
+        SeenCauses { faulted_at: self.faulted_at, closed_connection }
     }
 }

@@ -11,12 +11,12 @@ use rumormill_node::internal::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
 
 /// Time without data after which a server may also close a connection when the next request arrives.
-const IDLE_TIME: Span = Span::from_millis(500);
+pub(super) const IDLE_TIME: Span = Span::from_millis(500);
 
 /// A host and one of its ports.
 type Endpoint = (NodeId, u16);
 
-/// Whether a closed connection was still in the way when a step began.
+/// Whether a closed connection was still in the way when a step began, as far as its packets show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Recency {
     /// The other end had given it up, and had got data from that host again.

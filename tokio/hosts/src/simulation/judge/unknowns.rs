@@ -81,16 +81,17 @@ impl Faults {
         Faults(faults)
     }
 
-    pub(super) fn explain(&self, unknown: &Unknown) -> Explanation {
+    /// `requests` has the times at which the host of this outcome has got its steps.
+    pub(super) fn explain(&self, unknown: &Unknown, requests: &[Time]) -> Explanation {
         let Unknown { period: step, causes, .. } = unknown;
         let seen = causes.faulted_at.map(|at| Fault { period: at..at, harm: Harm::Disturbs });
         let (clocks, others): (Vec<_>, Vec<_>) = (self.0.iter().chain(&seen))
             .filter(|fault| fault.period.start <= step.end)
             .partition(|fault| fault.harm == Harm::Misleads);
 
-        if causes.closed_connection == Some(Recency::Present) || may_affect(&others, step) {
+        if causes.closed_connection == Some(Recency::Present) || may_affect(&others, step, requests) {
             Explanation::Caused
-        } else if may_affect(&clocks, step) {
+        } else if may_affect(&clocks, step, &[]) {
             Explanation::Doubtful(Forgivable::ClockError)
         } else if !others.is_empty() || causes.closed_connection.is_some() {
             Explanation::Doubtful(Forgivable::LateError)
@@ -104,10 +105,14 @@ impl Faults {
 
 /// Returns whether faults that have begun may still affect a step: the hosts have not had their time to
 /// recover, or something may have been lost while the step was under way.
-fn may_affect(faults: &[&Fault], step: &Range<Time>) -> bool {
+///
+/// A client may notice a fault only at its next request, so for later steps that time begins then.
+fn may_affect(faults: &[&Fault], step: &Range<Time>, requests: &[Time]) -> bool {
     let Some(start) = faults.iter().map(|fault| fault.period.start).min() else { return false };
     let end = faults.iter().map(|fault| fault.period.end).fold(start, Time::max);
+    let noticed_at =
+        requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min().unwrap_or(end);
     end >= step.end
-        || step.end.since(end) < RECOVERY_TIME + end.since(start)
+        || step.end.since(noticed_at) < RECOVERY_TIME + end.since(start)
         || faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start)
 }

@@ -1,0 +1,72 @@
+//! Finds the sessions on UDP that may have expired, as those of QUIC do after an idle timeout.
+//! No packet shows that, so two hosts that have talked over UDP and then were silent count as a closed
+//! connection.
+
+use std::collections::BTreeMap;
+
+use rumormill_node::NodeId;
+use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::time::Time;
+
+use super::closings::{IDLE_TIME, Recency};
+
+#[derive(Default)]
+pub(crate) struct Silences {
+    /// By their two hosts, the smaller one first.
+    links: BTreeMap<[NodeId; 2], Link>,
+}
+
+/// The data between two hosts.
+#[derive(Default)]
+struct Link {
+    active_at: Time,
+    /// Whether each of the two hosts has sent a datagram.
+    has_datagrams: [bool; 2],
+    last_silence: Option<Silence>,
+}
+
+/// A silence after which data has arrived again.
+#[derive(Clone, Copy)]
+enum Silence {
+    /// Only this host has sent any, so it does not know yet whether its session still exists.
+    BrokenBy(NodeId),
+    AnsweredAt(Time),
+}
+
+impl Silences {
+    pub(crate) fn note_received(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
+        let is_datagram = matches!(packet.kind, PacketType::Udp | PacketType::ConnectedUdp);
+        if from == to || !(is_datagram || packet.kind == PacketType::Data) {
+            return;
+        }
+
+        let link = self.links.entry([from.min(to), from.max(to)]).or_default();
+        if matches!(link.last_silence, Some(Silence::BrokenBy(first)) if first != from) {
+            link.last_silence = Some(Silence::AnsweredAt(now));
+        } else if link.active_at > Time::ZERO && now.since(link.active_at) >= IDLE_TIME {
+            link.last_silence = Some(Silence::BrokenBy(from));
+        }
+        link.has_datagrams[usize::from(from > to)] |= is_datagram;
+        link.active_at = now;
+    }
+
+    /// Returns whether an expired session may have failed a step of this host that has begun at this time.
+    /// That is doubtful if the host was talking to others.
+    pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
+        let links = self.links.iter().filter(|(ends, _)| ends.contains(&host)).map(|(_, link)| link);
+        let (silent, busy): (Vec<_>, Vec<_>) = links.partition(|link| link.was_silent_at(began));
+        let has_session = silent.iter().any(|link| link.has_datagrams == [true; 2]);
+        has_session.then_some(if busy.is_empty() { Recency::Present } else { Recency::Past })
+    }
+}
+
+impl Link {
+    fn was_silent_at(&self, time: Time) -> bool {
+        match self.last_silence {
+            _ if time.since(self.active_at) >= IDLE_TIME => true,
+            Some(Silence::BrokenBy(_)) => true,
+            Some(Silence::AnsweredAt(at)) => at >= time,
+            None => false,
+        }
+    }
+}
