@@ -4,7 +4,7 @@
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::IS_OPTIMISED;
 use rumormill_core::internal::hosts::{Allowance, HostSearch};
-use rumormill_core::text::{format_count, format_thousands};
+use rumormill_core::text::format_thousands;
 
 use super::scenarios::to_plan;
 use crate::simulation::session::Session;
@@ -19,11 +19,11 @@ pub(super) fn warn_of_low_coverage(session: &Session, search: &HostSearch, allow
     let mut lacks = Vec::new();
     let fault_count = search.count_faults();
     if fault_count < ENOUGH_FAULTS && to_plan(session).usual.nemesis.is_some() {
-        lacks.push(describe_lack(fault_count, ENOUGH_FAULTS, "fault"));
+        lacks.push(describe_lack(fault_count, ENOUGH_FAULTS, "faults"));
     }
     let step_count = lock(&session.counts).count_steps();
     if step_count < ENOUGH_STEPS && session.outline.has_steps() {
-        lacks.push(describe_lack(step_count, ENOUGH_STEPS, "step"));
+        lacks.push(describe_lack(step_count, ENOUGH_STEPS, "steps"));
     }
     if lacks.is_empty() {
         return String::new();
@@ -40,8 +40,8 @@ pub(super) fn warn_of_low_coverage(session: &Session, search: &HostSearch, allow
     text
 }
 
-fn describe_lack(count: u64, enough: u64, noun: &str) -> String {
-    format!("{} of the {} that a pass should have", format_count(count, noun), format_thousands(enough))
+fn describe_lack(count: u64, enough: u64, plural: &str) -> String {
+    format!("{} of the {} {plural} that a pass should have", format_thousands(count), format_thousands(enough))
 }
 
 /// Returns the rows that say where the time goes, and what this build lacks. Each begins with a line break.
