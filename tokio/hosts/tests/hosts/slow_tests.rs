@@ -55,13 +55,13 @@ fn the_warning_of_low_coverage_counts_what_the_test_can_try() {
     let note = to_note("few-steps", |sim| {
         sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("idle", async |(), _| Ok(()));
     });
-    assert_says(Some(&note), &["low coverage", " steps of the "]);
-    assert!(!note.contains("faults of the") && !note.contains("--release"), "{note}");
+    assert_says(Some(&note), &["low coverage", " of the 10,000 steps "]);
+    assert!(!note.contains("5,000 faults") && !note.contains("--release"), "{note}");
 
     let note =
         to_note("few-faults", |sim| _ = sim.host("app", async || Ok(())).eventually(async |()| Ok(())));
-    assert_says(Some(&note), &["low coverage", " faults of the "]);
-    assert!(!note.contains("steps of the"), "{note}");
+    assert_says(Some(&note), &["low coverage", " of the 5,000 faults "]);
+    assert!(!note.contains("10,000 steps"), "{note}");
 }
 
 #[test]

@@ -41,7 +41,11 @@ pub(super) fn warn_of_low_coverage(session: &Session, search: &HostSearch, allow
 }
 
 fn describe_lack(count: u64, enough: u64, plural: &str) -> String {
-    format!("{} of the {} {plural} that a pass should have", format_thousands(count), format_thousands(enough))
+    format!(
+        "{} of the {} {plural} that a pass should have",
+        format_thousands(count),
+        format_thousands(enough)
+    )
 }
 
 /// Returns the rows that say where the time goes, and what this build lacks. Each begins with a line break.
