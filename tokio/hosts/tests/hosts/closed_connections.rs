@@ -200,18 +200,23 @@ fn a_busy_session_on_udp_explains_nothing() {
     assert_has_no_cause(Test::new("udp-refuses", move |sim| add_datagram_service(sim, refuses)));
 }
 
+/// Only the thorough size has enough runs for a long pause after a short fault.
 #[test]
 fn a_client_may_notice_a_kill_long_after_it() {
     let test = new_test("notices-late", |sim| {
-        rule_out_faults(sim).host("db", echo).with_faults([Fault::Kill]);
+        rule_out_faults(sim).host("db", echo).with_faults([Fault::Kill]).without_faults([Fault::Pause]);
         // Like a library, a task reads the connection, and drops it at its end.
         let connect = async |_| {
             let mut stream = TcpStream::connect("db:7").await.or_unknown()?;
             Ok(tokio::spawn(async move { stream.read_u8().await }))
         };
-        sim.clients("app", 3, connect).reconnect().step("ask", async |reader, _| {
-            if reader.is_finished() { Err("closed").or_unknown() } else { Ok(()) }
-        });
+        // With so many clients, each has long pauses between its steps.
+        sim.clients("app", 20, connect).without_faults([Fault::Pause]).reconnect().step(
+            "ask",
+            async |reader, _| {
+                if reader.is_finished() { Err("closed").or_unknown() } else { Ok(()) }
+            },
+        );
     });
-    assert_passes_without_warning(&report(test, 6));
+    assert_passes_without_warning(&report(test, 3));
 }
