@@ -12,7 +12,7 @@ use rumormill_hosts::{Result, Test};
 use crate::{assert_says, run_on_host};
 
 fn to_errno(result: impl Into<i64>) -> Option<i32> {
-    io::Error::last_os_error().raw_os_error().filter(|_| result.into() == -1)
+    if result.into() == -1 { io::Error::last_os_error().raw_os_error() } else { None }
 }
 
 /// Returns whether a process lives, and asserts that all ways to ask for that agree.

@@ -165,7 +165,7 @@ impl Style {
         let is_disturbed = draw_share(stream) < DISTURBED_SHARE;
         Style {
             request_gap: scale(walks.unit, draw_between(0.02, 0.3, stream)),
-            late_messages: self.late_messages.filter(|_| is_disturbed),
+            late_messages: if is_disturbed { self.late_messages } else { None },
             has_background: is_disturbed,
             max_requests: usize::MAX,
             spare_nodes: NodeSet::default(),

@@ -474,7 +474,9 @@ impl Node for Machine {
         }
         self.run.causes.borrow_mut().note_received(from, ctx.me(), segment.as_packet(), ctx.host_time());
         self.stack.note_dead_stream(from, &segment, ctx);
-        if let Some(program) = self.program.as_ref().filter(|_| !segment.as_packet().data.is_empty()) {
+        if let Some(program) = &self.program
+            && !segment.as_packet().data.is_empty()
+        {
             program.process.received_at.set(ctx.host_time());
         }
 

@@ -117,7 +117,7 @@ impl Closings {
                 closer: closer.0,
                 survivor: if key[0] == closer { key[1].0 } else { key[0].0 },
                 is_by_server,
-                asked_at: connection.asked_at.filter(|_| !may_ignore_request),
+                asked_at: if may_ignore_request { None } else { connection.asked_at },
                 mended_at: None,
             });
         }

@@ -15,7 +15,10 @@ use crate::simulation::session::refusal::Hint;
 pub(super) fn advise(session: &Session, scenario: &Scenario) {
     lock(&session.last_remedy).take();
     let verdict = of::<Machine>().run_for(scenario, &[]).verdict;
-    let Some(remedy) = lock(&session.last_remedy).take().filter(|_| verdict == Verdict::Fail) else { return };
+    let Some(remedy) = lock(&session.last_remedy).take() else { return };
+    if verdict != Verdict::Fail {
+        return;
+    }
 
     // What the hosts notice in this run does not belong to the failure.
     let mut hints = std::mem::take(&mut *lock(&session.hints));

@@ -91,7 +91,10 @@ impl Course<'_> {
         let plan = self.style.succession.clone().expect("only its style has such turns");
         let leader = self.traffic.find_leader(plan.sign);
         let random = stream.pick_one(self.traffic.replicas());
-        let absent = leader.filter(|_| draw_share(stream) < plan.leader_chance).unwrap_or(random);
+        let absent = match leader {
+            Some(leader) if draw_share(stream) < plan.leader_chance => leader,
+            Some(_) | None => random,
+        };
 
         self.end_faults(at, cluster, &|fault| fault.cause.is_some());
         self.traffic.clear_window();
@@ -113,7 +116,10 @@ impl Course<'_> {
 
         // The receiver of the latest packet may just have promised something.
         let random = stream.pick_one(self.traffic.replicas());
-        let node = latest.filter(|_| stream.below(2) == 0).map_or(random, |exchange| exchange.ends[1]);
+        let node = match latest {
+            Some(exchange) if stream.below(2) == 0 => exchange.ends[1],
+            Some(_) | None => random,
+        };
         if node != absent && !plan.restarts.is_empty() && draw_share(stream) < plan.restart_chance {
             let at = self.next_instant(cluster);
             self.make_move(at, stream.pick_one(&plan.restarts), targets.aim_at(node), key, cluster, stream);

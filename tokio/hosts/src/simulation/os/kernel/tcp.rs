@@ -256,7 +256,9 @@ impl Kernel {
     /// Sends the bytes that fit, and tells reports if those are not all.
     pub(super) fn send_some_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
         let sent_bytes = self.send_tcp(key, data)?;
-        if let Some(output) = self.output.as_ref().filter(|_| sent_bytes < data.len()) {
+        if sent_bytes < data.len()
+            && let Some(output) = &self.output
+        {
             let peer = self.stack.lock().call(self.connection_of(key).id).peer();
             output.note_short_write(sent_bytes, data.len(), &peer);
         }
