@@ -4,9 +4,9 @@
 //! that looks wrong is repeated as an ordinary scenario, with its whole settling and recovery, and only that
 //! run can fail. A batch of walks depends on nothing but its scenario, the seed in it, and its number.
 //!
-//! `size`, `style` and `succession` draw what a walk is like, `walker` and `moves` choose its faults, and
-//! `cluster` carries them out. `shortening` reduces a walk that fails. A screening does not write, so a bug
-//! that only the write of the recovery shows is found in one walk of each batch.
+//! `size`, `style` and `leader_change_plan` draw what a walk is like, `walker` and `moves` choose its
+//! faults, and `cluster` carries them out. `shortening` reduces a walk that fails. A screening does not
+//! write, so a bug that only the write of the recovery shows is found in one walk of each batch.
 
 use std::ops::Range;
 
@@ -28,13 +28,13 @@ use crate::workload::forgiven::Forgiven;
 
 pub(crate) mod cluster;
 mod habits;
+mod leader_change_plan;
 mod moves;
 mod omissions;
 mod rarity;
 mod shortening;
 pub(crate) mod size;
 mod style;
-mod succession;
 #[cfg(test)]
 mod tests;
 mod traffic;

@@ -108,12 +108,12 @@ pub struct Storms {
     plan: OnceLock<Plan>,
     cases: Mutex<Cases>,
     /// Only tests of hosts have long runs without faults.
-    draw_calm: Option<DrawCalm>,
+    draw_faultless: Option<DrawFaultless>,
     first_case: batch::FirstCase,
 }
 
 /// Gets the usual scenario and a seed, and returns the run without faults that belongs to its case, if any.
-type DrawCalm = fn(&Scenario, u64) -> Option<Scenario>;
+type DrawFaultless = fn(&Scenario, u64) -> Option<Scenario>;
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
 /// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
@@ -136,7 +136,7 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
         notes_omissions: true,
         plan: OnceLock::new(),
         cases: Mutex::default(),
-        draw_calm: None,
+        draw_faultless: None,
         first_case: batch::FirstCase::Whole,
     }
 }
@@ -321,25 +321,25 @@ impl Storms {
         })
     }
 
-    fn run_seed(&self, seed: u64) -> JudgedCase {
+    fn run_case(&self, seed: u64) -> JudgedCase {
         let Storm { protocol, ref scenario, .. } = self.template;
         let mut case = JudgedCase::run(protocol, self.plan(), scenario, seed);
         if case.verdict != StormVerdict::Fails
-            && let Some(calm) = self.draw_calm.and_then(|draw_calm| draw_calm(scenario, seed))
+            && let Some(calm) = self.draw_faultless.and_then(|draw_faultless| draw_faultless(scenario, seed))
         {
-            case.absorb(self.run_once(calm));
+            case.add_extra_run(self.run_single(calm));
         }
         case
     }
 
-    fn run_once(&self, scenario: Scenario) -> JudgedCase {
+    fn run_single(&self, scenario: Scenario) -> JudgedCase {
         let _quiet = QuietThread::begin();
         let summary = self.template.protocol.run_for(&scenario, &[]);
         JudgedCase::new(self.template.protocol, scenario, &summary, Addition::Walk)
     }
 
     /// Counts the runs that have measured the nodes, if they matter, and returns the first that has failed.
-    fn count_trials(&self) -> Option<JudgedCase> {
+    fn count_calibration_runs(&self) -> Option<JudgedCase> {
         for (scenario, summary) in &self.plan().counted_trials {
             let mut case =
                 JudgedCase::new(self.template.protocol, scenario.clone(), summary, Addition::Faults(0));
@@ -365,14 +365,17 @@ impl Storms {
 
         let has_walks = self.plan().explain_absence(mix::Strategy::Walks).is_none();
         let seeds = if has_walks { 0..SMALL_BATCH_COUNT } else { 0..0 };
-        seeds.map(|seed| self.run_seed(seed)).find(JudgedCase::ends_test).or_else(|| self.count_trials())
+        seeds
+            .map(|seed| self.run_case(seed))
+            .find(JudgedCase::ends_test)
+            .or_else(|| self.count_calibration_runs())
     }
 
     /// Draws cases until one ends the test, or until one has passed and the test may pass. Returns that one.
     fn draw_with_verdict(&self, runner: &mut TestRunner) -> JudgedCase {
         let mut passing = None;
         loop {
-            let mut case = self.run_seed(runner.rng().random());
+            let mut case = self.run_case(runner.rng().random());
             lock(&self.cases).add(&mut case);
             if case.ends_test() {
                 return case;
@@ -409,8 +412,8 @@ impl Storms {
         let result = check_scenario(self.template.protocol, self.template.ambient, scenario);
         if !has_abandoned_run() {
             let warning = or_panic(result);
-            let other_bytes = &mut lock(&self.cases).other_bytes;
-            *other_bytes = other_bytes.take().or(warning);
+            let bytes_warning = &mut lock(&self.cases).bytes_warning;
+            *bytes_warning = bytes_warning.take().or(warning);
         }
     }
 

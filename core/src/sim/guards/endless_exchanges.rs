@@ -19,7 +19,7 @@ use crate::workload::EventCollector;
 const MIN_HOPS: u64 = 4;
 
 /// Number of hops in a row that show what a chain of messages does: whether it goes on, or takes no time.
-const TELLING_HOPS: u64 = 64;
+const CONCLUSIVE_HOPS: u64 = 64;
 
 /// Number of times that a message and its answer must recur for an exchange to be endless.
 const MAX_REPEATS: u64 = 64;
@@ -92,7 +92,8 @@ impl Chain {
 
     /// Returns whether it is in a cycle, or has more hops than it takes to send each update on its own.
     fn is_long(&self, run: RunState) -> bool {
-        self.repeats >= MAX_REPEATS / 4 || self.hops > 2 * (TELLING_HOPS + run.node_count + run.request_count)
+        self.repeats >= MAX_REPEATS / 4
+            || self.hops > 2 * (CONCLUSIVE_HOPS + run.node_count + run.request_count)
     }
 }
 
@@ -205,7 +206,8 @@ impl ExchangeCheck {
 
     /// Returns what shows that the exchange of this chain is endless, without regard to other exchanges.
     fn find_sign(&mut self, chain: Chain, run: RunState) -> Option<Sign> {
-        if matches!(self.design, Design::UnderTest) && chain.hops >= TELLING_HOPS && chain.began < run.now {
+        if matches!(self.design, Design::UnderTest) && chain.hops >= CONCLUSIVE_HOPS && chain.began < run.now
+        {
             return Some(Sign::Lasts);
         }
 
@@ -218,7 +220,7 @@ impl ExchangeCheck {
         };
 
         // No design needs messages that keep time from advancing, or that multiply.
-        if chain.instant_hops >= TELLING_HOPS || run.in_flight_count > run.max_messages() {
+        if chain.instant_hops >= CONCLUSIVE_HOPS || run.in_flight_count > run.max_messages() {
             return Some(sign);
         }
         let has_had_time = run.now >= chain.began.max(run.calm_from) + MAX_SPIN;
@@ -325,7 +327,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Counts the long exchanges now and then, if this chain belongs to one.
     fn find_pile_up(&self, chain: Chain, run: RunState) -> Option<Sign> {
-        if !chain.is_long(run) || !chain.hops.is_multiple_of(TELLING_HOPS) {
+        if !chain.is_long(run) || !chain.hops.is_multiple_of(CONCLUSIVE_HOPS) {
             return None;
         }
 

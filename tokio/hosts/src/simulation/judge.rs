@@ -43,7 +43,7 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
         spare_work();
         problems.extend_from_slice(&registers.problems);
         lock(&session.first_failure).get_or_insert(registers.problems[0].text.clone());
-        note_readers(session, history);
+        add_reader_hints(session, history);
     }
     if problems.is_empty() {
         problems.extend(judge_unknowns(settings, history, events, context));
@@ -75,7 +75,7 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
 }
 
 /// Gives the report the lines of the steps that read, which the judge of registers does not know.
-fn note_readers(session: &Session, history: &History) {
+fn add_reader_hints(session: &Session, history: &History) {
     for entry in history.iter().filter(|entry| find_success(entry).is_some_and(|it| !it.read.is_empty())) {
         let role = &session.outline.roles[session.outline.hosts[entry.node.index()].role];
         session.add_hint(Hint::Reader(entry.request.step, role.steps[entry.request.step]));

@@ -29,7 +29,7 @@ use crate::{Budget, Fault, NetworkFault, Test};
 
 mod coverage;
 mod doubts;
-mod endurance;
+mod long_outages;
 pub(crate) mod probes;
 mod remedies;
 mod report;
@@ -40,7 +40,7 @@ mod shrinking;
 
 use coverage::{describe_slowness, warn_of_low_coverage};
 use doubts::warn_of_doubts;
-use endurance::{Endurance, try_outages};
+use long_outages::{OutageResult, try_outages};
 use report::{Lack, NoVerdict, Report, TestError};
 use shrinking::examine_failure;
 
@@ -162,7 +162,7 @@ fn check_stages(
         return Err(TestError::Lack(lack));
     }
 
-    let endurance = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
+    let outage_result = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
     let repetition = allowance.spend_with_reserve(|| check_repetition(session, search));
     let warnings = Vec::from_iter(repetition.unwrap_or(Ok(Some(UNREPEATED_WARNING.to_owned())))?);
     if lock(&session.first_failure).is_some() {
@@ -170,12 +170,12 @@ fn check_stages(
     }
 
     let mut note = describe_pass(session, search, fixed_count);
-    note += match endurance {
-        Endurance::RuledOut | Endurance::Survived => "",
-        Endurance::TooCostly => {
+    note += match outage_result {
+        OutageResult::RuledOut | OutageResult::Survived => "",
+        OutageResult::TooCostly => {
             "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)"
         }
-        Endurance::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
+        OutageResult::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
     };
     note += &search.describe_caveats(&warnings);
     Ok(note + &warn_of_low_coverage(session, search, allowance) + &warn_of_doubts(session, search))

@@ -104,7 +104,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
             let mut dead = silent.clone();
             dead.retain(|node| !self.rounds.overloaded.contains(node));
             let mut retired: Vec<_> =
-                refusing.into_iter().filter(|node| self.was_no_follower(*node)).collect();
+                refusing.into_iter().filter(|node| self.has_served_without_leading(*node)).collect();
 
             let suspects = [dead.as_slice(), &retired].concat();
             if control.is_none()
@@ -130,7 +130,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
                 }
                 Some(unserved) => {
                     let answer_count = nodes.len() - silent.len();
-                    dead.retain(|node| self.is_dead_by_run(*node, answer_count, unserved));
+                    dead.retain(|node| self.is_dead_by_history(*node, answer_count, unserved));
                 }
             }
 
@@ -175,14 +175,14 @@ impl<'a, 'c> EachNode<'a, 'c> {
 
     /// Returns whether the run suggests that a node should serve, whichever node leads.
     /// Any node may refuse a duplicate.
-    fn was_no_follower(&self, node: NodeId) -> bool {
+    fn has_served_without_leading(&self, node: NodeId) -> bool {
         !self.rounds.cluster.shape().has_duplicates
             && self.records.get(&node).is_some_and(|record| record.has_served_with_others)
     }
 
     /// Returns whether a silent node is dead, if a new cluster does not serve, and so cannot tell.
     /// `answer_count` nodes have answered. Silent followers leave only one, and serve only as leaders.
-    fn is_dead_by_run(&self, node: NodeId, answer_count: usize, control: Control) -> bool {
+    fn is_dead_by_history(&self, node: NodeId, answer_count: usize, control: Control) -> bool {
         let may_block = matches!(control, Control::Silent | Control::Unavailable);
         if may_block && self.rounds.cluster.shape().has_duplicates {
             return false;

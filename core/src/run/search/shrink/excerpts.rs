@@ -113,9 +113,9 @@ impl Source {
         stream: &mut Stream,
         keep_going: &dyn Fn() -> bool,
     ) -> Option<(Scenario, Summary)> {
-        let mut accounts = self.list_methods();
+        let mut methods = self.list_methods();
         for _ in (0..MAX_MISSES).take_while(|_| keep_going()) {
-            let (method, event_count) = accounts.iter_mut().min_by_key(|(_, event_count)| *event_count)?;
+            let (method, event_count) = methods.iter_mut().min_by_key(|(_, event_count)| *event_count)?;
             let candidate = match *method {
                 Method::Excerpt(fault_count) => self.draw_excerpt(fault_count, stream),
                 Method::Removal => self.draw_removal(stream),
@@ -189,15 +189,15 @@ impl Source {
     /// Draws the parts of the load that an excerpt with these faults keeps, in order and without overlaps.
     fn draw_periods(&self, faults: &[Fault], stream: &mut Stream) -> Vec<Range<Time>> {
         let margin = Span::from_millis(stream.pick_one(&MARGINS_MILLIS));
-        let mut cores: Vec<_> =
+        let mut causes: Vec<_> =
             faults.iter().map(|fault| fault.at..end_of(fault).unwrap_or(fault.at)).collect();
-        cores.extend(self.moments.iter().map(|moment| *moment..*moment));
-        cores.sort_by_key(|core| core.start);
+        causes.extend(self.moments.iter().map(|moment| *moment..*moment));
+        causes.sort_by_key(|cause| cause.start);
 
         let mut periods: Vec<Range<Time>> = Vec::new();
-        for core in cores {
-            let start = Time::from_nanos(core.start.as_nanos().saturating_sub(margin.as_nanos()));
-            let end = self.load.end.min(core.end + margin);
+        for cause in causes {
+            let start = Time::from_nanos(cause.start.as_nanos().saturating_sub(margin.as_nanos()));
+            let end = self.load.end.min(cause.end + margin);
             match periods.last_mut() {
                 Some(last) if start <= last.end => last.end = last.end.max(end),
                 Some(_) | None => periods.push(start.max(self.load.start)..end),

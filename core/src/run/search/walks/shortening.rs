@@ -8,7 +8,7 @@
 use std::ops::Range;
 
 use super::rarity::Rarity;
-use super::walker::{Cue, Guide, Recipe, Turn, TurnLength};
+use super::walker::{Cue, Guide, Recipe, Turn, TurnKind};
 use super::{DrawnBase, Walker, Walks};
 use crate::base::rng::Stream;
 use crate::run::judging::Summary;
@@ -176,7 +176,7 @@ fn to_patience_events(best: &Recipe, fault_count: usize) -> u64 {
 /// Lets short turns send a request instead of making their move, so that later turns keep their times.
 fn replace_by_requests(turns: &mut [Turn]) {
     for turn in turns {
-        if turn.length == TurnLength::Short {
+        if turn.kind == TurnKind::Short {
             turn.cue = Cue::Request;
         }
     }

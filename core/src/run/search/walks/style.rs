@@ -7,9 +7,9 @@
 //! outages. Timers drift even if no node reads a clock, so some walks have one wrong clock throughout.
 
 use super::Walks;
+use super::leader_change_plan::LeaderChangePlan;
 use super::moves::{MIN_VOTERS, Move};
 use super::size::{IdleCost, WalkSize};
-use super::succession::Succession;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
@@ -37,10 +37,10 @@ const CLOCK_JUMP_SHARE: f64 = 0.15;
 /// The share of the usual walks that only load their nodes and restart them, once a node has used a file.
 const STEADY_SHARE: f64 = 0.4;
 
-/// The share of the short walks that consist of successions, if replicas talk over TCP or UDP. It is higher
-/// if idle time is costly, because other faults then mostly follow a heartbeat.
-const SUCCESSION_SHARE: f64 = 0.3;
-const COSTLY_SUCCESSION_SHARE: f64 = 0.8;
+/// The share of the short walks that consist of leader changes, if replicas talk over TCP or UDP. It is
+/// higher if idle time is costly, because other faults then mostly follow a heartbeat.
+const LEADER_CHANGE_SHARE: f64 = 0.3;
+const COSTLY_LEADER_CHANGE_SHARE: f64 = 0.8;
 
 /// The share of those that may also have late messages, and faults that last throughout.
 const DISTURBED_SHARE: f64 = 0.25;
@@ -87,8 +87,8 @@ pub(super) struct Style {
     pub(super) max_requests: usize,
     /// The nodes that are down throughout, so that the others are a smaller cluster.
     pub(super) spare_nodes: NodeSet,
-    /// `Some` if all its turns are successions.
-    pub(super) succession: Option<Succession>,
+    /// `Some` if all its turns are leader changes.
+    pub(super) leader_changes: Option<LeaderChangePlan>,
 }
 
 impl Style {
@@ -127,12 +127,12 @@ impl Style {
             has_background: true,
             has_clock_jumps: false,
             has_failover: false,
-            succession: None,
+            leader_changes: None,
             has_last_restart: walks.habits.uses_files && stream.below(2) == 0,
         };
 
-        if let Some(succession) = draw_succession(walks, stream) {
-            return style.into_successions(succession, walks, stream);
+        if let Some(plan) = draw_leader_change_plan(walks, stream) {
+            return style.into_leader_changes(plan, walks, stream);
         }
 
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
@@ -161,7 +161,7 @@ impl Style {
     }
 
     /// Returns the style with a steady load, and one leader after another.
-    fn into_successions(self, succession: Succession, walks: &Walks, stream: &mut Stream) -> Style {
+    fn into_leader_changes(self, plan: LeaderChangePlan, walks: &Walks, stream: &mut Stream) -> Style {
         let is_disturbed = draw_share(stream) < DISTURBED_SHARE;
         Style {
             request_gap: scale(walks.unit, draw_between(0.02, 0.3, stream)),
@@ -169,7 +169,7 @@ impl Style {
             has_background: is_disturbed,
             max_requests: usize::MAX,
             spare_nodes: NodeSet::default(),
-            succession: Some(succession),
+            leader_changes: Some(plan),
             ..self
         }
     }
@@ -244,23 +244,24 @@ impl Style {
     }
 }
 
-/// Returns whether partitions may be aimed at the node that multicasts. On TCP and UDP, successions do that.
+/// Returns whether partitions may be aimed at the node that multicasts. On TCP and UDP, walks of leader
+/// changes do that instead.
 fn may_aim_at_leaders(walks: &Walks) -> bool {
     walks.size == WalkSize::Usual && walks.moves.contains(&Move::Split) && !walks.uses_packets()
 }
 
-/// Draws whether a walk consists of successions, and what these are like.
-fn draw_succession(walks: &Walks, stream: &mut Stream) -> Option<Succession> {
+/// Draws whether a walk consists of leader changes, and what these are like.
+fn draw_leader_change_plan(walks: &Walks, stream: &mut Stream) -> Option<LeaderChangePlan> {
     if !walks.uses_packets() || walks.replicas.len() < 2 {
         return None;
     }
 
     let share = match (walks.size, walks.idle_cost) {
         (WalkSize::Waiting | WalkSize::Loaded, _) => 0.0,
-        (WalkSize::Small { .. } | WalkSize::Usual, IdleCost::High) => COSTLY_SUCCESSION_SHARE,
-        (WalkSize::Small { .. } | WalkSize::Usual, IdleCost::Low) => SUCCESSION_SHARE,
+        (WalkSize::Small { .. } | WalkSize::Usual, IdleCost::High) => COSTLY_LEADER_CHANGE_SHARE,
+        (WalkSize::Small { .. } | WalkSize::Usual, IdleCost::Low) => LEADER_CHANGE_SHARE,
     };
-    if draw_share(stream) < share { Succession::draw(walks, stream) } else { None }
+    if draw_share(stream) < share { LeaderChangePlan::draw(walks, stream) } else { None }
 }
 
 fn draw_late_messages(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {

@@ -8,17 +8,18 @@ use std::collections::VecDeque;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 
-/// Data after so long a silence between two replicas is no answer, but a *call*, such as a heartbeat.
-const CALL_SILENCE: Span = Span::from_millis(20);
+/// Data after so long a silence between two replicas is no answer, but its sender's own initiative,
+/// such as a heartbeat.
+const INITIATIVE_SILENCE: Span = Span::from_millis(20);
 
 /// The number of the latest packets among which the busiest replica is found.
 const WINDOW_PACKETS: usize = 24;
 
 /// What is taken for a sign that a replica leads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sign {
-    /// It has made the latest call. That shows a candidate at its first packet.
-    Calls,
+pub(super) enum LeaderSign {
+    /// It is the latest to have sent data that is no answer. That shows a candidate at its first packet.
+    LatestInitiator,
     /// It takes part in most packets. That also holds if the others poll it, or forward requests to it.
     Busiest,
 }
@@ -40,7 +41,7 @@ pub(super) struct Traffic {
     used_at: Vec<Option<Time>>,
     /// The senders and receivers of the latest packets, also of clients.
     window: VecDeque<[NodeId; 2]>,
-    caller: Option<NodeId>,
+    initiator: Option<NodeId>,
 }
 
 impl Traffic {
@@ -71,8 +72,8 @@ impl Traffic {
         let count = self.replicas.len();
         let to_silence = |previous: Option<Time>| previous.map_or(Span::FOREVER, |at| now.since(at));
         let silence = to_silence(self.used_at[row * count + column].replace(now));
-        if silence.min(to_silence(self.used_at[column * count + row])) >= CALL_SILENCE {
-            self.caller = Some(from);
+        if silence.min(to_silence(self.used_at[column * count + row])) >= INITIATIVE_SILENCE {
+            self.initiator = Some(from);
         }
         Some(Exchange { ends: [from, to], silence })
     }
@@ -83,18 +84,18 @@ impl Traffic {
     }
 
     /// Returns whether any replicas have exchanged data.
-    pub(super) fn links_replicas(&self) -> bool {
-        self.caller.is_some()
+    pub(super) fn has_replica_data(&self) -> bool {
+        self.initiator.is_some()
     }
 
-    /// Returns `None` until replicas have exchanged data. Of equally busy ones, the latest caller leads.
-    pub(super) fn find_leader(&self, sign: Sign) -> Option<NodeId> {
-        let caller = self.caller?;
+    /// Returns `None` until replicas have exchanged data. Of equally busy ones, the latest initiator leads.
+    pub(super) fn find_leader(&self, sign: LeaderSign) -> Option<NodeId> {
+        let initiator = self.initiator?;
         let count_packets = |node: NodeId| self.window.iter().filter(|ends| ends.contains(&node)).count();
         match sign {
-            Sign::Calls => Some(caller),
-            Sign::Busiest => {
-                self.replicas.iter().copied().max_by_key(|node| (count_packets(*node), *node == caller))
+            LeaderSign::LatestInitiator => Some(initiator),
+            LeaderSign::Busiest => {
+                self.replicas.iter().copied().max_by_key(|node| (count_packets(*node), *node == initiator))
             }
         }
     }
@@ -112,7 +113,7 @@ mod tests {
         for &(millis, from, to) in packets {
             traffic.add(NodeId(from), NodeId(to), Time::ZERO + Span::from_millis(millis));
         }
-        [Sign::Calls, Sign::Busiest].map(|sign| Some(traffic.find_leader(sign)?.0))
+        [LeaderSign::LatestInitiator, LeaderSign::Busiest].map(|sign| Some(traffic.find_leader(sign)?.0))
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::moves::{Ending, MIN_VOTERS, Move, Targets, draw_background};
 use super::rarity::Rarity;
 use super::size::{IdleCost, WalkSize};
 use super::style::{Style, draw_share};
-use super::traffic::{Exchange, Sign, Traffic};
+use super::traffic::{Exchange, LeaderSign, Traffic};
 use super::{Walk, Walks};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
@@ -21,9 +21,9 @@ use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
 use crate::sim::stepping::{HandledStep, PacketContent};
 
+mod leader_changes;
 mod leaders;
 mod stretches;
-mod successions;
 
 /// The time without faults that a scenario gains at its end, as a share of its stretches.
 /// Nodes that have backed off during an outage need it.
@@ -71,17 +71,17 @@ pub(super) struct Turn {
     pub(super) wait: Span,
     /// All its choices are drawn from this.
     pub(super) key: u64,
-    pub(super) length: TurnLength,
+    pub(super) kind: TurnKind,
 }
 
 /// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over), a
-/// [succession](successions) or a restart replaces it.
+/// [leader change](leader_changes) or a restart replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TurnLength {
+pub(super) enum TurnKind {
     Short,
     Stretched,
     Failover,
-    Succession,
+    LeaderChange,
     Restart,
 }
 
@@ -153,7 +153,7 @@ impl<'a> Walker<'a> {
         let walk = Walk { storm_end: to_storm_end(walks, max_stretched), ..Walk::default() };
         let course = Course {
             walks,
-            failover: style.succession.as_ref().map_or(walks.unit, |succession| succession.failover),
+            failover: style.leader_changes.as_ref().map_or(walks.unit, |plan| plan.failover),
             style,
             key,
             walk: Arc::new(Mutex::new(walk)),
@@ -198,19 +198,19 @@ impl<'a> Walker<'a> {
     pub(super) fn run(&mut self, cluster: &mut dyn WalkedCluster) -> Time {
         let course = &mut self.course;
         course.begin(cluster);
-        match (&mut self.guide, course.style.succession.clone()) {
+        match (&mut self.guide, course.style.leader_changes.clone()) {
             (Guide::Rarity { rarity, max_turns }, None) => course.draw_turns(rarity, *max_turns, cluster),
             (Guide::Recipe(recipe), None) => {
                 course.repeat_turns(&recipe.turns, cluster);
-                course.await_harm(recipe.turns.len(), cluster);
+                course.run_after_last_turn(recipe.turns.len(), cluster);
             }
             (Guide::Rarity { max_turns, .. }, Some(plan)) => {
-                let turns = course.draw_successions(plan.turn_count.min(*max_turns));
-                course.run_successions(&plan, &turns, cluster);
+                let turns = course.draw_leader_changes(plan.turn_count.min(*max_turns));
+                course.run_leader_changes(&plan, &turns, cluster);
             }
-            (Guide::Recipe(recipe), Some(plan)) => course.run_successions(&plan, &recipe.turns, cluster),
+            (Guide::Recipe(recipe), Some(plan)) => course.run_leader_changes(&plan, &recipe.turns, cluster),
         }
-        lock(&course.walk).has_packets = course.traffic.links_replicas();
+        lock(&course.walk).has_packets = course.traffic.has_replica_data();
 
         let end = course.next_instant(cluster);
         course.end_faults(end, cluster, &|_| true);
@@ -329,8 +329,8 @@ impl Course<'_> {
 
             let is_request = matches!(cue, Cue::Request);
             let is_stretched = !is_request && stretch_steps.pop_if(|first| *first <= number).is_some();
-            let length = if is_stretched { TurnLength::Stretched } else { TurnLength::Short };
-            self.take_turn(cue, stream.next_word(), length, cluster);
+            let kind = if is_stretched { TurnKind::Stretched } else { TurnKind::Short };
+            self.take_turn(cue, stream.next_word(), kind, cluster);
 
             if is_request || next_request < self.clock {
                 next_request = self.clock + stream.exponential(request_gap);
@@ -341,13 +341,13 @@ impl Course<'_> {
         }
 
         if !stretch_steps.is_empty() && !cluster.is_broken() {
-            self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Stretched, cluster);
+            self.take_turn(Cue::Silence, stream.next_word(), TurnKind::Stretched, cluster);
         }
         if self.style.has_failover && !self.is_over(cluster) {
-            self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Failover, cluster);
+            self.take_turn(Cue::Silence, stream.next_word(), TurnKind::Failover, cluster);
         }
         if self.style.has_last_restart && !cluster.is_broken() {
-            self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Restart, cluster);
+            self.take_turn(Cue::Silence, stream.next_word(), TurnKind::Restart, cluster);
         }
     }
 
@@ -374,15 +374,15 @@ impl Course<'_> {
             }
 
             // A stretch adds its own time and a restart needs none, so these may come after the period.
-            let needs_time = !matches!(turn.length, TurnLength::Stretched | TurnLength::Restart);
+            let needs_time = !matches!(turn.kind, TurnKind::Stretched | TurnKind::Restart);
             if !self.is_over(cluster) || (!needs_time && !cluster.is_broken()) {
-                self.take_turn(cue, turn.key, turn.length, cluster);
+                self.take_turn(cue, turn.key, turn.kind, cluster);
             }
         }
     }
 
     /// Gives the last of so many repeated turns some time to do its harm.
-    fn await_harm(&mut self, turn_count: usize, cluster: &mut dyn WalkedCluster) {
+    fn run_after_last_turn(&mut self, turn_count: usize, cluster: &mut dyn WalkedCluster) {
         let share = draw_share(&mut self.key.with(turn_count as u64).stream());
         let deadline = self.clock + scale(self.walks.unit, share);
         while self.next_step(deadline, cluster).is_some() {}
@@ -434,7 +434,7 @@ impl Course<'_> {
 
     /// Returns the node that seems to lead. In many protocols no other serves requests.
     fn find_leader(&self) -> Option<NodeId> {
-        self.traffic.find_leader(Sign::Busiest).or(self.multicaster)
+        self.traffic.find_leader(LeaderSign::Busiest).or(self.multicaster)
     }
 
     /// Returns how often a step has happened since the last turn.
@@ -461,9 +461,9 @@ impl Course<'_> {
 
     /// Ends some active faults, makes one move, and may send requests. All choices are drawn from `key`.
     /// With `Cue::Request`, the turn only sends one request. Every turn is recorded for later repeats.
-    fn take_turn(&mut self, cue: Cue, key: u64, length: TurnLength, cluster: &mut dyn WalkedCluster) {
+    fn take_turn(&mut self, cue: Cue, key: u64, kind: TurnKind, cluster: &mut dyn WalkedCluster) {
         let at = self.next_instant(cluster);
-        self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key, length });
+        self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key, kind });
         self.last_turn = at;
         self.steps.clear();
 
@@ -472,16 +472,16 @@ impl Course<'_> {
             self.send_request(self.preferred_node(), cluster, stream);
             return;
         }
-        if length == TurnLength::Failover {
+        if kind == TurnKind::Failover {
             self.fail_over(at, key, cluster, stream);
             return;
         }
-        if length == TurnLength::Succession {
-            self.take_succession(at, key, cluster, stream);
+        if kind == TurnKind::LeaderChange {
+            self.change_leader(at, key, cluster, stream);
             return;
         }
 
-        if length == TurnLength::Restart {
+        if kind == TurnKind::Restart {
             if let Some(restart) = draw_restart(&self.walks.moves, stream) {
                 let targets = self.draw_targets(cue, stream);
                 let node = lock(&self.walk).last_file_user.unwrap_or(targets.node);
@@ -535,7 +535,7 @@ impl Course<'_> {
             self.send_request(Some(node), cluster, stream);
         }
 
-        if length == TurnLength::Stretched {
+        if kind == TurnKind::Stretched {
             self.stretch(cue, key, cluster);
         }
     }
@@ -649,7 +649,7 @@ impl Course<'_> {
     /// Only the next `REQUEST_LOOKAHEAD` requests count, and these are at the end of `unsent`.
     fn choose_request(&self, node: Option<NodeId>, cluster: &dyn WalkedCluster) -> Option<usize> {
         let drawn = cluster.drawn_requests();
-        if self.style.succession.as_ref().is_some_and(|succession| succession.has_patient_clients) {
+        if self.style.leader_changes.as_ref().is_some_and(|plan| plan.has_closed_loop) {
             let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
             return upcoming.find(|position| cluster.is_client_idle(self.unsent[*position]));
         }

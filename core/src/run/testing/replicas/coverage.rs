@@ -53,7 +53,7 @@ impl Coverage {
         if subject.updates.as_ref().is_some_and(|updates| updates.order != Order::Any) {
             omissions.push("updates in any order (use `Order::Any`, if the code allows that)".to_owned());
         }
-        if subject.needs_certainty() {
+        if subject.forbids_duplicates() {
             omissions
                 .push("updates that arrive twice (add `.duplicates`, if the code allows that)".to_owned());
         }

@@ -25,7 +25,7 @@ const LONG_RUNS: [(u32, u64); 3] = [(256, 8), (1_024, 64), (4_096, 512)];
 /// costs time in proportion to the state.
 const DENSE_LENGTH: u32 = 64;
 
-/// Maximum length of a run with [`Watching::Comparison`].
+/// Maximum length of a run with [`ViewCheck::Comparison`].
 const MAX_COMPARED_LENGTH: u32 = 32;
 
 /// Maximum number of draws for an edit of a kind that the run has.
@@ -52,7 +52,7 @@ enum Choice {
 
 /// What follows each step. A read can cause a bug or hide one, so runs differ in this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Watching {
+enum ViewCheck {
     Nothing,
     Read,
     /// The view is also compared with that of a new replica. That takes quadratic time, but otherwise most
@@ -67,7 +67,7 @@ struct Style {
     /// The chance that a step is made by the replica of the last one, in tenths.
     stay_tenths: u64,
     weights: [(Choice, u64); 7],
-    watching: Watching,
+    view_check: ViewCheck,
     /// The mean number of steps after which all replicas catch up, if they do before the end. Views can be
     /// compared only if replicas have the same edits, and later edits may overwrite a difference.
     catch_up_interval: Option<u64>,
@@ -90,7 +90,7 @@ impl Style {
         if !is_plain {
             omit_edits(subject, &mut omitted, rng);
         }
-        if subject.needs_certainty() && subject.has_rounds {
+        if subject.forbids_duplicates() && subject.has_rounds {
             omitted.insert(rng.pick_one(&[StepKind::Update, StepKind::SingleRound]));
         }
 
@@ -123,7 +123,7 @@ impl Style {
             ],
             catch_up_interval: Some(pick(catch_up_intervals)).filter(|interval| *interval > 0),
             has_slow_link: pick(&[1, 1, 0]) == 1,
-            watching: draw_watching(length, has_updates, rng),
+            view_check: draw_view_check(length, has_updates, rng),
             omitted,
             syncs,
             reloads,
@@ -143,13 +143,13 @@ impl Style {
     }
 }
 
-fn draw_watching(length: u32, has_updates: bool, rng: &mut Stream) -> Watching {
+fn draw_view_check(length: u32, has_updates: bool, rng: &mut Stream) -> ViewCheck {
     if length > DENSE_LENGTH || rng.below(2) == 0 {
-        Watching::Nothing
+        ViewCheck::Nothing
     } else if has_updates && length <= MAX_COMPARED_LENGTH {
-        Watching::Comparison
+        ViewCheck::Comparison
     } else {
-        Watching::Read
+        ViewCheck::Read
     }
 }
 
@@ -202,11 +202,12 @@ pub(super) fn make_random_run(
     rng: &mut Stream,
 ) -> RunResult {
     let style = Style::draw(runner.subject, length, known, rng);
-    let mut drawer = Drawer { subject: runner.subject, style: &style, rng, is_in_generator: false };
-    let result = runner.run(style.ending, ViewTexts::Omitted, &mut |world| drawer.make_steps(world, length));
+    let mut generator = StepGenerator { subject: runner.subject, style: &style, rng, is_in_generator: false };
+    let result =
+        runner.run(style.ending, ViewTexts::Omitted, &mut |world| generator.make_steps(world, length));
 
     // No step has failed then, so there is nothing to shrink or to save.
-    if drawer.is_in_generator
+    if generator.is_in_generator
         && let Err(failure) = &result
         && let BrokenRule::NoPanic(panic) = &failure.rule
     {
@@ -215,7 +216,7 @@ pub(super) fn make_random_run(
     result
 }
 
-struct Drawer<'a> {
+struct StepGenerator<'a> {
     subject: &'a Subject,
     style: &'a Style,
     rng: &'a mut Stream,
@@ -223,10 +224,10 @@ struct Drawer<'a> {
     is_in_generator: bool,
 }
 
-impl Drawer<'_> {
+impl StepGenerator<'_> {
     fn make_steps(&mut self, world: &mut World<'_>, length: u32) -> Result<(), Stop> {
         let replicas: Vec<ReplicaNumber> = ReplicaNumber::all().take(self.style.replica_count).collect();
-        if self.style.watching != Watching::Nothing {
+        if self.style.view_check != ViewCheck::Nothing {
             for &at in &replicas {
                 read(world, at)?;
             }
@@ -238,7 +239,7 @@ impl Drawer<'_> {
                 at = self.draw_replica();
             }
             if let Some(step) = self.draw_step(world, at) {
-                self.make_watched(world, &step)?;
+                self.make_and_check(world, &step)?;
             }
             if self.style.catch_up_interval.is_some_and(|interval| self.rng.below(interval) == 0) {
                 world.catch_up(&replicas, self.style.ending)?;
@@ -255,15 +256,15 @@ impl Drawer<'_> {
         Ok(())
     }
 
-    fn make_watched(&self, world: &mut World<'_>, step: &ReplicaStep) -> Result<(), Stop> {
+    fn make_and_check(&self, world: &mut World<'_>, step: &ReplicaStep) -> Result<(), Stop> {
         world.make(step)?;
-        if self.style.watching == Watching::Nothing {
+        if self.style.view_check == ViewCheck::Nothing {
             return Ok(());
         }
 
         for at in list_changed_replicas(self.subject, step) {
             read(world, at)?;
-            if self.style.watching == Watching::Comparison {
+            if self.style.view_check == ViewCheck::Comparison {
                 world.compare_with_new_replica(at)?;
             }
         }

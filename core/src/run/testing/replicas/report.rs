@@ -27,13 +27,13 @@ const MAX_PANIC_CHARS: usize = 600;
 
 /// Repeats a failure to read its views, and returns the verdict and the diagram.
 pub(super) fn explain(runner: &Runner<'_>, failure: &FailedSteps) -> String {
-    let watched = if depends_on_reads(runner.subject, failure) {
+    let with_reads = if depends_on_reads(runner.subject, failure) {
         None
     } else {
         repeat(runner, failure, &add_reads(runner.subject, failure))
     };
-    if let Some(watched) = watched {
-        return describe(runner.subject, &watched, Reads::Merged);
+    if let Some(with_reads) = with_reads {
+        return describe(runner.subject, &with_reads, Reads::Merged);
     }
 
     let Some(repeated) = repeat(runner, failure, &failure.to_steps()) else {

@@ -122,7 +122,8 @@ impl<'a> ReplicaSearch<'a> {
     fn search(&mut self, whole: Allowance) {
         let mut allowance = whole;
         for _ in 0..MAX_FAILURES {
-            let Some(failure) = self.find_failure(allowance).or_else(|| self.await_changed_view()) else {
+            let Some(failure) = self.find_failure(allowance).or_else(|| self.search_until_view_changes())
+            else {
                 return;
             };
             self.findings.add_new(*failure, whole);
@@ -135,7 +136,7 @@ impl<'a> ReplicaSearch<'a> {
     }
 
     /// Runs further cases if a small budget has not shown whether edits change a view. Returns their failure.
-    fn await_changed_view(&mut self) -> Option<Box<FailedSteps>> {
+    fn search_until_view_changes(&mut self) -> Option<Box<FailedSteps>> {
         if self.coverage.has_changed_view() || !self.findings.is_empty() {
             return None;
         }
@@ -183,7 +184,7 @@ impl<'a> ReplicaSearch<'a> {
         if !omissions.is_empty() {
             text += &format!("; it does not check {}", omissions.join(" · "));
         }
-        if let Some(warning) = &self.batch.abandonment {
+        if let Some(warning) = &self.batch.abandonment_warning {
             text += &format!("\nwarning: {warning}");
         }
         text

@@ -234,7 +234,7 @@ impl StepShrinker<'_> {
     }
 
     /// Takes a candidate if its run fails and is smaller. Returns whether it was taken.
-    fn offer(&mut self, candidate: &[ReplicaStep]) -> bool {
+    fn try_candidate(&mut self, candidate: &[ReplicaStep]) -> bool {
         if candidate == self.steps {
             return false;
         }
@@ -255,18 +255,18 @@ impl StepShrinker<'_> {
         is_smaller
     }
 
-    fn offer_without(&mut self, is_removed: &dyn Fn(usize, &ReplicaStep) -> bool) -> bool {
+    fn try_without(&mut self, is_removed: &dyn Fn(usize, &ReplicaStep) -> bool) -> bool {
         let kept = self.steps.iter().enumerate().filter(|(index, step)| !is_removed(*index, step));
-        self.offer(&kept.map(|(_, step)| step.clone()).collect::<Vec<_>>())
+        self.try_candidate(&kept.map(|(_, step)| step.clone()).collect::<Vec<_>>())
     }
 
     /// Removes all steps of a kind at once. The end of a run makes up for missing deliveries and reads.
     fn remove_kinds_of_steps(&mut self) {
-        self.offer_without(&|_, step| step.is_read());
-        self.offer_without(&|_, step| matches!(step.does, Action::Reload { .. }));
-        self.offer_without(&|_, step| matches!(step.does, Action::Round(_)));
-        self.offer_without(&|_, step| step.peer().is_some());
-        self.offer_without(&|_, step| matches!(step.does, Action::Receive(_)));
+        self.try_without(&|_, step| step.is_read());
+        self.try_without(&|_, step| matches!(step.does, Action::Reload { .. }));
+        self.try_without(&|_, step| matches!(step.does, Action::Round(_)));
+        self.try_without(&|_, step| step.peer().is_some());
+        self.try_without(&|_, step| matches!(step.does, Action::Receive(_)));
     }
 
     /// Removes ranges of edits, and then ranges of any steps, from halves down to single ones.
@@ -287,7 +287,7 @@ impl StepShrinker<'_> {
             let positions = self.find_positions(is_counted);
             let Some(first) = positions.get(start) else { return };
             let range = *first..=positions[(start + length).min(positions.len()) - 1];
-            if !self.offer_without(&|index, step| range.contains(&index) && is_counted(step)) {
+            if !self.try_without(&|index, step| range.contains(&index) && is_counted(step)) {
                 start += length;
             }
         }
@@ -300,9 +300,9 @@ impl StepShrinker<'_> {
     /// Removes each replica with its steps, or gives these to another replica.
     fn remove_replicas(&mut self) {
         for gone in ReplicaNumber::all() {
-            self.offer_without(&|_, step| step.list_replicas().any(|at| at == gone));
-            for heir in list_replicas(&self.steps) {
-                self.offer(&rename_replicas(&self.steps, &|at| if at == gone { heir } else { at }));
+            self.try_without(&|_, step| step.list_replicas().any(|at| at == gone));
+            for target in list_replicas(&self.steps) {
+                self.try_candidate(&rename_replicas(&self.steps, &|at| if at == gone { target } else { at }));
             }
         }
     }
@@ -312,7 +312,7 @@ impl StepShrinker<'_> {
         let changes = self.find_positions(|step| !step.is_read());
         for (rank, first) in changes.iter().enumerate() {
             for second in &changes[rank + 1..] {
-                if self.offer_without(&|index, _| index == *first || index == *second) {
+                if self.try_without(&|index, _| index == *first || index == *second) {
                     return;
                 }
             }
@@ -331,7 +331,7 @@ impl StepShrinker<'_> {
             for variant in variants {
                 let mut candidate = self.steps.clone();
                 candidate[index] = variant;
-                if self.offer(&candidate) {
+                if self.try_candidate(&candidate) {
                     return;
                 }
             }
@@ -342,7 +342,7 @@ impl StepShrinker<'_> {
     fn simplify_ids(&mut self) {
         let replicas = list_replicas(&self.steps);
         let to_rank = |at| ReplicaNumber::from_index(replicas.range(..at).count());
-        self.offer(&rename_replicas(&self.steps, &to_rank));
+        self.try_candidate(&rename_replicas(&self.steps, &to_rank));
 
         let mut candidate = self.steps.clone();
         let mut ids = Vec::new();
@@ -355,7 +355,7 @@ impl StepShrinker<'_> {
         for (id, lowest) in ids.into_iter().zip(FIRST_NEW_ID..=u8::MAX) {
             *id = lowest;
         }
-        self.offer(&candidate);
+        self.try_candidate(&candidate);
     }
 
     fn simplify_edits(&mut self) {
@@ -375,7 +375,7 @@ impl StepShrinker<'_> {
                 let mut alone = self.steps.clone();
                 replace_part(&mut alone[index], &pointer, &simpler);
                 let everywhere = self.replace_everywhere(part, &simpler);
-                if self.offer(&everywhere) || (alone != everywhere && self.offer(&alone)) {
+                if self.try_candidate(&everywhere) || (alone != everywhere && self.try_candidate(&alone)) {
                     return true;
                 }
             }

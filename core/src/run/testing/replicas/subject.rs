@@ -61,7 +61,7 @@ pub(super) enum Direction {
 
 impl Subject {
     /// Returns whether it must always be certain which updates a replica has, because none may arrive twice.
-    pub(super) fn needs_certainty(&self) -> bool {
+    pub(super) fn forbids_duplicates(&self) -> bool {
         self.updates.is_some() && !self.allows_duplicates
     }
 

@@ -97,8 +97,8 @@ struct MadeEdit {
 /// What a run has used so far, of two things that exclude each other if no update may arrive twice. After a
 /// single round of a sync, it is not known which updates a replica has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Commitment {
-    None,
+enum DeliveryMode {
+    Undecided,
     Updates,
     /// Single rounds, the first of them by the sync with this index.
     SingleRounds(usize),
@@ -124,7 +124,7 @@ pub(super) struct World<'a> {
     pasts: Pasts,
     ids_of_labels: IndexMap<Label, EditId>,
     open_syncs: BTreeMap<(ReplicaNumber, Peer), OpenSync>,
-    commitment: Commitment,
+    delivery_mode: DeliveryMode,
     new_ids: BTreeSet<u8>,
     /// For each set of edits, the first view that it has given.
     first_readings: IndexMap<Version, Reading>,
@@ -150,7 +150,7 @@ impl<'a> World<'a> {
             pasts: Pasts::default(),
             ids_of_labels: IndexMap::default(),
             open_syncs: BTreeMap::new(),
-            commitment: Commitment::None,
+            delivery_mode: DeliveryMode::Undecided,
             new_ids: BTreeSet::new(),
             first_readings: IndexMap::default(),
             effective_kinds: BTreeSet::new(),
@@ -253,7 +253,7 @@ impl<'a> World<'a> {
             return Ok(());
         };
         let may_have_it =
-            self.knowledge(at).has(edit) || matches!(self.commitment, Commitment::SingleRounds(_));
+            self.knowledge(at).has(edit) || matches!(self.delivery_mode, DeliveryMode::SingleRounds(_));
         if may_have_it && !self.subject.allows_duplicates {
             return Ok(());
         }
@@ -288,7 +288,7 @@ impl<'a> World<'a> {
         let step = ReplicaStep { at, does: Action::Receive(self.label_of(edit)) };
         self.begin(&step, self.classify_delivery(at, edit))?;
 
-        self.commit_to(Commitment::Updates);
+        self.fix_delivery_mode(DeliveryMode::Updates);
 
         // A duplicate may go to its own author, so the replica leaves its place while it gets the update.
         let mut replica = self.members[at.index()].replica.take().expect("`begin` has created the replica");
@@ -313,15 +313,15 @@ impl<'a> World<'a> {
         knowledge.list_lacking(*past).next().map_or(Detail::None, |edit| Detail::Before(self.label_of(edit)))
     }
 
-    fn commit_to(&mut self, commitment: Commitment) {
-        if self.commitment == Commitment::None && self.subject.needs_certainty() {
-            self.commitment = commitment;
+    fn fix_delivery_mode(&mut self, delivery_mode: DeliveryMode) {
+        if self.delivery_mode == DeliveryMode::Undecided && self.subject.forbids_duplicates() {
+            self.delivery_mode = delivery_mode;
         }
     }
 
     /// Makes one round of a sync, or a whole sync if the run must know which updates its replicas have.
     fn make_single_round(&mut self, step: &ReplicaStep, peer: Peer) -> Result<(), Stop> {
-        if self.commitment == Commitment::Updates {
+        if self.delivery_mode == DeliveryMode::Updates {
             return self.make(&ReplicaStep { at: step.at, does: Action::Sync(peer) });
         }
         self.sync(step, peer)
@@ -353,7 +353,7 @@ impl<'a> World<'a> {
                 return Ok(());
             }
             if matches!(step.does, Action::Round(_)) {
-                self.commit_to(Commitment::SingleRounds(peer.method));
+                self.fix_delivery_mode(DeliveryMode::SingleRounds(peer.method));
                 self.open_syncs.insert((step.at, peer), sync);
                 return Ok(());
             }
@@ -402,7 +402,7 @@ impl<'a> World<'a> {
     /// Returns whether a replica may sync or reload. Either may drop or pass on an update that came early, so
     /// that it is unknown whether a later delivery is a duplicate.
     fn may_sync_or_reload(&self, at: ReplicaNumber) -> bool {
-        self.commitment != Commitment::Updates || self.knowledge(at).is_certain()
+        self.delivery_mode != DeliveryMode::Updates || self.knowledge(at).is_certain()
     }
 
     /// Returns the view of a replica, and reads it only if the last one is outdated.
@@ -531,9 +531,9 @@ impl<'a> World<'a> {
             self.make(&ReplicaStep { at, does: Action::Sync(peer) })?;
         }
 
-        let ending = match self.commitment {
-            Commitment::SingleRounds(method) => Ending::Sync(method),
-            Commitment::None | Commitment::Updates => ending,
+        let ending = match self.delivery_mode {
+            DeliveryMode::SingleRounds(method) => Ending::Sync(method),
+            DeliveryMode::Undecided | DeliveryMode::Updates => ending,
         };
         if let Ending::Sync(method) = ending
             && replicas.iter().all(|at| self.may_sync_or_reload(*at))

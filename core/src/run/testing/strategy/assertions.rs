@@ -76,7 +76,7 @@ impl Storms {
             // If the time ends during the trials, the plan has the default pace.
             let allowance = Allowance::start(budget);
             self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
-            let case = self.count_trials().or_else(|| self.search_cycle(None, allowance))?;
+            let case = self.count_calibration_runs().or_else(|| self.search_cycle(None, allowance))?;
             let _unreported = self.announce(&case);
             Some(FailureMessage { test: None, ..self.shrink_within(case, allowance) })
         });
@@ -124,8 +124,8 @@ impl Storms {
             ending = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
 
-        if batch.abandonment.is_some() {
-            lock(&self.cases).abandonment = batch.abandonment;
+        if batch.abandonment_warning.is_some() {
+            lock(&self.cases).abandonment_warning = batch.abandonment_warning;
         }
         ending
     }
@@ -147,7 +147,7 @@ impl Storms {
             }
             ControlFlow::Continue(())
         };
-        batch.run(allowance, |seed| self.run_seed(seed), JudgedCase::ends_test, count)
+        batch.run(allowance, |seed| self.run_case(seed), JudgedCase::ends_test, count)
     }
 
     /// Calls `run`, which returns `None` if it is abandoned. If it has been long by then, a pass will say so.
@@ -161,7 +161,7 @@ impl Storms {
         if result.is_none()
             && let Some(warning) = allowance.warn_of_abandonment(allowance.elapsed() - began)
         {
-            lock(&self.cases).abandonment = Some(warning);
+            lock(&self.cases).abandonment_warning = Some(warning);
         }
         result
     }

@@ -37,7 +37,7 @@ pub(crate) struct Batch {
     pub(super) first_case: FirstCase,
     pub(super) has_abandoned_first_case: bool,
     /// The warning that a long case was abandoned.
-    pub(crate) abandonment: Option<String>,
+    pub(crate) abandonment_warning: Option<String>,
 }
 
 impl Batch {
@@ -48,7 +48,7 @@ impl Batch {
             jobs,
             first_case: FirstCase::Whole,
             has_abandoned_first_case: false,
-            abandonment: None,
+            abandonment_warning: None,
         }
     }
 
@@ -64,7 +64,7 @@ impl Batch {
     pub(crate) fn run<C: Send, B>(
         &mut self,
         allowance: Allowance,
-        run_seed: impl Fn(u64) -> C + Sync,
+        run_case: impl Fn(u64) -> C + Sync,
         is_final: fn(&C) -> bool,
         mut count: impl FnMut(u64, C) -> ControlFlow<B>,
     ) -> Option<B> {
@@ -87,7 +87,7 @@ impl Batch {
             };
 
             let began = allowance.elapsed();
-            let case = with_abandonment(is_unwanted, || run_seed(seed));
+            let case = with_abandonment(is_unwanted, || run_case(seed));
             if case.as_ref().is_some_and(is_final) {
                 final_seed.fetch_min(seed, Ordering::Relaxed);
             }
@@ -103,7 +103,8 @@ impl Batch {
                 }),
                 Err(duration) => {
                     self.has_abandoned_first_case |= seed == first_seed;
-                    self.abandonment = allowance.warn_of_abandonment(duration).or(self.abandonment.take());
+                    self.abandonment_warning =
+                        allowance.warn_of_abandonment(duration).or(self.abandonment_warning.take());
                     ControlFlow::Continue(())
                 }
             }

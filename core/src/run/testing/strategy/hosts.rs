@@ -4,7 +4,7 @@
 pub use super::allowance::Allowance;
 use super::batch::FirstCase;
 use super::verdicts::{JudgedCase, StormVerdict};
-use super::{DrawCalm, Storms};
+use super::{DrawFaultless, Storms};
 use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
@@ -63,9 +63,13 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
 pub struct HostSearch(Storms);
 
 impl HostSearch {
-    /// Prepares a search whose cases also make the runs of `draw_calm`.
-    pub fn new(storms: Storms, draw_calm: DrawCalm) -> HostSearch {
-        HostSearch(Storms { draw_calm: Some(draw_calm), first_case: FirstCase::Limited, ..storms.once() })
+    /// Prepares a search whose cases also make the runs of `draw_faultless`.
+    pub fn new(storms: Storms, draw_faultless: DrawFaultless) -> HostSearch {
+        HostSearch(Storms {
+            draw_faultless: Some(draw_faultless),
+            first_case: FirstCase::Limited,
+            ..storms.once()
+        })
     }
 
     /// Sets what the cases draw from. Call it once, before they run.
@@ -75,12 +79,12 @@ impl HostSearch {
 
     /// Makes and counts one run before the search, and returns it if it fails.
     pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
-        self.count(self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_once(scenario)))?)
+        self.count(self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_single(scenario)))?)
     }
 
     /// Like [`try_run`](HostSearch::try_run), but a run of the usual size ends even if the time is over.
     pub fn try_first_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
-        self.count(allowance.spend_with_reserve(|| self.0.run_once(scenario))?)
+        self.count(allowance.spend_with_reserve(|| self.0.run_single(scenario))?)
     }
 
     fn count(&self, case: JudgedCase) -> Option<FailingRun> {

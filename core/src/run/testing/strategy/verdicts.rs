@@ -159,7 +159,7 @@ impl JudgedCase {
     }
 
     /// Adds a run that does not count as a case of its own. If that fails, it replaces this one.
-    pub(super) fn absorb(&mut self, other: JudgedCase) {
+    pub(super) fn add_extra_run(&mut self, other: JudgedCase) {
         if other.verdict == StormVerdict::Fails {
             *self = other;
             return;
@@ -193,9 +193,9 @@ pub(super) struct Cases {
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
     /// The warning that two runs with one seed have sent other bytes.
-    pub(super) other_bytes: Option<String>,
+    pub(super) bytes_warning: Option<String>,
     /// The warning that a long case was abandoned.
-    pub(super) abandonment: Option<String>,
+    pub(super) abandonment_warning: Option<String>,
     /// The first runs that were forgiven each of the things which a pass illustrates.
     pub(super) examples: Vec<(Forgivable, Scenario)>,
     /// The name of a test whose end only the end of its strategy shows. Its warnings are printed then.
@@ -256,7 +256,7 @@ impl Cases {
 
     /// Returns the lines with its warnings and the `others`, and with what was forgiven.
     pub(super) fn describe_caveats(&self, others: &[String]) -> String {
-        let others = [self.other_bytes.as_slice(), self.abandonment.as_slice(), others].concat();
+        let others = [self.bytes_warning.as_slice(), self.abandonment_warning.as_slice(), others].concat();
         describe_caveats(&self.tally, "case", &others)
     }
 }

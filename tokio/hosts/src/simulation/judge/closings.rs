@@ -30,7 +30,7 @@ pub(crate) struct Closings {
     connections: BTreeMap<[Endpoint; 2], Connection>,
     closings: Vec<Closing>,
     /// The indices of the closings whose connection is gone, and that end with the next data.
-    unmended: Vec<usize>,
+    awaiting_data: Vec<usize>,
 }
 
 struct Connection {
@@ -43,7 +43,7 @@ struct Connection {
     /// Whether it was idle before the client's latest request.
     was_idle: bool,
     /// Whether the client has sent data after an answer, or after a pause.
-    is_kept: bool,
+    is_persistent: bool,
     /// The end that has closed it, with the index of that closing if it counts.
     closed_by: Option<(Endpoint, Option<usize>)>,
 }
@@ -51,13 +51,13 @@ struct Connection {
 /// The end of a connection that may make steps fail.
 struct Closing {
     closer: NodeId,
-    survivor: NodeId,
+    peer: NodeId,
     /// A client's closing can only affect steps of the server.
     /// One of a server can affect any, through proxies.
     is_by_server: bool,
     /// When a request has arrived that has got no answer. The closing is no excuse for that step.
     asked_at: Option<Time>,
-    mended_at: Option<Time>,
+    replaced_at: Option<Time>,
 }
 
 fn to_key(one: Endpoint, other: Endpoint) -> [Endpoint; 2] {
@@ -89,7 +89,7 @@ impl Closings {
                     connection.note_arrival(sender, now);
                 }
                 if packet.kind == PacketType::Data {
-                    self.mend(from, to, now);
+                    self.note_new_data(from, to, now);
                 }
             }
             PacketType::Reset => self.forget(key),
@@ -107,18 +107,18 @@ impl Closings {
         }
 
         let is_by_server = closer != connection.client;
-        let is_needed = now > connection.active_at || (is_by_server && connection.is_kept);
-        connection.closed_by = Some((closer, is_needed.then_some(self.closings.len())));
-        if is_needed {
+        let may_be_needed = now > connection.active_at || (is_by_server && connection.is_persistent);
+        connection.closed_by = Some((closer, may_be_needed.then_some(self.closings.len())));
+        if may_be_needed {
             // A reset shows that the server has not read the request.
-            let is_unread = kind == PacketType::Reset && connection.is_kept;
+            let is_unread = kind == PacketType::Reset && connection.is_persistent;
             let may_ignore_request = is_by_server && (is_unread || connection.was_idle);
             self.closings.push(Closing {
                 closer: closer.0,
-                survivor: if key[0] == closer { key[1].0 } else { key[0].0 },
+                peer: if key[0] == closer { key[1].0 } else { key[0].0 },
                 is_by_server,
                 asked_at: if may_ignore_request { None } else { connection.asked_at },
-                mended_at: None,
+                replaced_at: None,
             });
         }
     }
@@ -126,28 +126,27 @@ impl Closings {
     /// Removes a connection that both ends have given up.
     fn forget(&mut self, key: [Endpoint; 2]) {
         if let Some(Connection { closed_by: Some((_, Some(index))), .. }) = self.connections.remove(&key) {
-            self.unmended.push(index);
+            self.awaiting_data.push(index);
         }
     }
 
     /// Notes that a host gets data from another one.
-    fn mend(&mut self, from: NodeId, to: NodeId, now: Time) {
-        self.unmended.retain(|index| {
+    fn note_new_data(&mut self, from: NodeId, to: NodeId, now: Time) {
+        self.awaiting_data.retain(|index| {
             let closing = &mut self.closings[*index];
-            if closing.closer == from && closing.survivor == to {
-                closing.mended_at = Some(now);
+            if closing.closer == from && closing.peer == to {
+                closing.replaced_at = Some(now);
             }
-            closing.mended_at.is_none()
+            closing.replaced_at.is_none()
         });
     }
 
     /// Returns whether a closed connection may have failed a step of this host that has begun at this time.
     pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
         let can_affect_step = |closing: &&Closing| {
-            (closing.is_by_server || closing.survivor == host)
-                && closing.asked_at.is_none_or(|at| at <= began)
+            (closing.is_by_server || closing.peer == host) && closing.asked_at.is_none_or(|at| at <= began)
         };
-        let to_recency = |closing: &Closing| match closing.mended_at {
+        let to_recency = |closing: &Closing| match closing.replaced_at {
             Some(at) if at < began => Recency::Past,
             Some(_) | None => Recency::Present,
         };
@@ -163,14 +162,14 @@ impl Connection {
             asked_at: None,
             has_answered: false,
             was_idle: false,
-            is_kept: false,
+            is_persistent: false,
             closed_by: None,
         }
     }
 
     fn note_sent_data(&mut self, sender: Endpoint, now: Time) {
         if sender == self.client {
-            self.is_kept |= self.has_answered || now > self.active_at;
+            self.is_persistent |= self.has_answered || now > self.active_at;
             self.was_idle |= now.since(self.active_at) >= IDLE_TIME;
         } else {
             self.has_answered |= self.asked_at.take().is_some();

@@ -117,7 +117,7 @@ impl Ledger {
         match promise {
             Promise::AtLeastOnce => self.find_loss(),
             Promise::AtMostOnce => self.find_duplicate(),
-            Promise::InOrder => self.find_disorder(),
+            Promise::InOrder => self.find_reordering(),
         }
     }
 
@@ -147,7 +147,7 @@ impl Ledger {
         Some(Violation { promise: Some(Promise::AtMostOnce), text, place, messages: vec![id] })
     }
 
-    fn find_disorder(&self) -> Option<Violation> {
+    fn find_reordering(&self) -> Option<Violation> {
         let mut received = BTreeSet::new();
         // For each sender: the position and the id of its latest send whose message has arrived.
         let mut newest = BTreeMap::new();

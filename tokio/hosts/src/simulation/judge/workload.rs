@@ -298,13 +298,13 @@ fn form_bursts(operations: &mut [Operation<Request>], choices: &[(NodeId, &str)]
         let operation = &mut operations[index];
         operation.at = at;
         if rng.below(3) == 0 {
-            let mut twins = choices.to_vec();
-            twins.retain(|(_, name)| *name == step);
+            let mut with_same_step = choices.to_vec();
+            with_same_step.retain(|(_, name)| *name == step);
             // The steps of one host may take turns, so another host is preferred.
-            if twins.len() > 1 {
-                twins.retain(|(node, _)| *node != previous_node);
+            if with_same_step.len() > 1 {
+                with_same_step.retain(|(node, _)| *node != previous_node);
             }
-            operation.node = rng.pick_one(&twins).0;
+            operation.node = rng.pick_one(&with_same_step).0;
             operation.client.0 = operation.node.0;
             operation.request.step = step;
         }

@@ -6,7 +6,7 @@ use rumormill_core::base::thread_pool::run_in_order;
 use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
 use rumormill_core::run::of;
 
-use super::endurance::try_outages;
+use super::long_outages::try_outages;
 use super::report::{Report, TestError};
 use super::scenarios;
 use super::{examine_unknown, find_lack, new_search, search_runs, to_lost_failure};

@@ -74,7 +74,7 @@ pub(super) enum NoVerdict {
 
 impl TestError {
     /// Returns whether a run has reached a limit on its time or its events.
-    fn is_of_slowness(&self) -> bool {
+    fn has_reached_limit(&self) -> bool {
         matches!(
             self,
             TestError::Lack(Lack::Time | Lack::Events)
@@ -203,7 +203,7 @@ impl Report {
             }
             (None, Ok(pass)) => return Ok(pass),
         };
-        let slowness = if error.is_of_slowness() { describe_slowness(session) } else { String::new() };
+        let slowness = if error.has_reached_limit() { describe_slowness(session) } else { String::new() };
         Err(Report { error: Box::new(error), hints, slowness, further: Vec::new(), seed: None })
     }
 

@@ -1,6 +1,6 @@
 //! Partitions that are aimed at the node that seems to lead. This module knows no protocol: that node is the
 //! last one that has sent several messages at once, which may also be a candidate. On TCP and UDP that says
-//! nothing, so such replicas get `successions` instead.
+//! nothing, so such replicas get `leader_changes` instead.
 //!
 //! In `benches/bugs`, the last failover was tuned on `StaleAck`. The partitions that depose one leader after
 //! another were tuned on `OldTermCommit`, `AcceptsWithoutPromise`, `ChangesTooEarly` and

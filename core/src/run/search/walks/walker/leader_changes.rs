@@ -1,4 +1,4 @@
-//! Successions: the turns of a walk that takes one leader after another away, for replicas on TCP or UDP.
+//! Leader changes: the turns of a walk that takes one leader after another away, for replicas on TCP or UDP.
 //!
 //! A turn takes the leader away, waits until other replicas begin to talk, and lets a few more packets
 //! arrive. So no time passes in a stable cluster, and no timeout has to be known. Requests go on throughout.
@@ -7,14 +7,14 @@
 
 use std::ops::ControlFlow;
 
-use super::{Course, Cue, Turn, TurnLength};
+use super::{Course, Cue, Turn, TurnKind};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Stream;
 use crate::base::time::{Span, Time};
 use crate::run::search::walks::cluster::WalkedCluster;
+use crate::run::search::walks::leader_change_plan::{Absence, LeaderChangePlan};
 use crate::run::search::walks::moves::{Move, Targets};
 use crate::run::search::walks::style::draw_share;
-use crate::run::search::walks::succession::{Absence, Succession};
 use crate::run::search::walks::traffic::Exchange;
 use crate::sim::fault::{FaultKind, Group, Partition};
 use crate::sim::script::scale;
@@ -30,28 +30,28 @@ const MAX_TERMS: [f64; 4] = [0.5, 1.0, 2.0, 6.0];
 
 impl Course<'_> {
     /// Takes these turns, with requests before and after them.
-    pub(super) fn run_successions(
+    pub(super) fn run_leader_changes(
         &mut self,
-        plan: &Succession,
+        plan: &LeaderChangePlan,
         turns: &[Turn],
         cluster: &mut dyn WalkedCluster,
     ) {
         self.await_first_leader(plan, cluster);
         self.repeat_turns(turns, cluster);
-        self.rest([0.3, 2.0], cluster, &mut self.key.with(5).stream());
+        self.heal_and_run_load([0.3, 2.0], cluster, &mut self.key.with(5).stream());
     }
 
     /// Sends requests until there is a leader, and a little longer.
-    fn await_first_leader(&mut self, plan: &Succession, cluster: &mut dyn WalkedCluster) {
+    fn await_first_leader(&mut self, plan: &LeaderChangePlan, cluster: &mut dyn WalkedCluster) {
         let stream = &mut self.key.with(4).stream();
         if plan.has_fixed_requests {
             self.keep_one_request_type_per_client(cluster, stream);
         }
-        if !self.traffic.links_replicas() {
+        if !self.traffic.has_replica_data() {
             let limit = scale(self.walks.unit, MAX_ELECTION_UNITS);
-            self.serve(limit, cluster, stream, &mut |_, _| ControlFlow::Break(()));
+            self.run_load(limit, cluster, stream, &mut |_, _| ControlFlow::Break(()));
         }
-        self.serve_between([0.0, 1.0], cluster, stream);
+        self.run_load_between([0.0, 1.0], cluster, stream);
         self.last_turn = self.next_instant(cluster);
     }
 
@@ -74,21 +74,21 @@ impl Course<'_> {
     }
 
     /// Draws the turns of the walk. Each waits by itself, so it needs no cue.
-    pub(super) fn draw_successions(&self, count: usize) -> Vec<Turn> {
+    pub(super) fn draw_leader_changes(&self, count: usize) -> Vec<Turn> {
         let stream = &mut self.key.with(2).stream();
-        let to_turn = |key| Turn { cue: Cue::Silence, wait: Span::ZERO, key, length: TurnLength::Succession };
+        let to_turn = |key| Turn { cue: Cue::Silence, wait: Span::ZERO, key, kind: TurnKind::LeaderChange };
         (0..count).map(|_| to_turn(stream.next_word())).collect()
     }
 
     /// Replaces the faults of the previous turn by the absence of one replica, and lets the others react.
-    pub(super) fn take_succession(
+    pub(super) fn change_leader(
         &mut self,
         at: Time,
         key: u64,
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
     ) {
-        let plan = self.style.succession.clone().expect("only its style has such turns");
+        let plan = self.style.leader_changes.clone().expect("only its style has such turns");
         let leader = self.traffic.find_leader(plan.sign);
         let random = stream.pick_one(self.traffic.replicas());
         let absent = match leader {
@@ -100,18 +100,18 @@ impl Course<'_> {
         self.traffic.clear_window();
         let targets = Targets { node: absent, peer: stream.pick_one(&self.list_other_replicas(absent)) };
         self.begin_absence(at, stream.pick_one(&plan.absences), targets, key, cluster, stream);
-        if !plan.companions.is_empty() && stream.below(2) == 0 {
-            self.make_move(at, stream.pick_one(&plan.companions), targets, key, cluster, stream);
+        if !plan.extra_moves.is_empty() && stream.below(2) == 0 {
+            self.make_move(at, stream.pick_one(&plan.extra_moves), targets, key, cluster, stream);
         }
 
         if leader == Some(absent) {
             self.await_successor(absent, &plan, cluster, stream);
         } else {
-            self.serve_between([0.3, 1.5], cluster, stream);
+            self.run_load_between([0.3, 1.5], cluster, stream);
         }
         let latest = self.pass_packets(stream.pick_one(&PACKET_COUNTS), cluster, stream);
         if draw_share(stream) < plan.term_chance {
-            self.serve_between([0.1, stream.pick_one(&MAX_TERMS)], cluster, stream);
+            self.run_load_between([0.1, stream.pick_one(&MAX_TERMS)], cluster, stream);
         }
 
         // The receiver of the latest packet may just have promised something.
@@ -124,17 +124,22 @@ impl Course<'_> {
             let at = self.next_instant(cluster);
             self.make_move(at, stream.pick_one(&plan.restarts), targets.aim_at(node), key, cluster, stream);
         }
-        if draw_share(stream) < plan.rest_chance {
-            self.rest([0.1, 2.0], cluster, stream);
+        if draw_share(stream) < plan.heal_chance {
+            self.heal_and_run_load([0.1, 2.0], cluster, stream);
         }
         self.last_turn = self.next_instant(cluster);
     }
 
     /// Ends the faults of all turns, and sends requests for a time between two multiples of a failover.
-    fn rest(&mut self, failovers: [f64; 2], cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
+    fn heal_and_run_load(
+        &mut self,
+        failovers: [f64; 2],
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
         let at = self.next_instant(cluster);
         self.end_faults(at, cluster, &|fault| fault.cause.is_some());
-        self.serve_between(failovers, cluster, stream);
+        self.run_load_between(failovers, cluster, stream);
     }
 
     fn list_other_replicas(&self, node: NodeId) -> Vec<NodeId> {
@@ -155,7 +160,7 @@ impl Course<'_> {
         let faults = match absence {
             Absence::Move(chosen) => return self.make_move(at, chosen, targets, key, cluster, stream),
             Absence::Isolation => vec![self.draw_minority(targets.node, &[], stream)],
-            Absence::Division => {
+            Absence::IsolationWithClients => {
                 let mut clients = self.walks.nodes.clone();
                 clients.retain(|node| !self.traffic.replicas().contains(node));
                 vec![self.draw_minority(targets.node, &clients, stream)]
@@ -202,19 +207,19 @@ impl Course<'_> {
     fn await_successor(
         &mut self,
         absent: NodeId,
-        plan: &Succession,
+        plan: &LeaderChangePlan,
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
     ) {
         let began = self.clock;
-        let guess = self.draw_failovers([0.5, 3.0], stream);
+        let guess = self.draw_wait([0.5, 3.0], stream);
         let limit = if self.expects_successor { scale(self.walks.unit, MAX_ELECTION_UNITS) } else { guess };
         let min_silence = scale(self.failover, 0.5);
-        // A former leader that has just returned calls at once.
+        // A former leader that has just returned sends at once.
         let earliest = began + if plan.awaits_election { scale(self.failover, 0.3) } else { Span::ZERO };
 
         let mut has_successor = false;
-        let last = self.serve(limit, cluster, stream, &mut |exchange, now| {
+        let last = self.run_load(limit, cluster, stream, &mut |exchange, now| {
             has_successor =
                 !exchange.ends.contains(&absent) && exchange.silence >= min_silence && now >= earliest;
             if has_successor || now >= began + guess {
@@ -242,25 +247,30 @@ impl Course<'_> {
         if count == 0 {
             return None;
         }
-        self.serve(self.failover, cluster, stream, &mut |_, _| {
+        self.run_load(self.failover, cluster, stream, &mut |_, _| {
             count -= 1;
             if count == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })
     }
 
     /// Draws a time between two multiples of a failover.
-    fn draw_failovers(&self, [least, most]: [f64; 2], stream: &mut Stream) -> Span {
+    fn draw_wait(&self, [least, most]: [f64; 2], stream: &mut Stream) -> Span {
         stream.span(scale(self.failover, least), scale(self.failover, most))
     }
 
-    fn serve_between(&mut self, failovers: [f64; 2], cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
-        let length = self.draw_failovers(failovers, stream);
-        self.serve(length, cluster, stream, &mut |_, _| ControlFlow::Continue(()));
+    fn run_load_between(
+        &mut self,
+        failovers: [f64; 2],
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        let length = self.draw_wait(failovers, stream);
+        self.run_load(length, cluster, stream, &mut |_, _| ControlFlow::Continue(()));
     }
 
     /// Runs the cluster and sends requests, for at most the `limit`.
     /// Returns the data between replicas at which `watch` has ended that early, if it has.
-    fn serve(
+    fn run_load(
         &mut self,
         limit: Span,
         cluster: &mut dyn WalkedCluster,

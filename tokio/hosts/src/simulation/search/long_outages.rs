@@ -38,7 +38,7 @@ const IDLE_SECONDS: u64 = 20;
 
 /// What the very long outages of a test have shown.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Endurance {
+pub(super) enum OutageResult {
     RuledOut,
     TooCostly,
     /// Some runs have ended, but none with a verdict.
@@ -51,9 +51,9 @@ pub(super) fn try_outages(
     session: &Session,
     search: &HostSearch,
     budget: Budget,
-) -> Result<Endurance, Box<FailingRun>> {
+) -> Result<OutageResult, Box<FailingRun>> {
     if !session.outline.faults.contains(&NetworkFault::LongOutage) {
-        return Ok(Endurance::RuledOut);
+        return Ok(OutageResult::RuledOut);
     }
 
     let (total_events, overtime) = match budget {
@@ -68,21 +68,21 @@ pub(super) fn try_outages(
 
     let idle = to_idle(session, Span::from_secs(IDLE_SECONDS));
     let Some(idle) = try_run(search, idle, max_events * IDLE_SECONDS / LENGTHS[0], allowance)? else {
-        return Ok(Endurance::TooCostly);
+        return Ok(OutageResult::TooCostly);
     };
     let idle_events = idle.counters.events;
     let lengths = LENGTHS.into_iter().filter(|seconds| idle_events * seconds <= max_events * IDLE_SECONDS);
 
-    let mut endurance = Endurance::TooCostly;
+    let mut outage_result = OutageResult::TooCostly;
     let mut event_count = 0;
     for (number, seconds) in (0..).zip(lengths.cycle()) {
         let seed = session.seed().wrapping_add(number);
         let scenario = to_very_long_outage(session, Span::from_secs(seconds), seed);
         let Some(summary) = try_run(search, scenario, max_events, allowance)? else { break };
         if summary.verdict == Verdict::Pass {
-            endurance = Endurance::Survived;
-        } else if endurance == Endurance::TooCostly {
-            endurance = Endurance::Unproven;
+            outage_result = OutageResult::Survived;
+        } else if outage_result == OutageResult::TooCostly {
+            outage_result = OutageResult::Unproven;
         }
 
         event_count += summary.counters.events.max(MIN_RUN_COST);
@@ -90,7 +90,7 @@ pub(super) fn try_outages(
             break;
         }
     }
-    Ok(endurance)
+    Ok(outage_result)
 }
 
 /// Makes and counts a run. Returns `None` if its events or the time were used up first.

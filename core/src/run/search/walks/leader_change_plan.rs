@@ -1,12 +1,12 @@
-//! What a walk of successions draws for itself: its faults, how it aims them, and its clients.
+//! What a walk of leader changes draws for itself: its faults, how it aims them, and its clients.
 //!
-//! As with other styles, no mixture suits all bugs. `walker::successions` takes the turns.
+//! As with other styles, no mixture suits all bugs. `walker::leader_changes` takes the turns.
 
 use super::Walks;
 use super::moves::Move;
 use super::size::WalkSize;
 use super::style::{draw_between, draw_share};
-use super::traffic::Sign;
+use super::traffic::LeaderSign;
 use crate::base::rng::Stream;
 use crate::base::time::Span;
 use crate::sim::script::scale;
@@ -17,7 +17,7 @@ pub(super) enum Absence {
     /// A partition of the replicas. Clients reach both sides.
     Isolation,
     /// The same, with each client on one side.
-    Division,
+    IsolationWithClients,
     /// Its packets from and to other replicas are kept back. TCP then needs no retransmission afterwards.
     Hold,
     OneWayCut,
@@ -29,7 +29,9 @@ impl Absence {
     /// Returns the absences that a move allows, each with the weights of which a walk picks one.
     fn list_of(allowed: Move) -> Vec<(Absence, &'static [usize])> {
         match allowed {
-            Move::Split => vec![(Absence::Isolation, &[0, 4, 8]), (Absence::Division, &[0, 0, 4])],
+            Move::Split => {
+                vec![(Absence::Isolation, &[0, 4, 8]), (Absence::IsolationWithClients, &[0, 0, 4])]
+            }
             Move::Hold => vec![(Absence::Hold, &[0, 4, 8])],
             Move::Cut => vec![(Absence::OneWayCut, &[0, 0, 0, 2])],
             Move::Pause | Move::Suspend => vec![(Absence::Move(allowed), &[0, 0, 2])],
@@ -54,13 +56,13 @@ fn draw_absences(walks: &Walks, stream: &mut Stream) -> Vec<Absence> {
 
 /// What such a walk keeps from its start to its end.
 #[derive(Clone, Debug)]
-pub(super) struct Succession {
+pub(super) struct LeaderChangePlan {
     pub(super) turn_count: usize,
-    pub(super) sign: Sign,
+    pub(super) sign: LeaderSign,
     /// Each is listed as often as it should be drawn.
     pub(super) absences: Vec<Absence>,
     /// The moves of which one may accompany an absence, such as a jump of that replica's clock.
-    pub(super) companions: Vec<Move>,
+    pub(super) extra_moves: Vec<Move>,
     pub(super) restarts: Vec<Move>,
     /// The first guess at the length of a failover.
     pub(super) failover: Span,
@@ -72,54 +74,58 @@ pub(super) struct Succession {
     pub(super) restart_chance: f64,
     /// The probability that the absent replica may catch up before the next turn. Some protocols can fail
     /// over only then.
-    pub(super) rest_chance: f64,
-    /// Whether a turn ignores the calls of a former leader that has just returned.
+    pub(super) heal_chance: f64,
+    /// Whether a turn ignores the packets of a former leader that has just returned.
     pub(super) awaits_election: bool,
     /// Whether each client sends only one type of request.
     pub(super) has_fixed_requests: bool,
     /// Whether a client gets a request only after it has answered the previous one.
-    pub(super) has_patient_clients: bool,
+    pub(super) has_closed_loop: bool,
 }
 
-impl Succession {
+impl LeaderChangePlan {
     /// Returns `None` if the scenario allows no way to take a replica away.
-    pub(super) fn draw(walks: &Walks, stream: &mut Stream) -> Option<Succession> {
+    pub(super) fn draw(walks: &Walks, stream: &mut Stream) -> Option<LeaderChangePlan> {
         let absences = draw_absences(walks, stream);
         if absences.is_empty() {
             return None;
         }
 
         let is_small = matches!(walks.size, WalkSize::Small { .. });
-        Some(Succession {
+        Some(LeaderChangePlan {
             turn_count: stream.pick_one(if is_small { &[3, 6] } else { &[8, 20] }),
-            sign: stream.pick_one(&[Sign::Calls, Sign::Calls, Sign::Busiest]),
+            sign: stream.pick_one(&[
+                LeaderSign::LatestInitiator,
+                LeaderSign::LatestInitiator,
+                LeaderSign::Busiest,
+            ]),
             absences,
-            companions: draw_companions(walks, stream),
+            extra_moves: draw_extra_moves(walks, stream),
             restarts: walks.moves.iter().copied().filter(|it| matches!(it, Move::Restart(_))).collect(),
             failover: scale(walks.unit, draw_between(0.2, 0.6, stream)),
             leader_chance: stream.pick_one(&[0.6, 0.9]),
             term_chance: stream.pick_one(&[0.1, 0.3, 0.7]),
             restart_chance: stream.pick_one(&[0.0, 0.2, 0.7]),
-            rest_chance: stream.pick_one(&[0.0, 0.2, 0.6]),
+            heal_chance: stream.pick_one(&[0.0, 0.2, 0.6]),
             awaits_election: draw_share(stream) < 0.5,
             has_fixed_requests: draw_share(stream) < 0.4,
-            has_patient_clients: draw_share(stream) < 0.75,
+            has_closed_loop: draw_share(stream) < 0.75,
         })
     }
 }
 
-/// Draws few companions, because most of them keep a cluster from getting anywhere. A wrong clock does not.
-fn draw_companions(walks: &Walks, stream: &mut Stream) -> Vec<Move> {
-    let mut companions = Vec::new();
+/// Draws few extra moves, because most of them keep a cluster from making progress. A wrong clock does not.
+fn draw_extra_moves(walks: &Walks, stream: &mut Stream) -> Vec<Move> {
+    let mut extra_moves = Vec::new();
     for &allowed in &walks.moves {
-        let (companion, chance) = match allowed {
+        let (extra_move, chance) = match allowed {
             Move::SKEW => (Move::JumpClock, 0.5),
             Move::Drawn(_) | Move::Garble | Move::Delay | Move::SlowSync | Move::FillDisk => (allowed, 0.1),
             _ => continue,
         };
         if draw_share(stream) < chance {
-            companions.push(companion);
+            extra_moves.push(extra_move);
         }
     }
-    companions
+    extra_moves
 }
