@@ -142,6 +142,57 @@ enum Rank {
     NeedsWholeRun,
 }
 
+/// The walk that stands for a batch so far, while none has failed.
+struct BestWalk {
+    idle_cost: IdleCost,
+    walk: Walk,
+    rank: Rank,
+    event_count: u64,
+    /// What it was forgiven. That is counted apart, because a whole run of it would count it again.
+    forgiven: Forgiven,
+    forgiven_in_others: Forgiven,
+}
+
+impl BestWalk {
+    fn new(idle_cost: IdleCost) -> BestWalk {
+        BestWalk {
+            idle_cost,
+            walk: Walk::default(),
+            rank: Rank::Unknown,
+            event_count: u64::MAX,
+            forgiven: Forgiven::default(),
+            forgiven_in_others: Forgiven::default(),
+        }
+    }
+
+    /// Takes a walk in place of the best one, unless its rank is lower.
+    ///
+    /// If idle time is costly, a walk of the same rank must not have more events either, because the whole
+    /// run that follows rarely finds more than the screening.
+    fn consider(&mut self, walk: Walk, screening: &Screening, verdict: Verdict, forgiven: Forgiven) {
+        let needs_whole_run = screening.awaits_power_loss || forgiven.list_illustrated().next().is_some();
+        let rank = if needs_whole_run { Rank::NeedsWholeRun } else { walk.rank(verdict) };
+        let is_cheap = self.idle_cost == IdleCost::Low || screening.event_count <= self.event_count;
+
+        if rank > self.rank || (rank == self.rank && is_cheap) {
+            self.forgiven_in_others.merge(self.forgiven);
+            self.walk = walk;
+            self.rank = rank;
+            self.event_count = screening.event_count;
+            self.forgiven = forgiven;
+        } else {
+            self.forgiven_in_others.merge(forgiven);
+        }
+    }
+
+    /// Returns what was forgiven in all walks so far, including the best one.
+    fn count_all_forgiven(&self) -> Forgiven {
+        let mut forgiven = self.forgiven_in_others;
+        forgiven.merge(self.forgiven);
+        forgiven
+    }
+}
+
 /// The walk that stands for a batch: the first that fails, or else one of the best rank.
 #[derive(Debug)]
 pub struct ChosenWalk {
@@ -197,6 +248,8 @@ impl Walks {
         } else {
             None
         };
+
+        // Long outages alone need walks that wait. A size that the scenario rules out becomes the usual one.
         let size = match WalkSize::of_batch(batch_number, idle_cost) {
             _ if moves.is_empty() => WalkSize::Waiting,
             WalkSize::Waiting if wait_seconds.is_none() => WalkSize::Usual,
@@ -235,29 +288,26 @@ impl Walks {
         // The copy learns the habits of the nodes.
         let mut walks = self.clone();
         let mut rarity = Rarity::default();
-        let mut best = Walk::default();
-        let mut best_rank = Rank::Unknown;
-        let mut best_event_count = u64::MAX;
-        // The best walk is counted apart, because it may become a run.
-        let mut forgiven_in_best = Forgiven::default();
-        let mut forgiven = Forgiven::default();
+        let mut best = BestWalk::new(self.idle_cost);
         let mut event_count = 0;
         let mut walk_count = 0;
         let mut fault_count = 0;
+
         while event_count < self.size.batch_events(self.idle_cost) {
             let key = Key::new(self.scenario.seed, "walk").with(walk_count);
-            let mut walker =
-                Walker::new(&walks, key, Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX });
+            let guide = Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX };
+            let mut walker = Walker::new(&walks, key, guide);
             let screening = runs.screen_walk(&mut walker)?;
             if has_abandoned_run() {
                 break;
             }
-            walk_count += 1;
-            event_count += START_EVENTS + screening.event_count;
 
             let (walk, recipe) = walker.finish();
+            walk_count += 1;
+            event_count += START_EVENTS + screening.event_count;
             fault_count += walk.count_faults() as u64;
-            let (verdict, forgiven_in_walk) = match screening.verdict {
+
+            let (verdict, forgiven) = match screening.verdict {
                 Verdict::Pass => (Verdict::Pass, screening.forgiven),
                 Verdict::Unknown => (Verdict::Unknown, Forgiven::default()),
                 // The screening settles only briefly, so a whole run must confirm the failure.
@@ -266,7 +316,7 @@ impl Walks {
                     let summary = protocol.run_for(&scenario, &[]);
                     if summary.verdict == Verdict::Fail {
                         spare_work();
-                        forgiven.merge(forgiven_in_best);
+                        let forgiven = best.count_all_forgiven();
                         let failing =
                             FailingWalk::new(&walks, recipe, walk.count_faults(), &scenario, &summary);
                         return Some(ChosenWalk { scenario, walk_count, fault_count, forgiven, failing });
@@ -275,29 +325,26 @@ impl Walks {
                     (summary.verdict, count_forgiven(&summary))
                 }
             };
-            walks.habits.learn(&screening);
-            *walks.habits.uses_packets.get_or_insert_default() |= walk.has_packets;
-            walks.habits.uses_files |= walk.last_file_user.is_some();
 
-            let needs_whole_run =
-                screening.awaits_power_loss || forgiven_in_walk.list_illustrated().next().is_some();
-            let rank = if needs_whole_run { Rank::NeedsWholeRun } else { walk.rank(verdict) };
-            // The whole run that follows rarely finds more than the screening, so costly nodes get a short
-            // one.
-            let is_cheap = self.idle_cost == IdleCost::Low || screening.event_count <= best_event_count;
-            if rank > best_rank || (rank == best_rank && is_cheap) {
-                best_event_count = screening.event_count;
-                best = walk;
-                best_rank = rank;
-                forgiven.merge(forgiven_in_best);
-                forgiven_in_best = forgiven_in_walk;
-            } else {
-                forgiven.merge(forgiven_in_walk);
-            }
+            walks.learn_habits(&walk, &screening);
+            best.consider(walk, &screening, verdict, forgiven);
         }
 
-        let scenario = best.to_scenario(protocol, &self.scenario);
-        Some(ChosenWalk { scenario, walk_count, fault_count, forgiven, failing: None })
+        let scenario = best.walk.to_scenario(protocol, &self.scenario);
+        Some(ChosenWalk {
+            scenario,
+            walk_count,
+            fault_count,
+            forgiven: best.forgiven_in_others,
+            failing: None,
+        })
+    }
+
+    /// Notes what a walk has shown about the nodes, so that later walks have faults which suit them.
+    fn learn_habits(&mut self, walk: &Walk, screening: &Screening) {
+        self.habits.learn(screening);
+        *self.habits.uses_packets.get_or_insert_default() |= walk.has_packets;
+        self.habits.uses_files |= walk.last_file_user.is_some();
     }
 
     /// Returns whether replicas talk over TCP or UDP. Until a walk has shown that, busy hosts are assumed to.

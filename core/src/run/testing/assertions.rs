@@ -71,7 +71,8 @@ fn check_seeds(
 
     let _quiet = QuietThread::begin();
     scenario.seed = seeds.start;
-    let other_bytes = check_scenario(protocol, ambient, &scenario)?;
+    let bytes_warning = check_scenario(protocol, ambient, &scenario)?;
+
     let mut tally = Tally::default();
     let mut first_unknown_seed = None;
     for seed in seeds {
@@ -84,38 +85,43 @@ fn check_seeds(
         if summary.verdict == Verdict::Unknown {
             first_unknown_seed.get_or_insert(seed);
         }
-
-        let mut warnings = list_counted(&scenario, &summary);
-        reword_for_test(&mut warnings);
-        tally.add(CountedRun {
-            verdict: summary.verdict,
-            unknown_cause: UnknownCause::Other,
-            unknown_text: &describe_verdict(&scenario, &summary),
-            warnings: &warnings,
-            forgiven: count_forgiven(&summary),
-        });
+        count_run(&mut tally, &scenario, &summary);
     }
 
-    let mut others = Vec::from_iter(other_bytes);
-    if let (Some(seed), Some(reason)) = (first_unknown_seed, &tally.first_unknown) {
-        let count =
-            format!("{} of {} seeds have no verdict. The first is seed {seed}:", tally.unknown, tally.runs);
-        if tally.unknown > tally.runs / 2 {
-            scenario.seed = seed;
-            return Err(format!(
-                "{count}
-{}",
-                describe_unknown(protocol, &explicit(protocol, &scenario))
-            ));
-        }
-        others.push(format!("{count} {reason}"));
+    let mut warnings = Vec::from_iter(bytes_warning);
+    if let Some(seed) = first_unknown_seed {
+        scenario.seed = seed;
+        warnings.push(check_unknown_seeds(protocol, &scenario, &tally)?);
     }
 
-    let caveats = describe_caveats(&tally, "seed", &others);
+    let caveats = describe_caveats(&tally, "seed", &warnings);
     if !caveats.is_empty() {
         print_note(&format!("`{}` passed{caveats}", printable(&scenario.name)));
     }
     Ok(())
+}
+
+fn count_run(tally: &mut Tally, scenario: &Scenario, summary: &Summary) {
+    let mut warnings = list_counted(scenario, summary);
+    reword_for_test(&mut warnings);
+    tally.add(CountedRun {
+        verdict: summary.verdict,
+        unknown_cause: UnknownCause::Other,
+        unknown_text: &describe_verdict(scenario, summary),
+        warnings: &warnings,
+        forgiven: count_forgiven(summary),
+    });
+}
+
+/// Returns a warning about the seeds without a verdict, or an error if they are more than half of all.
+/// `first` is the scenario with the first such seed.
+fn check_unknown_seeds(protocol: &dyn Protocol, first: &Scenario, tally: &Tally) -> Result<String, String> {
+    let Tally { unknown, runs, first_unknown, .. } = tally;
+    let count = format!("{unknown} of {runs} seeds have no verdict. The first is seed {}:", first.seed);
+    if *unknown > runs / 2 {
+        return Err(format!("{count}\n{}", describe_unknown(protocol, &explicit(protocol, first))));
+    }
+    Ok(format!("{count} {}", first_unknown.as_deref().unwrap_or_default()))
 }
 
 /// Shrinks the failing run of a seed, and returns its message.

@@ -97,7 +97,8 @@ const PROPERTY_FOLDER: &str = "failures/.property";
 pub struct Storms {
     checks_determinism: bool,
     has_walks: bool,
-    /// proptest does not say when a test ends, so the first storm says what all of them leave out.
+    /// Whether the first storm prints what all of them leave out, because proptest does not say when a test
+    /// ends.
     notes_omissions: bool,
     is_first_storm: AtomicBool,
     /// The scenario before its random choices are made.
@@ -107,7 +108,7 @@ pub struct Storms {
     /// Only a test with walks has a plan, and counts its cases.
     plan: OnceLock<Plan>,
     cases: Mutex<Cases>,
-    /// Only tests of hosts have long runs without faults.
+    /// Draws a further run without faults for a case. Only tests of hosts have one.
     draw_faultless: Option<DrawFaultless>,
     first_case: batch::FirstCase,
 }
@@ -242,11 +243,8 @@ impl Storm {
         let scenario = self.scenario();
         if let Some(StormVerdict::TooFewVerdicts(count, cause)) = self.verdict {
             let explanation = format!("This test proves nothing: {}.\n\n", count.describe_excess(cause));
-            return FailureMessage {
-                explanation,
-                commands: describe_unknown(protocol, scenario),
-                test: None,
-            };
+            let commands = describe_unknown(protocol, scenario);
+            return FailureMessage { explanation, commands, test: None };
         }
 
         let summary = self.run();
@@ -254,11 +252,18 @@ impl Storm {
             let original = self.shrunk_from.as_deref().unwrap_or(scenario);
             return describe_failure(protocol, &node_type(), original, scenario, &summary);
         }
+        self.describe_broken_property(&summary)
+    }
 
+    /// Saves a storm that only a property of the user fails, and returns the message of that test.
+    fn describe_broken_property(&self, summary: &Summary) -> FailureMessage {
+        let Storm { protocol, node_type, .. } = *self;
+        let scenario = self.scenario();
         let file = ScenarioText::new(scenario.to_concise_json());
         let mut commands = file.save_in(PROPERTY_FOLDER, &[VIEW]);
 
-        // Shrinking has probably removed all requests, and with them the reason.
+        // If the original had no verdict, shrinking has probably removed all requests, and with them the
+        // reason. So the message shows the original, too.
         if let Some(original) = self.shrunk_from.as_deref()
             && self.with_scenario(original.clone()).run().verdict == Verdict::Unknown
         {
@@ -267,7 +272,7 @@ impl Storm {
             commands += &format!("\nThe storm had no verdict before it was shrunk. {advice}.\n\n{run}");
         }
 
-        let explanation = explain(protocol, scenario, &summary);
+        let explanation = explain(protocol, scenario, summary);
         FailureMessage { explanation, commands, test: Some(file.property_test(&node_type())) }
     }
 }
@@ -288,6 +293,7 @@ impl Strategy for Storms {
     type Tree = StormTree;
     type Value = Storm;
 
+    /// Draws the next storm. The first one is also run twice, to check that the nodes are deterministic.
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let _quiet = QuietThread::begin();
         let is_first = self.is_first_storm.swap(false, Ordering::Relaxed);
@@ -296,8 +302,8 @@ impl Strategy for Storms {
         }
 
         let tree = if self.has_walks {
-            let small = if is_first { self.begin_search() } else { None };
-            self.to_tree(small.unwrap_or_else(|| self.draw_with_verdict(runner)))
+            let early_failure = if is_first { self.begin_search() } else { None };
+            self.to_tree(early_failure.unwrap_or_else(|| self.draw_with_verdict(runner)))
         } else {
             let Storm { protocol, scenario, .. } = &self.template;
             let seeded = with_random_rare_paths(Scenario { seed: runner.rng().random(), ..scenario.clone() });
@@ -321,24 +327,33 @@ impl Storms {
         })
     }
 
+    /// Runs and judges the case that the plan has for a seed.
+    /// Unless that fails, a test of hosts may add a run without faults to it.
     fn run_case(&self, seed: u64) -> JudgedCase {
-        let Storm { protocol, ref scenario, .. } = self.template;
-        let mut case = JudgedCase::run(protocol, self.plan(), scenario, seed);
-        if case.verdict != StormVerdict::Fails
-            && let Some(calm) = self.draw_faultless.and_then(|draw_faultless| draw_faultless(scenario, seed))
+        let Storm { protocol, scenario, .. } = &self.template;
+        let mut case = JudgedCase::run(*protocol, self.plan(), scenario, seed);
+        if case.verdict == StormVerdict::Fails {
+            return case;
+        }
+
+        if let Some(draw_faultless) = self.draw_faultless
+            && let Some(faultless) = draw_faultless(scenario, seed)
         {
-            case.add_extra_run(self.run_single(calm));
+            case.add_extra_run(self.run_single(faultless));
         }
         case
     }
 
+    /// Runs and judges a scenario that does not come from the plan. As for a walk, only its warnings about
+    /// the nodes are kept.
     fn run_single(&self, scenario: Scenario) -> JudgedCase {
         let _quiet = QuietThread::begin();
         let summary = self.template.protocol.run_for(&scenario, &[]);
         JudgedCase::new(self.template.protocol, scenario, &summary, Addition::Walk)
     }
 
-    /// Counts the runs that have measured the nodes, if they matter, and returns the first that has failed.
+    /// Counts those of the runs that have measured the nodes which have failed or were forgiven something.
+    /// Returns the first that ends the test.
     fn count_calibration_runs(&self) -> Option<JudgedCase> {
         for (scenario, summary) in &self.plan().counted_trials {
             let mut case =
@@ -351,10 +366,11 @@ impl Storms {
         None
     }
 
-    /// Makes the small cases and the trials with which a hunt begins, and returns the first that fails.
+    /// Prints what the test leaves out, and makes the cheap runs with which a hunt begins: the small batches
+    /// of walks, and the runs that measure the nodes. Returns the first case that ends the test.
     ///
-    /// One usual case of slow nodes can take minutes. These seeds are the same in each test, so a failure
-    /// returns whichever saved seed comes first.
+    /// One usual case of slow nodes can take minutes. These runs are the same in each test, so their failure
+    /// recurs whichever saved seed proptest tries first.
     fn begin_search(&self) -> Option<JudgedCase> {
         if self.notes_omissions
             && let Some(omissions) = self.describe_omissions()
@@ -364,14 +380,19 @@ impl Storms {
         }
 
         let has_walks = self.plan().explain_absence(mix::Strategy::Walks).is_none();
-        let seeds = if has_walks { 0..SMALL_BATCH_COUNT } else { 0..0 };
-        seeds
-            .map(|seed| self.run_case(seed))
-            .find(JudgedCase::ends_test)
-            .or_else(|| self.count_calibration_runs())
+        if has_walks {
+            for seed in 0..SMALL_BATCH_COUNT {
+                let case = self.run_case(seed);
+                if case.ends_test() {
+                    return Some(case);
+                }
+            }
+        }
+        self.count_calibration_runs()
     }
 
-    /// Draws cases until one ends the test, or until one has passed and the test may pass. Returns that one.
+    /// Draws and counts cases, and returns the first that ends the test.
+    /// Otherwise it returns the first that has passed, as soon as enough of all cases so far have a verdict.
     fn draw_with_verdict(&self, runner: &mut TestRunner) -> JudgedCase {
         let mut passing = None;
         loop {
@@ -404,16 +425,21 @@ impl Storms {
         if facts.is_empty() { None } else { Some(facts.join(" · ")) }
     }
 
+    /// Runs a scenario twice, and panics if the events differ.
+    /// If only the bytes differ, the first such warning is kept for the end of the test.
     fn assert_deterministic(&self, scenario: &Scenario) {
         if !self.checks_determinism {
             return;
         }
 
         let result = check_scenario(self.template.protocol, self.template.ambient, scenario);
-        if !has_abandoned_run() {
-            let warning = or_panic(result);
-            let bytes_warning = &mut lock(&self.cases).bytes_warning;
-            *bytes_warning = bytes_warning.take().or(warning);
+        // A run that was cut short differs from any other.
+        if has_abandoned_run() {
+            return;
+        }
+
+        if let Some(warning) = or_panic(result) {
+            lock(&self.cases).bytes_warning.get_or_insert(warning);
         }
     }
 
@@ -439,6 +465,7 @@ impl Storms {
         }
     }
 
+    /// Returns the tree of a case that has been run, which keeps its verdict and its failing walk.
     fn to_tree(&self, case: JudgedCase) -> StormTree {
         let mut tree = self.to_unjudged_tree(&case.scenario);
         tree.original.verdict = Some(case.verdict);
@@ -446,6 +473,7 @@ impl Storms {
         tree
     }
 
+    /// Returns the tree of a scenario, with its faults written out.
     fn to_unjudged_tree(&self, scenario: &Scenario) -> StormTree {
         let _quiet = QuietThread::begin();
         StormTree {

@@ -118,14 +118,16 @@ pub fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) 
     explain_without_files(protocol, scenario, summary) + &write_whole_run(protocol, scenario)
 }
 
+/// Returns the verdict, the diagram, and the rows below it that need no file.
 fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     let _names = show_role_names(protocol, scenario);
     let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
+
     let views = summary.rows.iter().filter(|(label, _)| *label == VIEW_LABEL).cloned().collect();
     let callers = list_callers(protocol, scenario, summary).into_iter().map(|it| ("in", it)).collect();
-    for (label, row) in [callers, views, list_advice(&timeline, summary), list_waiting_rows(summary)].concat()
-    {
+    let rows = [callers, views, list_advice(&timeline, summary), list_waiting_rows(summary)].concat();
+    for (label, row) in rows {
         text += &format!("  {label:<6}  {row}\n");
     }
     text

@@ -39,6 +39,8 @@ const MAX_PROBLEMS: usize = 10;
 pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> String {
     let _quiet = QuietThread::begin();
     let _names = show_role_names(protocol, scenario);
+
+    // The run has an observer for each of the three files.
     let text = Lines::default();
     let trace = Lines::default();
     let mut transcript =
@@ -54,6 +56,7 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     // The last line of each file has the verdict, even if events before it are missing.
     let mut text = text.take();
     text.end_with(format!("\n{}\n", describe_verdict(scenario, &summary)).as_bytes());
+
     let mut trace = trace.take();
     tracer.result(summary.ended, &to_result(scenario, &summary));
     trace.end_with(&tracer.finish().map(|lines| lines.0.take()).unwrap_or_default());
@@ -65,12 +68,15 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     if !is_installed("rumormill") {
         rows += &format!("          (to get this command: {})\n", describe_installation());
     }
-    if let Some(CaptureFile { bytes, is_cut }) = capture.finish() {
-        rows += &RunFile { bytes, is_cut }.write("pcap", "wireshark ", &path.with_extension("pcapng"));
-        if !is_installed("wireshark") {
-            rows +=
-                "          (to get this command: install the package `wireshark`, or see wireshark.org)\n";
-        }
+    rows + &write_capture(capture, &path.with_extension("pcapng"))
+}
+
+/// Writes the packets of a run, if it has any, and returns the rows of a report that name the file.
+fn write_capture(capture: Capture, path: &Path) -> String {
+    let Some(CaptureFile { bytes, is_cut }) = capture.finish() else { return String::new() };
+    let mut rows = RunFile { bytes, is_cut }.write("pcap", "wireshark ", path);
+    if !is_installed("wireshark") {
+        rows += "          (to get this command: install the package `wireshark`, or see wireshark.org)\n";
     }
     rows
 }

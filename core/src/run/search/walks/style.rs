@@ -45,6 +45,10 @@ const COSTLY_LEADER_CHANGE_SHARE: f64 = 0.8;
 /// The share of those that may also have late messages, and faults that last throughout.
 const DISTURBED_SHARE: f64 = 0.25;
 
+/// The most steps of a small walk and of any other, in a cluster of three.
+const MAX_SMALL_STEPS: f64 = 100.0;
+const MAX_STEPS: f64 = 1_000.0;
+
 /// The most requests of a small walk.
 const MAX_SMALL_REQUESTS: usize = 12;
 
@@ -92,22 +96,51 @@ pub(super) struct Style {
 }
 
 impl Style {
+    /// Draws the style of a walk: dense faults of mixed kinds, or by chance one of the special styles that
+    /// the scenario and the nodes allow.
     pub(super) fn draw(walks: &Walks, stream: &mut Stream) -> Style {
+        let style = Style::draw_dense(walks, stream);
+        if let Some(plan) = draw_leader_change_plan(walks, stream) {
+            return style.into_leader_changes(plan, walks, stream);
+        }
+
+        let is_small = matches!(walks.size, WalkSize::Small { .. });
+        let is_usual = walks.size == WalkSize::Usual;
+        let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
+        let tests_files = walks.habits.uses_files && walks.moves.iter().any(|allowed| allowed.is_restart());
+        let allows_clock_jumps = walks.moves.contains(&Move::SKEW) && !walks.defers_skew();
+        let allows_deposals = may_aim_at_leaders(walks) && walks.replicas.len() >= MIN_VOTERS;
+
+        if tests_files && is_usual && draw_share(stream) < STEADY_SHARE {
+            style.into_steady(walks, stream)
+        } else if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
+            style.into_calm(walks, stream)
+        } else if allows_clock_jumps && is_usual && draw_share(stream) < CLOCK_JUMP_SHARE {
+            let step_count = (to_size_factor(walks) * MAX_STEPS) as u32;
+            Style { step_count, ..style }.into_clock_jumps(walks, stream)
+        } else if allows_deposals && !needs_progress && draw_share(stream) < DEPOSAL_SHARE {
+            style.into_deposals(walks, stream)
+        } else {
+            style
+        }
+    }
+
+    /// Draws the style with dense faults of mixed kinds, from which all others are derived.
+    fn draw_dense(walks: &Walks, stream: &mut Stream) -> Style {
         // Listed requests and faults keep their times. A random start lets some walks coincide with them.
         let scenario = &walks.scenario;
         let has_listed_events = scenario.operations.is_some() || !scenario.faults.is_empty();
         let period_length = walks.period.end.since(walks.period.start);
         let delay = if has_listed_events { scale(period_length, draw_share(stream)) } else { Span::ZERO };
 
-        // A round of messages has more steps in a larger cluster, so a walk gets more steps, and fewer turns
-        // per step. The factor is the number of a node's peers, relative to a cluster of three.
-        let size_factor = (walks.nodes.len().clamp(3, 12) - 1) as f64 / 2.0;
+        let size_factor = to_size_factor(walks);
         let is_small = matches!(walks.size, WalkSize::Small { .. });
-        let max_steps = if is_small { 100.0 } else { 1_000.0 };
+        let max_steps = if is_small { MAX_SMALL_STEPS } else { MAX_STEPS };
         let step_count = (size_factor * draw_between(30.0, max_steps, stream)) as u32;
         let (deferred_moves, allowed_moves): (Vec<_>, Vec<_>) =
             walks.moves.iter().partition(|allowed| **allowed == Move::SKEW && walks.defers_skew());
-        let style = Style {
+
+        Style {
             moves: draw_moves(&allowed_moves, stream),
             deferred_moves,
             step_count,
@@ -129,34 +162,18 @@ impl Style {
             has_failover: false,
             leader_changes: None,
             has_last_restart: walks.habits.uses_files && stream.below(2) == 0,
-        };
-
-        if let Some(plan) = draw_leader_change_plan(walks, stream) {
-            return style.into_leader_changes(plan, walks, stream);
         }
+    }
 
-        let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
-        let allows_clock_jumps = walks.size == WalkSize::Usual && allowed_moves.contains(&Move::SKEW);
-        let allows_deposals = may_aim_at_leaders(walks) && walks.replicas.len() >= MIN_VOTERS;
-        let tests_files = walks.habits.uses_files && walks.moves.iter().any(|allowed| allowed.is_restart());
-        if tests_files && walks.size == WalkSize::Usual && draw_share(stream) < STEADY_SHARE {
-            style.into_steady(walks, stream)
-        } else if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
-            style.into_calm(walks, stream)
-        } else if allows_clock_jumps && draw_share(stream) < CLOCK_JUMP_SHARE {
-            Style { step_count: (size_factor * max_steps) as u32, ..style }.into_clock_jumps(walks, stream)
-        } else if allows_deposals && !needs_progress && draw_share(stream) < DEPOSAL_SHARE {
-            // Several leaders in a row must each get part of the way, which other faults mostly prevent.
-            let turn_chance = draw_between(0.03, 0.15, stream) / size_factor;
-            Style {
-                moves: vec![Move::Depose],
-                deferred_moves: Vec::new(),
-                turn_chance,
-                has_background: false,
-                ..style
-            }
-        } else {
-            style
+    /// Returns the style whose turns only depose leaders.
+    /// Several leaders in a row must each get part of the way, which other faults mostly prevent.
+    fn into_deposals(self, walks: &Walks, stream: &mut Stream) -> Style {
+        Style {
+            moves: vec![Move::Depose],
+            deferred_moves: Vec::new(),
+            turn_chance: draw_between(0.03, 0.15, stream) / to_size_factor(walks),
+            has_background: false,
+            ..self
         }
     }
 
@@ -242,6 +259,13 @@ impl Style {
             ..self
         }
     }
+}
+
+/// Returns the number of a node's peers, relative to a cluster of three.
+/// A round of messages has more steps in a larger cluster, so a walk gets more steps, and fewer turns per
+/// step.
+fn to_size_factor(walks: &Walks) -> f64 {
+    (walks.nodes.len().clamp(3, 12) - 1) as f64 / 2.0
 }
 
 /// Returns whether partitions may be aimed at the node that multicasts. On TCP and UDP, walks of leader

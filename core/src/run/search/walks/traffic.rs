@@ -58,21 +58,24 @@ impl Traffic {
         if from == to {
             return None;
         }
+
         if self.window.len() == WINDOW_PACKETS {
             self.window.pop_front();
         }
         self.window.push_back([from, to]);
 
-        let row = self.replicas.binary_search(&from).ok()?;
-        let column = self.replicas.binary_search(&to).ok()?;
+        let sender = self.replicas.binary_search(&from).ok()?;
+        let receiver = self.replicas.binary_search(&to).ok()?;
+        let count = self.replicas.len();
         if self.used_at.is_empty() {
-            self.used_at = vec![None; self.replicas.len().pow(2)];
+            self.used_at = vec![None; count * count];
         }
 
-        let count = self.replicas.len();
+        // The sender has taken the initiative if both directions were silent.
         let to_silence = |previous: Option<Time>| previous.map_or(Span::FOREVER, |at| now.since(at));
-        let silence = to_silence(self.used_at[row * count + column].replace(now));
-        if silence.min(to_silence(self.used_at[column * count + row])) >= INITIATIVE_SILENCE {
+        let silence = to_silence(self.used_at[sender * count + receiver].replace(now));
+        let reverse_silence = to_silence(self.used_at[receiver * count + sender]);
+        if silence.min(reverse_silence) >= INITIATIVE_SILENCE {
             self.initiator = Some(from);
         }
         Some(Exchange { ends: [from, to], silence })

@@ -216,14 +216,7 @@ impl<'a> Walker<'a> {
         course.end_faults(end, cluster, &|_| true);
         cluster.end_late_messages(end);
 
-        let planned_end = to_storm_end(course.walks, course.stretched);
-        lock(&course.walk).storm_end = match course.walks.idle_cost {
-            IdleCost::Low => planned_end,
-            IdleCost::High => {
-                let recovery_time = course.walks.unit + scale(course.stretched, RECOVERY_SHARE);
-                planned_end.min(round_up(end + recovery_time, END_UNIT_MILLIS))
-            }
-        };
+        lock(&course.walk).storm_end = course.choose_storm_end(end);
         end
     }
 
@@ -254,20 +247,9 @@ fn draw_restart(moves: &[Move], stream: &mut Stream) -> Option<Move> {
 impl Course<'_> {
     /// Sends only requests until faults may begin, then begins the faults that last for the whole walk.
     fn begin(&mut self, cluster: &mut dyn WalkedCluster) {
-        self.traffic = Traffic::new(self.list_voters(cluster));
-
         let stream = &mut self.key.with(1).stream();
-        // The walks of a batch share their requests, so half of them begin further on in the list.
-        // A flood may need all of them.
-        let request_count = cluster.drawn_requests().len();
-        let skips = stream.below(2) > 0 && self.walks.size != WalkSize::Loaded;
-        let first = if skips { stream.below(1 + request_count as u64 / 2) as usize } else { 0 };
-        // The next request to send is the last of `unsent`.
-        self.unsent = (first..request_count).rev().collect();
-        let spare_nodes = self.style.spare_nodes.clone();
-        if !spare_nodes.is_empty() {
-            self.unsent.retain(|index| !spare_nodes.contains(cluster.drawn_requests()[*index].node));
-        }
+        self.traffic = Traffic::new(self.list_voters(cluster));
+        self.unsent = self.draw_unsent_requests(cluster, stream);
 
         self.clock = Time::ZERO + self.walks.scenario.warmup;
         loop {
@@ -280,14 +262,35 @@ impl Course<'_> {
         }
 
         self.last_turn = self.next_instant(cluster);
-        if !self.style.has_background {
-            return;
+        if self.style.has_background {
+            self.begin_background(cluster, stream);
         }
+    }
+
+    /// Returns the indices of the requests that the walk may send, the next one last. Spare nodes get none.
+    fn draw_unsent_requests(&self, cluster: &dyn WalkedCluster, stream: &mut Stream) -> Vec<usize> {
+        // The walks of a batch share their requests, so half of them begin further on in the list.
+        // A flood may need all of them.
+        let requests = cluster.drawn_requests();
+        let skips = stream.below(2) > 0 && self.walks.size != WalkSize::Loaded;
+        let first = if skips { stream.below(1 + requests.len() as u64 / 2) as usize } else { 0 };
+
+        let mut unsent: Vec<usize> = (first..requests.len()).rev().collect();
+        let spare_nodes = &self.style.spare_nodes;
+        if !spare_nodes.is_empty() {
+            unsent.retain(|index| !spare_nodes.contains(requests[*index].node));
+        }
+        unsent
+    }
+
+    /// Begins the faults that last for the whole walk, and crashes the spare nodes.
+    fn begin_background(&mut self, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
         for fault in draw_background(self.walks, stream) {
             self.begin_fault(self.last_turn, fault, None, 0, cluster);
         }
-        if !spare_nodes.is_empty() {
-            self.begin_fault(self.last_turn, FaultKind::Crash(spare_nodes), None, 0, cluster);
+        if !self.style.spare_nodes.is_empty() {
+            let crash = FaultKind::Crash(self.style.spare_nodes.clone());
+            self.begin_fault(self.last_turn, crash, None, 0, cluster);
         }
     }
 
@@ -303,6 +306,7 @@ impl Course<'_> {
         let first_wait = if self.style.has_clock_jumps { self.walks.unit } else { patience };
         let mut forced_turn = self.clock + first_wait;
         let mut stretch_steps = self.style.stretch_steps.clone();
+
         for number in 0..step_count {
             let deadline = next_request.min(forced_turn);
             let step = self.next_step(deadline, cluster);
@@ -310,6 +314,7 @@ impl Course<'_> {
                 break;
             }
 
+            // The last failover must still fit into the period.
             if self.style.has_failover && self.clock + self.failover_length() >= self.period_end() {
                 break;
             }
@@ -340,9 +345,15 @@ impl Course<'_> {
             }
         }
 
+        // A stretch whose step has not come is made up for.
         if !stretch_steps.is_empty() && !cluster.is_broken() {
             self.take_turn(Cue::Silence, stream.next_word(), TurnKind::Stretched, cluster);
         }
+        self.take_last_turns(cluster, stream);
+    }
+
+    /// Ends the walk with a failover and with a restart, as far as its style has them.
+    fn take_last_turns(&mut self, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
         if self.style.has_failover && !self.is_over(cluster) {
             self.take_turn(Cue::Silence, stream.next_word(), TurnKind::Failover, cluster);
         }
@@ -381,11 +392,25 @@ impl Course<'_> {
         }
     }
 
-    /// Gives the last of so many repeated turns some time to do its harm.
+    /// Runs the cluster for up to a unit after the last of so many repeated turns, so that it can take
+    /// effect.
     fn run_after_last_turn(&mut self, turn_count: usize, cluster: &mut dyn WalkedCluster) {
         let share = draw_share(&mut self.key.with(turn_count as u64).stream());
         let deadline = self.clock + scale(self.walks.unit, share);
         while self.next_step(deadline, cluster).is_some() {}
+    }
+
+    /// Returns the end of the load of a walk whose faults have ended at this time.
+    /// If idle time is costly, the load ends as soon as the nodes have had time to recover.
+    fn choose_storm_end(&self, faults_end: Time) -> Time {
+        let planned_end = to_storm_end(self.walks, self.stretched);
+        match self.walks.idle_cost {
+            IdleCost::Low => planned_end,
+            IdleCost::High => {
+                let recovery_time = self.walks.unit + scale(self.stretched, RECOVERY_SHARE);
+                planned_end.min(round_up(faults_end + recovery_time, END_UNIT_MILLIS))
+            }
+        }
     }
 
     fn is_over(&self, cluster: &dyn WalkedCluster) -> bool {
@@ -417,6 +442,7 @@ impl Course<'_> {
         step
     }
 
+    /// Records a step, and what it shows about the leader and about the use of files.
     fn record_step(&mut self, step: HandledStep, now: Time) {
         self.steps.push(step);
         self.exchange = None;
@@ -459,8 +485,8 @@ impl Course<'_> {
         self.clock
     }
 
-    /// Ends some active faults, makes one move, and may send requests. All choices are drawn from `key`.
-    /// With `Cue::Request`, the turn only sends one request. Every turn is recorded for later repeats.
+    /// Takes a turn of this kind, and records it for later repeats. All its choices are drawn from `key`.
+    /// With `Cue::Request`, the turn only sends one request.
     fn take_turn(&mut self, cue: Cue, key: u64, kind: TurnKind, cluster: &mut dyn WalkedCluster) {
         let at = self.next_instant(cluster);
         self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key, kind });
@@ -472,29 +498,72 @@ impl Course<'_> {
             self.send_request(self.preferred_node(), cluster, stream);
             return;
         }
-        if kind == TurnKind::Failover {
-            self.fail_over(at, key, cluster, stream);
-            return;
-        }
-        if kind == TurnKind::LeaderChange {
-            self.change_leader(at, key, cluster, stream);
-            return;
-        }
 
-        if kind == TurnKind::Restart {
-            if let Some(restart) = draw_restart(&self.walks.moves, stream) {
-                let targets = self.draw_targets(cue, stream);
-                let node = lock(&self.walk).last_file_user.unwrap_or(targets.node);
-                self.make_move(at, restart, targets.aim_at(node), key, cluster, stream);
+        match kind {
+            TurnKind::Short => self.take_usual_turn(at, cue, key, cluster, stream),
+            TurnKind::Stretched => {
+                self.take_usual_turn(at, cue, key, cluster, stream);
+                self.stretch(cue, key, cluster);
             }
-            return;
+            TurnKind::Failover => self.fail_over(at, key, cluster, stream),
+            TurnKind::LeaderChange => self.change_leader(at, key, cluster, stream),
+            TurnKind::Restart => self.restart_file_user(at, cue, key, cluster, stream),
         }
+    }
 
+    /// Restarts the node that has last used a file, or else a drawn one, if the scenario allows restarts.
+    fn restart_file_user(
+        &mut self,
+        at: Time,
+        cue: Cue,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        let Some(restart) = draw_restart(&self.walks.moves, stream) else { return };
+        let targets = self.draw_targets(cue, stream);
+        let node = lock(&self.walk).last_file_user.unwrap_or(targets.node);
+        self.make_move(at, restart, targets.aim_at(node), key, cluster, stream);
+    }
+
+    /// Ends some active faults, makes one move, and may send requests.
+    fn take_usual_turn(
+        &mut self,
+        at: Time,
+        cue: Cue,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
         if cluster.has_read_wall_clock() {
             self.style.moves.append(&mut self.style.deferred_moves);
         }
+        let (chosen, targets) = self.draw_aimed_move(cue, stream);
+        self.end_some_faults(at, chosen, key, cluster);
+
+        // In a walk with jumping clocks, each fault comes with a new jump at its node.
+        if self.style.has_clock_jumps && !matches!(chosen, Move::Burst | Move::JumpClock) {
+            self.end_faults(at, cluster, &|fault| fault.cause == Some(Move::JumpClock));
+            self.make_move(at, Move::JumpClock, targets, key, cluster, stream);
+        }
+        self.make_move(at, chosen, targets, key, cluster, stream);
+
+        let mut request_count =
+            if chosen == Move::Burst { 1 + stream.below(self.style.burst_size) } else { 0 };
+        if draw_share(stream) < self.style.request_chance {
+            request_count += 1;
+        }
+        let node = self.preferred_node().unwrap_or(targets.node);
+        for _ in 0..request_count {
+            self.send_request(Some(node), cluster, stream);
+        }
+    }
+
+    /// Draws the move of a usual turn, and the nodes that it hits.
+    fn draw_aimed_move(&self, cue: Cue, stream: &mut Stream) -> (Move, Targets) {
         let mut chosen = self.draw_move(stream);
         let mut targets = self.draw_targets(cue, stream);
+
         // A restart is the only fault for which the moment between two calls on files matters.
         if let Cue::Step { step, .. } = cue
             && step.uses_files
@@ -507,8 +576,12 @@ impl Course<'_> {
         if chosen == Move::Wipe {
             targets.node = self.style.wiped;
         }
+        (chosen, targets)
+    }
 
-        // Each pair of a turn and a fault has its own draw, so removing a turn changes no other.
+    /// Ends the faults that the `chosen` move replaces, and by chance some of those that any turn may end.
+    /// Each pair of a turn and a fault has its own draw, so removing a turn changes no other.
+    fn end_some_faults(&mut self, at: Time, chosen: Move, key: u64, cluster: &mut dyn WalkedCluster) {
         let end_chance = self.style.end_chance;
         self.end_faults(at, cluster, &|fault| match fault.cause.map(Move::ending) {
             Some(Ending::AtSomeTurn) => {
@@ -517,27 +590,6 @@ impl Course<'_> {
             Some(Ending::WhenReplaced | Ending::AtTimer) => fault.cause == Some(chosen),
             Some(Ending::AtOnce) | None => false,
         });
-
-        if self.style.has_clock_jumps && !matches!(chosen, Move::Burst | Move::JumpClock) {
-            self.end_faults(at, cluster, &|fault| fault.cause == Some(Move::JumpClock));
-            self.make_move(at, Move::JumpClock, targets, key, cluster, stream);
-        }
-        self.make_move(at, chosen, targets, key, cluster, stream);
-
-        let mut request_count =
-            if chosen == Move::Burst { 1 + stream.below(self.style.burst_size) } else { 0 };
-        if draw_share(stream) < self.style.request_chance {
-            request_count += 1;
-        }
-
-        let node = self.preferred_node().unwrap_or(targets.node);
-        for _ in 0..request_count {
-            self.send_request(Some(node), cluster, stream);
-        }
-
-        if kind == TurnKind::Stretched {
-            self.stretch(cue, key, cluster);
-        }
     }
 
     /// Draws the move of a turn. If clocks jump, each outage is followed by a move that takes no time, so
@@ -649,12 +701,11 @@ impl Course<'_> {
     /// Only the next `REQUEST_LOOKAHEAD` requests count, and these are at the end of `unsent`.
     fn choose_request(&self, node: Option<NodeId>, cluster: &dyn WalkedCluster) -> Option<usize> {
         let drawn = cluster.drawn_requests();
+        let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
         if self.style.leader_changes.as_ref().is_some_and(|plan| plan.has_closed_loop) {
-            let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
             return upcoming.find(|position| cluster.is_client_idle(self.unsent[*position]));
         }
 
-        let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
         for position in upcoming.clone() {
             let index = self.unsent[position];
             if Some(drawn[index].node) == node && cluster.may_send(index) {

@@ -41,6 +41,7 @@ impl StreamBytes {
 }
 
 impl Observer for StreamBytes {
+    /// Keeps the data of each segment that is delivered and is not outdated, up to `MAX_BYTES` in all.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Deliver(envelope, payload) = *event
             && self.byte_count < MAX_BYTES

@@ -61,34 +61,26 @@ impl<'a> StepDiagram<'a> {
     pub(super) fn draw(&self, reads: Reads, marked: &[usize]) -> String {
         let replicas: BTreeSet<ReplicaNumber> =
             self.rows.iter().flat_map(|row| row.step.list_replicas()).collect();
+
         let mut lines = self.list_lines(reads, marked);
         let omitted_count = lines.len().saturating_sub(MAX_LINES);
         if omitted_count > 0 {
             lines.drain(MAX_LINES / 2..MAX_LINES / 2 + omitted_count);
         }
 
-        let widths = lines.iter().map(|line| line.text.chars().count());
-        let width =
-            widths.filter(|width| *width <= MAX_PADDED_CHARS).max().unwrap_or_default().max("step".len());
-        let names: String = replicas.iter().map(|replica| format!("{replica}  ")).collect();
-        let has_views = lines.iter().any(|line| line.view.is_some());
-        let mut text =
-            format!("  {names}{:width$}  {}", "step", if has_views { "view after it" } else { "" });
-        text = text.trim_end().to_owned() + "\n";
-
+        let width = measure_step_column(&lines);
+        let mut text = draw_heading(&lines, &replicas, width);
         for (index, line) in lines.iter().enumerate() {
             if omitted_count > 0 && index == MAX_LINES / 2 {
                 let count = format_count(omitted_count as u64, "more step");
                 text += &format!("  {}{count}, which the saved file has\n", "┆   ".repeat(replicas.len()));
             }
-            let view = line.view.as_deref().unwrap_or_default();
-            let mark = if line.is_marked { "  ✗" } else { "" };
-            let words = format!("{:width$}  {view}", line.text);
-            text += &format!("  {}{}{mark}\n", draw_columns(line, &replicas), words.trim_end());
+            text += &draw_line(line, &replicas, width);
         }
         text
     }
 
+    /// Returns a line for each row, except for the reads that are merged into the line before them.
     fn list_lines(&self, reads: Reads, marked: &[usize]) -> Vec<Line> {
         let mut lines: Vec<Line> = Vec::new();
         for (index, row) in self.rows.iter().enumerate() {
@@ -162,6 +154,8 @@ fn name_method(noun: &str, method: usize, count: usize) -> String {
     if count > 1 { format!(" (by {noun} {} of the test)", method + 1) } else { String::new() }
 }
 
+/// Returns words such as ", rounds 2 to 4". A sync that a step makes from its start to its end gets none, and
+/// neither does one that has stopped in its first round.
 fn describe_rounds(action: &Action, detail: &Detail) -> String {
     match *detail {
         Detail::Rounds { first: 1, has_ended: true, .. } => String::new(),
@@ -175,6 +169,26 @@ fn describe_rounds(action: &Action, detail: &Detail) -> String {
             String::new()
         }
     }
+}
+
+/// Returns the width of the column of steps. A very long text does not widen it, but overflows it.
+fn measure_step_column(lines: &[Line]) -> usize {
+    let widths = lines.iter().map(|line| line.text.chars().count());
+    widths.filter(|width| *width <= MAX_PADDED_CHARS).fold("step".len(), usize::max)
+}
+
+fn draw_heading(lines: &[Line], replicas: &BTreeSet<ReplicaNumber>, width: usize) -> String {
+    let names: String = replicas.iter().map(|replica| format!("{replica}  ")).collect();
+    let has_views = lines.iter().any(|line| line.view.is_some());
+    let heading = format!("  {names}{:width$}  {}", "step", if has_views { "view after it" } else { "" });
+    format!("{}\n", heading.trim_end())
+}
+
+fn draw_line(line: &Line, replicas: &BTreeSet<ReplicaNumber>, width: usize) -> String {
+    let view = line.view.as_deref().unwrap_or_default();
+    let words = format!("{:width$}  {view}", line.text);
+    let mark = if line.is_marked { "  ✗" } else { "" };
+    format!("  {}{}{mark}\n", draw_columns(line, replicas), words.trim_end())
 }
 
 /// Draws the replicas of a line, with a stroke between the two of a sync.

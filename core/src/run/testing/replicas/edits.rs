@@ -49,6 +49,7 @@ impl EditType {
         edits
     }
 
+    /// Asserts that an edit has the same hash after it is written as JSON and parsed again.
     fn assert_survives_json(&self, edit: &dyn Any) {
         let json = self.to_json(edit);
         assert!(
@@ -59,6 +60,7 @@ impl EditType {
         );
     }
 
+    /// Adds the variant of an edit to the kinds, under the first word of its `Debug` text.
     fn learn_kind(&mut self, edit: &dyn Any) {
         let to_name =
             || (self.format)(edit).chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();

@@ -95,6 +95,7 @@ pub(super) enum StepKind {
     Reload(usize),
 }
 
+/// Returns the kinds of steps that a run has. One step may have several, such as an update that came early.
 pub(super) fn list_step_kinds(rows: &[StepRow]) -> BTreeSet<StepKind> {
     let mut kinds = BTreeSet::new();
     for StepRow { step, detail } in rows {

@@ -40,12 +40,20 @@ impl<'a> StepFindings<'a> {
         Runner::new(self.subject, seed, self.describe())
     }
 
-    /// Adds a failure of the search. It replaces earlier ones that need all its kinds of steps, and more.
+    /// Adds a failure of the search, after saving and shrinking it.
     pub(super) fn add_new(&mut self, failure: FailedSteps, allowance: Allowance) {
-        // The test may be stopped while it is shrunk, or a smaller run may never return.
+        // It is saved first, because the test may be stopped meanwhile, or a smaller run may never return.
         let draft = SavedSteps::of_failure(&failure, Shrinking::Unfinished).save(self.subject);
         let (failure, report) = self.shrink_and_save(failure, &draft.path, allowance);
 
+        self.remove_explained_by(&failure);
+        self.failures.push(failure);
+        self.reports.push(report);
+    }
+
+    /// Removes the failures that a new one may explain, with their files.
+    /// Those that an earlier start of the test has saved stay.
+    fn remove_explained_by(&mut self, failure: &FailedSteps) {
         for index in (0..self.failures.len()).rev() {
             if let Some(path) = &self.reports[index].new_file
                 && failure.may_explain(&self.failures[index])
@@ -55,11 +63,10 @@ impl<'a> StepFindings<'a> {
                 self.reports.remove(index);
             }
         }
-        self.failures.push(failure);
-        self.reports.push(report);
     }
 
-    /// Adds a saved failure that still fails. It goes on shrinking a draft that no other failure may explain.
+    /// Adds a saved failure that still fails.
+    /// If its shrinking is unfinished, that goes on, unless a failure which was added before may explain it.
     pub(super) fn add_saved(
         &mut self,
         failure: FailedSteps,
@@ -91,6 +98,7 @@ impl<'a> StepFindings<'a> {
 
         let mut runner = self.start_runner(0);
         let shrunk = shrink(&mut runner, failure, &self.failures, &allowance.limit_shrinking());
+
         let shrinking = if shrunk.is_cut_short { Shrinking::Unfinished } else { Shrinking::Finished };
         let file = SavedSteps::of_failure(&shrunk.failure, shrinking).save(self.subject);
         if file.path != earlier_file && file.path.exists() {

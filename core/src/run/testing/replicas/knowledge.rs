@@ -135,6 +135,8 @@ impl Knowledge {
         self.after_gaps.clear();
     }
 
+    /// Advances `gapless` over the edits whose gaps have closed, and then `complete` over those whose whole
+    /// past the replica now has.
     fn close_gaps(&mut self, pasts: &Pasts) {
         if !self.after_gaps.is_empty() {
             for author in ReplicaNumber::all() {

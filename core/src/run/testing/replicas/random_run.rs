@@ -82,18 +82,22 @@ struct Style {
 }
 
 impl Style {
-    /// Draws a style. A third of them have the first value of each list.
+    /// Draws a style. A third of the short runs are plain: they omit no kind of edit by chance, and take the
+    /// first value of each list below.
     fn draw(subject: &Subject, length: u32, known: &[FailedSteps], rng: &mut Stream) -> Style {
         let is_long = length > DENSE_LENGTH;
         let is_plain = !is_long && rng.below(3) == 0;
+
         let mut omitted = avoid_known_failures(known, rng);
         if !is_plain {
             omit_edits(subject, &mut omitted, rng);
         }
+        // After a single round it is unknown which updates a replica has, so any might be a duplicate.
         if subject.forbids_duplicates() && subject.has_rounds {
             omitted.insert(rng.pick_one(&[StepKind::Update, StepKind::SingleRound]));
         }
 
+        // The run has the kinds of steps that the test offers, and that are not omitted.
         let syncs = list_methods(subject.syncs.len(), StepKind::Sync, &omitted);
         let reloads = list_methods(subject.reloads.len(), StepKind::Reload, &omitted);
         let has_updates = subject.updates.is_some() && !omitted.contains(&StepKind::Update);
@@ -102,6 +106,7 @@ impl Style {
         let has_rounds = !syncs.is_empty() && subject.has_rounds && !omitted.contains(&StepKind::SingleRound);
         let ending = draw_ending(subject, has_updates, &syncs, rng);
 
+        // In a long run, only edits and updates get more frequent. An interval of 0 stands for none.
         let mut pick = |values: &[u64]| if is_plain { values[0] } else { rng.pick_one(values) };
         let scale = u64::from(length.div_ceil(DENSE_LENGTH));
         let sync_weights: &[u64] = if has_updates { &[1, 0, 2, 5] } else { &[3, 1, 2, 5] };
@@ -131,6 +136,7 @@ impl Style {
         }
     }
 
+    /// Draws a kind of step, with a probability in proportion to its weight.
     fn draw_choice(&self, rng: &mut Stream) -> Choice {
         let mut ticket = rng.below(self.weights.iter().map(|(_, weight)| weight).sum());
         for (choice, weight) in self.weights {
@@ -143,6 +149,7 @@ impl Style {
     }
 }
 
+/// Draws what follows each step. Half of the short runs read the view, and compare it if that is cheap.
 fn draw_view_check(length: u32, has_updates: bool, rng: &mut Stream) -> ViewCheck {
     if length > DENSE_LENGTH || rng.below(2) == 0 {
         ViewCheck::Nothing
@@ -186,6 +193,7 @@ fn list_methods(count: usize, to_kind: fn(usize) -> StepKind, omitted: &BTreeSet
     (0..count).filter(|method| !omitted.contains(&to_kind(*method))).collect()
 }
 
+/// Draws one of the ways to spread edits that the run has. If it has none, it takes the first of the test.
 fn draw_ending(subject: &Subject, has_updates: bool, syncs: &[usize], rng: &mut Stream) -> Ending {
     let mut endings: Vec<Ending> = syncs.iter().copied().map(Ending::Sync).collect();
     if has_updates {
@@ -225,8 +233,11 @@ struct StepGenerator<'a> {
 }
 
 impl StepGenerator<'_> {
+    /// Makes about `length` random steps, and then lets all replicas catch up.
     fn make_steps(&mut self, world: &mut World<'_>, length: u32) -> Result<(), Stop> {
         let replicas: Vec<ReplicaNumber> = ReplicaNumber::all().take(self.style.replica_count).collect();
+
+        // The effect of the first edit shows only in a comparison with the empty view.
         if self.style.view_check != ViewCheck::Nothing {
             for &at in &replicas {
                 read(world, at)?;
@@ -256,6 +267,7 @@ impl StepGenerator<'_> {
         Ok(())
     }
 
+    /// Makes a step, and checks the views that it may have changed, as far as the style says.
     fn make_and_check(&self, world: &mut World<'_>, step: &ReplicaStep) -> Result<(), Stop> {
         world.make(step)?;
         if self.style.view_check == ViewCheck::Nothing {
@@ -275,6 +287,8 @@ impl StepGenerator<'_> {
         ReplicaNumber::from_index(self.rng.below(self.style.replica_count as u64) as usize)
     }
 
+    /// Draws a step of a replica. If there is no update to deliver, it draws an edit instead.
+    /// Returns `None` if it finds no edit of a kind that the run has.
     fn draw_step(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<ReplicaStep> {
         let does = match self.style.draw_choice(self.rng) {
             Choice::Edit => None,
@@ -288,12 +302,14 @@ impl StepGenerator<'_> {
             Choice::Read => Some(Action::Read),
         };
 
+        // The flag stays set if the user's generator panics.
         self.is_in_generator = true;
         let does = does.or_else(|| self.draw_edit());
         self.is_in_generator = false;
         Some(ReplicaStep { at, does: does? })
     }
 
+    /// Draws edits until one has a kind that is not omitted, or gives up.
     fn draw_edit(&mut self) -> Option<Action> {
         let edits = &self.subject.edits;
         for _ in 0..MAX_EDIT_DRAWS {
@@ -307,13 +323,16 @@ impl StepGenerator<'_> {
         None
     }
 
-    /// Draws an edit that the replica lacks. In a third of the draws, it is the oldest.
+    /// Draws an edit that the replica lacks, if there is any.
+    /// It is the oldest one in a third of the draws, and always if updates must not come early.
     fn draw_update(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<EditId> {
         let knowledge = world.knowledge(at);
         let all = world.all_edits();
+        let may_come_early = !self.style.omitted.contains(&StepKind::EarlyUpdate);
+
+        // These are the first edit of each author that the replica lacks, except over the slow link.
         let first_lacking = ReplicaNumber::all().map(|author| knowledge.gapless.next(author));
         let mut first_lacking: Vec<EditId> = first_lacking.filter(|edit| all.has(*edit)).collect();
-        let may_come_early = !self.style.omitted.contains(&StepKind::EarlyUpdate);
         if may_come_early && self.style.has_slow_link && at.index() == 0 {
             first_lacking.retain(|edit| edit.author.index() != 1);
         }
@@ -323,12 +342,14 @@ impl StepGenerator<'_> {
             return Some(oldest);
         }
 
+        // Otherwise it is one of those, or a later edit of the same author.
         let first = self.rng.pick_one(&first_lacking);
         let offset = self.rng.below((all.count(first.author) - first.index) as u64) as usize;
         let later = EditId { index: first.index + offset, ..first };
         Some(if knowledge.has(later) { first } else { later })
     }
 
+    /// Draws an edit that the replica may have, and returns it if the replica surely has it.
     fn draw_duplicate(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<EditId> {
         let knowledge = world.knowledge(at);
         let author = self.draw_replica();

@@ -26,20 +26,20 @@ const CONTEXT_CHARS: usize = 40;
 const MAX_PANIC_CHARS: usize = 600;
 
 /// Repeats a failure to read its views, and returns the verdict and the diagram.
+///
+/// The diagram has a view after each step, provided that those further reads do not change the failure.
 pub(super) fn explain(runner: &Runner<'_>, failure: &FailedSteps) -> String {
-    let with_reads = if depends_on_reads(runner.subject, failure) {
-        None
-    } else {
-        repeat(runner, failure, &add_reads(runner.subject, failure))
-    };
-    if let Some(with_reads) = with_reads {
-        return describe(runner.subject, &with_reads, Reads::Merged);
+    let subject = runner.subject;
+    if !depends_on_reads(subject, failure)
+        && let Some(with_reads) = repeat(runner, failure, &add_reads(subject, failure))
+    {
+        return describe(subject, &with_reads, Reads::Merged);
     }
 
     let Some(repeated) = repeat(runner, failure, &failure.to_steps()) else {
-        return describe(runner.subject, failure, Reads::Listed);
+        return describe(subject, failure, Reads::Listed);
     };
-    describe(runner.subject, &repeated, Reads::Listed)
+    describe(subject, &repeated, Reads::Listed)
         + "  note    the failure depends on when views are read, so each read is shown as a step\n"
 }
 
@@ -70,19 +70,26 @@ fn repeat(runner: &Runner<'_>, failure: &FailedSteps, steps: &[ReplicaStep]) -> 
         .find(|again| again.rule.is_like(&failure.rule) && count_changes(again) <= count_changes(failure))
 }
 
+/// Returns the verdict, the views that show it, the diagram, and any advice.
 fn describe(subject: &Subject, failure: &FailedSteps, reads: Reads) -> String {
-    let diagram = StepDiagram::new(subject, &failure.rows);
     let mut text = format!("FAIL  `{}`: {}.\n", subject.name, describe_rule(subject, failure));
-
-    let mut marked = vec![failure.rows.len().saturating_sub(1)];
     if let [first, second] = failure.rule.views() {
         text += &describe_views(failure, [first, second]);
-        marked = vec![first.row, second.row];
     }
-    if let BrokenRule::Intention { .. } = failure.rule {
-        marked.remove(0);
+
+    let diagram = StepDiagram::new(subject, &failure.rows).draw(reads, &list_marked_rows(failure));
+    format!("{text}\n{diagram}\n{}", advise(failure))
+}
+
+/// Returns the indices of the rows that show the failure: those of its wrong views, or else the last one.
+fn list_marked_rows(failure: &FailedSteps) -> Vec<usize> {
+    match &failure.rule {
+        BrokenRule::SameEdits { views, .. } | BrokenRule::SteadyView { views } => {
+            vec![views[0].row, views[1].row]
+        }
+        BrokenRule::Intention { views: [_, after], .. } => vec![after.row],
+        BrokenRule::SyncEnds { .. } | BrokenRule::NoPanic(_) => vec![failure.rows.len().saturating_sub(1)],
     }
-    format!("{text}\n{}\n{}", diagram.draw(reads, &marked), advise(failure))
 }
 
 /// Returns the broken rule as a sentence without its full stop.
@@ -187,24 +194,34 @@ pub(super) fn describe_stuck_steps(
     let shared = (Arc::clone(subject), Arc::clone(rows));
     let name_call = Box::new(move || {
         let (subject, rows) = &shared;
-        let rows = lock(rows);
-        let step = describe_last_step(&StepDiagram::new(subject, &rows), &rows);
-        format!("`{}`: the call in which {step}", subject.name)
+        name_stuck_call(subject, &lock(rows))
     });
 
     let shared = (Arc::clone(subject), Arc::clone(rows));
     let draw_and_save = Box::new(move || {
         let (subject, rows) = &shared;
-        let mut rows = lock(rows).clone();
-        let saved = SavedSteps::of_stuck_run(subject, &rows).save(subject);
-
-        // Their views are not known.
-        let last = rows.pop();
-        rows.retain(|row| !row.step.is_read());
-        rows.extend(last);
-        let diagram = StepDiagram::new(subject, &rows).draw(Reads::Listed, &[rows.len().saturating_sub(1)]);
-        let gap = if earlier_reports.is_empty() { "" } else { "\n" };
-        format!("{diagram}\n{}{gap}{earlier_reports}", saved.rows)
+        let rows = lock(rows).clone();
+        draw_and_save_stuck_run(subject, rows, &earlier_reports)
     });
+
     StepReporter { name_call, draw_and_save }
+}
+
+fn name_stuck_call(subject: &Subject, rows: &[StepRow]) -> String {
+    let step = describe_last_step(&StepDiagram::new(subject, rows), rows);
+    format!("`{}`: the call in which {step}", subject.name)
+}
+
+/// Saves a run whose last call does not return. Returns its diagram, its file and the `earlier_reports`.
+fn draw_and_save_stuck_run(subject: &Subject, mut rows: Vec<StepRow>, earlier_reports: &str) -> String {
+    let saved = SavedSteps::of_stuck_run(subject, &rows).save(subject);
+
+    // The views of this run were not kept, so the diagram has no read, unless the stuck call is one.
+    let last = rows.pop();
+    rows.retain(|row| !row.step.is_read());
+    rows.extend(last);
+
+    let diagram = StepDiagram::new(subject, &rows).draw(Reads::Listed, &[rows.len().saturating_sub(1)]);
+    let gap = if earlier_reports.is_empty() { "" } else { "\n" };
+    format!("{diagram}\n{}{gap}{earlier_reports}", saved.rows)
 }

@@ -49,7 +49,8 @@ impl<'a> Runner<'a> {
         })
     }
 
-    /// Lets `make_steps` drive new replicas.
+    /// Lets `make_steps` drive new replicas, and returns the rows of that run with the rule that it has
+    /// broken, if any. A panic in a destructor breaks a rule, too.
     pub(super) fn run(
         &self,
         ending: Ending,
@@ -60,7 +61,8 @@ impl<'a> Runner<'a> {
         let mut world = World::new(self.subject, status, &self.rows, view_texts, self.round_limit);
         let result = catch_node_panic(|| {
             make_steps(&mut world)?;
-            // One at a time, because a second panic during the first would abort the process.
+            // The user's values are dropped one at a time, because a second panic during the first would
+            // abort the process.
             while let Some(value) = world.take_any_value() {
                 drop(value);
             }
@@ -73,6 +75,8 @@ impl<'a> Runner<'a> {
         };
 
         let effective_kinds = std::mem::take(&mut world.effective_kinds);
+
+        // A run that has ended early has left values behind. Panics of their destructors are ignored.
         while let Some(value) = world.take_any_value() {
             discard(value);
         }

@@ -133,6 +133,8 @@ impl SavedSteps {
     }
 
     /// Runs the steps several times, because the user's code need not be deterministic.
+    /// A pass shows a fix only if the test still checks the broken rule, and each run has made every kind of
+    /// step that the failure needs.
     pub(super) fn retest(&self, runner: &Runner<'_>) -> StepsRetest {
         let subject = runner.subject;
         let ending = if subject.has_ending(self.ending) { self.ending } else { subject.first_ending() };

@@ -99,6 +99,8 @@ impl<'a> ReplicaSearch<'a> {
         }
     }
 
+    /// Retests each saved failure, and adds those that still fail to the findings.
+    /// The error names a file or a folder that cannot be read.
     fn retest_saved_failures(&mut self, allowance: Allowance) -> Result<(), NoPass> {
         for path in list_files(self.subject).map_err(NoPass::NoVerdict)? {
             let name = printable(&path.to_string_lossy());
@@ -119,6 +121,8 @@ impl<'a> ReplicaSearch<'a> {
         Ok(())
     }
 
+    /// Finds and shrinks failures, one after another. After the first, a search gets a part of the `whole`
+    /// budget, or with `keep_going` the rest of it.
     fn search(&mut self, whole: Allowance) {
         let mut allowance = whole;
         for _ in 0..MAX_FAILURES {

@@ -45,7 +45,8 @@ pub(super) fn shrink(
     known: &[FailedSteps],
     keep_going: &dyn Fn() -> bool,
 ) -> ShrunkSteps {
-    // Each failing run of an endless sync has hundreds of rounds, so only the result gets all of them.
+    // Each failing run of an endless sync has hundreds of rounds, so it is shrunk with a tight limit on them.
+    // The result counts only if it fails with the usual limit, too.
     if matches!(failure.rule, BrokenRule::SyncEnds { .. }) {
         runner.round_limit = RoundLimit::TIGHT;
         let shrunk = shrink_fully(runner, failure.clone(), known, keep_going);
@@ -59,6 +60,8 @@ pub(super) fn shrink(
     shrink_fully(runner, failure, known, keep_going)
 }
 
+/// Shrinks a failure. If the result then passes in a repetition, it shrinks again with several attempts for
+/// each candidate.
 fn shrink_fully(
     runner: &Runner<'_>,
     failure: FailedSteps,
@@ -133,13 +136,15 @@ impl ValueSize {
 struct SimpleValues(BTreeMap<String, BTreeMap<ValueSize, Json>>);
 
 impl SimpleValues {
+    /// Draws a sample of edits with few keys, and keeps the smallest values of each part.
     fn learn(subject: &Subject) -> SimpleValues {
         let mut parts: BTreeMap<String, BTreeMap<ValueSize, Json>> = BTreeMap::new();
         let has_parts = subject.edits.has_independent_parts();
         let max_count = if has_parts { MAX_SIMPLER_VALUES } else { MAX_SIMPLER_EDITS };
         for edit in subject.edits.draw_sample(subject.max_key_count.min(3)) {
             let edit = subject.edits.to_json(&*edit);
-            for (pointer, part) in if has_parts { list_parts(&edit) } else { vec![(String::new(), &edit)] } {
+            let own_parts = if has_parts { list_parts(&edit) } else { vec![(String::new(), &edit)] };
+            for (pointer, part) in own_parts {
                 let values = parts.entry(pointer).or_default();
                 values.entry(ValueSize::of(part)).or_insert_with(|| part.clone());
                 if values.len() > max_count {
@@ -190,6 +195,23 @@ fn rename_replicas(
     steps
 }
 
+/// Returns the steps with the lowest ids in their reloads, in the same order of size.
+fn renumber_reloads(steps: &[ReplicaStep]) -> Vec<ReplicaStep> {
+    let mut steps = steps.to_vec();
+    let mut ids = Vec::new();
+    for step in &mut steps {
+        if let Action::Reload { id, .. } = &mut step.does {
+            ids.push(id);
+        }
+    }
+
+    ids.sort();
+    for (id, lowest) in ids.into_iter().zip(FIRST_NEW_ID..=u8::MAX) {
+        *id = lowest;
+    }
+    steps
+}
+
 struct StepShrinker<'a> {
     runner: &'a Runner<'a>,
     known: &'a [FailedSteps],
@@ -204,6 +226,7 @@ struct StepShrinker<'a> {
 
 impl StepShrinker<'_> {
     /// Repeats all passes until none of them finds a smaller run.
+    /// The costly ones run only for short runs, and only once the cheaper ones have changed nothing.
     fn shrink(&mut self) {
         loop {
             let before = self.steps.clone();
@@ -245,6 +268,8 @@ impl StepShrinker<'_> {
 
         let Some(failure) = (0..self.attempt_count).find_map(|_| self.run(candidate)) else { return false };
         let steps = failure.to_steps();
+
+        // Counting the edits first saves the cost of `Size` for most long runs.
         let count_edits = |steps: &[ReplicaStep]| steps.iter().filter(|step| step.is_edit()).count();
         let is_smaller =
             count_edits(&steps) < count_edits(&self.steps) || Size::of(&steps) < Size::of(&self.steps);
@@ -281,6 +306,7 @@ impl StepShrinker<'_> {
         }
     }
 
+    /// Tries to remove each consecutive range of `length` steps, among those for which `is_counted` holds.
     fn remove_ranges_of(&mut self, length: usize, is_counted: fn(&ReplicaStep) -> bool) {
         let mut start = 0;
         while !self.is_cut_short {
@@ -343,19 +369,7 @@ impl StepShrinker<'_> {
         let replicas = list_replicas(&self.steps);
         let to_rank = |at| ReplicaNumber::from_index(replicas.range(..at).count());
         self.try_candidate(&rename_replicas(&self.steps, &to_rank));
-
-        let mut candidate = self.steps.clone();
-        let mut ids = Vec::new();
-        for step in &mut candidate {
-            if let Action::Reload { id, .. } = &mut step.does {
-                ids.push(id);
-            }
-        }
-        ids.sort();
-        for (id, lowest) in ids.into_iter().zip(FIRST_NEW_ID..=u8::MAX) {
-            *id = lowest;
-        }
-        self.try_candidate(&candidate);
+        self.try_candidate(&renumber_reloads(&self.steps));
     }
 
     fn simplify_edits(&mut self) {
@@ -367,7 +381,8 @@ impl StepShrinker<'_> {
         }
     }
 
-    /// Replaces a part of the edit at this index by a simpler value. Returns whether that has succeeded.
+    /// Replaces a part of the edit at this index by a simpler value: in all edits that have the same value,
+    /// or else in this one alone. Returns whether that has succeeded.
     fn simplify_edit(&mut self, index: usize) -> bool {
         let Action::Edit { value: edit, .. } = self.steps[index].does.clone() else { return false };
         for (pointer, part) in list_parts(&edit) {

@@ -213,6 +213,8 @@ impl<'a> World<'a> {
         Ok(row)
     }
 
+    /// Applies an edit at a replica, and keeps its update for the others.
+    /// The step is skipped if its value is no edit, or if its label has been used.
     fn edit(&mut self, step: &ReplicaStep, label: Label, value: &Arc<Json>) -> Result<(), Stop> {
         let Subject { edits, adjustments, apply, .. } = self.subject;
         let Ok(mut edit) = (edits.parse)(value) else { return Ok(()) };
@@ -220,16 +222,12 @@ impl<'a> World<'a> {
             return Ok(());
         }
 
-        let view = if adjustments.is_empty() { None } else { Some(self.look_up_view(step.at)?) };
+        // The read for the adjustments has a row of its own, before that of the edit.
+        let reading = if adjustments.is_empty() { None } else { Some(self.look_up_view(step.at)?) };
         let row =
             self.begin(step, Detail::Edit { kind: edits.find_kind(&*edit), value: Arc::clone(value) })?;
-        if let Some(Reading { view, .. }) = view {
-            let mut rng = Key::new(label.0.into(), "adjust").stream();
-            for adjust in adjustments {
-                adjust(&mut *edit, &*view, &mut rng);
-            }
-            let detail =
-                Detail::Edit { kind: edits.find_kind(&*edit), value: Arc::new(edits.to_json(&*edit)) };
+        if let Some(reading) = reading {
+            let detail = self.adjust_edit(&mut *edit, label, &*reading.view);
             lock(self.rows)[row].detail = detail;
         }
 
@@ -247,11 +245,25 @@ impl<'a> World<'a> {
         Ok(())
     }
 
+    /// Fits an edit to the view of its replica, and returns the result for its row.
+    /// The label seeds the random choices, so they stay the same while the run is shrunk.
+    fn adjust_edit(&self, edit: &mut dyn Any, label: Label, view: &dyn Any) -> Detail {
+        let Subject { edits, adjustments, .. } = self.subject;
+        let mut rng = Key::new(label.0.into(), "adjust").stream();
+        for adjust in adjustments {
+            adjust(edit, view, &mut rng);
+        }
+        Detail::Edit { kind: edits.find_kind(edit), value: Arc::new(edits.to_json(edit)) }
+    }
+
     /// Delivers an update, after those that the order demands.
+    /// The step is skipped if its edit was not made, or if it may be a duplicate that the test does not
+    /// allow.
     fn receive(&mut self, at: ReplicaNumber, label: Label) -> Result<(), Stop> {
         let (Some(updates), Some(&edit)) = (&self.subject.updates, self.ids_of_labels.get(&label)) else {
             return Ok(());
         };
+
         let may_have_it =
             self.knowledge(at).has(edit) || matches!(self.delivery_mode, DeliveryMode::SingleRounds(_));
         if may_have_it && !self.subject.allows_duplicates {
@@ -283,6 +295,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
+    /// Passes the update of an edit to a replica, whatever the order demands.
     fn deliver(&mut self, at: ReplicaNumber, edit: EditId) -> Result<(), Stop> {
         let Some(updates) = &self.subject.updates else { return Ok(()) };
         let step = ReplicaStep { at, does: Action::Receive(self.label_of(edit)) };
@@ -301,6 +314,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
+    /// Returns whether a delivery is a duplicate, or comes before an edit of its past, or neither.
     fn classify_delivery(&self, at: ReplicaNumber, edit: EditId) -> Detail {
         let knowledge = self.knowledge(at);
         let past = self.pasts.of(edit);
@@ -313,6 +327,7 @@ impl<'a> World<'a> {
         knowledge.list_lacking(*past).next().map_or(Detail::None, |edit| Detail::Before(self.label_of(edit)))
     }
 
+    /// Decides the mode at the first update or single round of a run, if no update may arrive twice.
     fn fix_delivery_mode(&mut self, delivery_mode: DeliveryMode) {
         if self.delivery_mode == DeliveryMode::Undecided && self.subject.forbids_duplicates() {
             self.delivery_mode = delivery_mode;
@@ -334,6 +349,7 @@ impl<'a> World<'a> {
             return Ok(());
         }
 
+        // A sync that these replicas have begun goes on.
         let mut sync = self.open_syncs.remove(&(step.at, peer)).unwrap_or_else(|| OpenSync {
             session: None,
             round_count: 0,
@@ -357,11 +373,15 @@ impl<'a> World<'a> {
                 self.open_syncs.insert((step.at, peer), sync);
                 return Ok(());
             }
+
+            // The watchdog gives each round a time of its own.
             self.status.begin_step(row);
         }
         Err(BrokenRule::SyncEnds { round_count: max_rounds }.into())
     }
 
+    /// Calls the user's function for one round, and updates the model. After any round, a replica may have
+    /// all that its peer may have. After the last, it surely has what its peer surely had at the beginning.
     fn make_round(&mut self, at: ReplicaNumber, peer: Peer, sync: &mut OpenSync) {
         let method = &self.subject.syncs[peer.method];
         let [own, other] =
@@ -384,6 +404,8 @@ impl<'a> World<'a> {
         }
     }
 
+    /// Reloads a replica, which ends its open syncs.
+    /// The step is skipped unless the test has that method, the id is new, and the replica may reload.
     fn reload(&mut self, step: &ReplicaStep, method: usize, id: u8) -> Result<(), Stop> {
         let Some(reload) = self.subject.reloads.get(method) else { return Ok(()) };
         if id < FIRST_NEW_ID || !self.may_sync_or_reload(step.at) || !self.new_ids.insert(id) {
@@ -470,6 +492,7 @@ impl<'a> World<'a> {
         Err(BrokenRule::Intention { edit: label, views: self.cite([before, after]) }.into())
     }
 
+    /// Checks that a view equals the first one that any replica has shown with the same edits.
     fn check_same_edits(&mut self, at: ReplicaNumber, reading: &Reading) -> Result<(), Stop> {
         let seen = self.knowledge(at).complete;
         let first = self.first_readings.entry(seen).or_insert_with(|| reading.clone()).clone();
@@ -477,7 +500,7 @@ impl<'a> World<'a> {
             return Ok(());
         }
 
-        // A view that changes by itself would be blamed on the edits.
+        // A second read rules out a view that changes by itself, which would be blamed on the edits.
         let again = self.take_reading(at)?;
         self.check_steady(reading, &again)?;
         lock(self.rows).pop();
@@ -556,6 +579,8 @@ impl<'a> World<'a> {
     fn sync_all(&mut self, replicas: &[ReplicaNumber], method: usize) -> Result<(), Stop> {
         let [first, ref others @ ..] = *replicas else { return Ok(()) };
         let last = replicas[replicas.len() - 1];
+
+        // In each pair, the first replica syncs with the second. Finally, all others sync with `first`.
         let mut pairs: Vec<_> = replicas.iter().rev().map(|other| (last, *other)).collect();
         pairs.extend(others.iter().map(|other| (first, *other)));
         pairs.extend(others.iter().map(|other| (*other, first)));

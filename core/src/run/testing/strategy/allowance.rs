@@ -34,10 +34,12 @@ pub struct Allowance {
 impl Allowance {
     /// Begins to spend a budget, or the one of the variable `PROPTEST_CASES`.
     pub fn start(budget: Budget) -> Allowance {
+        // proptest replaces the 0 only if the variable is set.
         let cases = contextualize_config(Config { cases: 0, ..Config::default() }).cases;
         Allowance::start_exactly(if cases > 0 { Budget::Cases(cases) } else { budget })
     }
 
+    /// Begins to spend a budget that no variable replaces.
     pub(crate) fn start_exactly(budget: Budget) -> Allowance {
         Allowance { budget, started_at: Instant::now(), divisor: 1 }
     }
@@ -83,6 +85,8 @@ impl Allowance {
         }
     }
 
+    /// Returns whether a budget of seconds and this margin after it have passed. That never holds for a
+    /// budget of cases.
     fn is_exceeded_by(self, margin: Duration) -> bool {
         match self.budget {
             Budget::Cases(_) => false,
@@ -100,13 +104,15 @@ impl Allowance {
     /// Returns a warning if a case that was abandoned after this time has taken most of the budget.
     pub(super) fn warn_of_abandonment(self, duration: Duration) -> Option<String> {
         let Budget::Seconds(seconds) = self.budget else { return None };
-        (duration >= Duration::from_secs(seconds.into()) / 2 + GRACE).then(|| {
-            format!(
-                "a case took most of the budget, and was abandoned without a verdict after {} s. It may \
-                 hang; `Budget::Cases` lets every case end",
-                duration.as_secs()
-            )
-        })
+        if duration < Duration::from_secs(seconds.into()) / 2 + GRACE {
+            return None;
+        }
+
+        Some(format!(
+            "a case took most of the budget, and was abandoned without a verdict after {} s. It may \
+             hang; `Budget::Cases` lets every case end",
+            duration.as_secs()
+        ))
     }
 
     /// Begins to shrink a failure, and returns a function that says whether that may go on.

@@ -73,9 +73,10 @@ impl Storms {
         budget.assert_positive();
 
         let failure = run_on_worker(|| {
-            // If the time ends during the trials, the plan has the default pace.
             let allowance = Allowance::start(budget);
+            // This measures the nodes. If the time ends meanwhile, the plan has the default pace.
             self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
+
             let case = self.count_calibration_runs().or_else(|| self.search_cycle(None, allowance))?;
             let _unreported = self.announce(&case);
             Some(FailureMessage { test: None, ..self.shrink_within(case, allowance) })
@@ -115,19 +116,22 @@ impl Storms {
     }
 
     /// Runs consecutive seeds on `jobs` threads, and returns the first case that ends the test, if any.
-    /// The first seed is small. If even that is abandoned, the search ends without enough verdicts.
+    ///
+    /// After the budget, it goes on until enough cases have a verdict. It does not if even the first case,
+    /// which is small, was abandoned.
     fn search(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
         let mut batch = Batch::new(first_seed, jobs);
         batch.first_case = self.first_case;
-        let mut ending = self.run_batch(&mut batch, allowance);
-        while ending.is_none() && !batch.has_abandoned_first_case && !lock(&self.cases).may_pass() {
-            ending = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
+
+        let mut final_case = self.run_batch(&mut batch, allowance);
+        while final_case.is_none() && !batch.has_abandoned_first_case && !lock(&self.cases).may_pass() {
+            final_case = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
 
         if batch.abandonment_warning.is_some() {
             lock(&self.cases).abandonment_warning = batch.abandonment_warning;
         }
-        ending
+        final_case
     }
 
     /// Runs and counts the next seeds, and returns the first case that ends the test, if any.
@@ -139,7 +143,7 @@ impl Storms {
                 return ControlFlow::Break(case);
             }
 
-            // These are a small walk, and the first whole run.
+            // Determinism is checked for the first small walk and, if time allows, for the first whole run.
             match seed - first_seed {
                 0 => self.assert_deterministic(&case.scenario),
                 SMALL_BATCH_COUNT => _ = allowance.spend(|| self.assert_deterministic(&case.scenario)),
@@ -150,7 +154,8 @@ impl Storms {
         batch.run(allowance, |seed| self.run_case(seed), JudgedCase::ends_test, count)
     }
 
-    /// Calls `run`, which returns `None` if it is abandoned. If it has been long by then, a pass will say so.
+    /// Calls `run`, which returns `None` if it is abandoned. If it has taken most of the budget by then, this
+    /// keeps a warning for the note of a pass.
     pub(super) fn warn_if_abandoned<T>(
         &self,
         allowance: Allowance,
@@ -167,6 +172,7 @@ impl Storms {
     }
 
     /// Says at once that a case has failed, because the test may be stopped while it is shrunk.
+    /// While the returned guard lives, the watchdog saves the failure before it ends the process.
     fn announce(&self, case: &JudgedCase) -> Option<UnreportedFailure> {
         if case.verdict != StormVerdict::Fails {
             return None;

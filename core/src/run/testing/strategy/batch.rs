@@ -4,6 +4,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{Config, TestRunner, contextualize_config};
@@ -13,6 +14,9 @@ use super::cores::CORES;
 use crate::base::abandonment::with_abandonment;
 use crate::base::thread_pool::run_in_order;
 use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
+
+/// The final seed of a search while no case has ended it.
+const NO_SEED: u64 = u64::MAX;
 
 /// Returns the first seed of a cycle. By default proptest draws that cycle, so `PROPTEST_RNG_SEED` fixes it.
 pub(crate) fn draw_first_seed(cycle: Option<u32>) -> u64 {
@@ -59,8 +63,7 @@ impl Batch {
     /// Runs the next seeds, and passes their cases in order to `count`, until that breaks. It must break at a
     /// case for which `is_final` holds.
     ///
-    /// Such a case makes later seeds needless. With a budget of seconds, it does not wait for earlier ones
-    /// either. The first seed of a search may outlast the budget, as [`FirstCase`] says.
+    /// At least one seed begins, whatever the budget. [`Cutoff`] says which cases are abandoned.
     pub(crate) fn run<C: Send, B>(
         &mut self,
         allowance: Allowance,
@@ -69,46 +72,87 @@ impl Batch {
         mut count: impl FnMut(u64, C) -> ControlFlow<B>,
     ) -> Option<B> {
         let Batch { first_seed, next_seed: start, jobs, first_case, .. } = *self;
-        let final_seed = Arc::new(AtomicU64::new(u64::MAX));
-        let may_begin = |seed: &u64| {
-            *seed < final_seed.load(Ordering::Relaxed)
-                && (*seed == start || allowance.allows_case(seed - start))
-        };
+        let cutoff =
+            Cutoff { allowance, first_seed, first_case, final_seed: Arc::new(AtomicU64::new(NO_SEED)) };
+        let seeds = (start..).take_while(|&seed| {
+            cutoff.is_before_final_seed(seed) && (seed == start || allowance.allows_case(seed - start))
+        });
 
+        // This runs on the workers. The error is the time after which the case was abandoned.
         let share = CORES.share();
         let run = |(): &mut (), seed: u64| {
             let _turn = share.await_turn(seed);
-            let shared = Arc::clone(&final_seed);
-            let is_over_with_reserve = allowance.is_over_with_reserve();
-            let is_unwanted = move || match shared.load(Ordering::Relaxed) {
-                u64::MAX if seed == first_seed => first_case == FirstCase::Limited && is_over_with_reserve(),
-                u64::MAX => allowance.is_over(),
-                last => seed > last || allowance.is_timed(),
-            };
-
             let began = allowance.elapsed();
-            let case = with_abandonment(is_unwanted, || run_case(seed));
+            let case = with_abandonment(cutoff.to_condition(seed), || run_case(seed));
             if case.as_ref().is_some_and(is_final) {
-                final_seed.fetch_min(seed, Ordering::Relaxed);
+                cutoff.end_at(seed);
             }
             Some((seed, case.ok_or_else(|| allowance.elapsed() - began)))
         };
 
-        let deliver = |(seed, case): (u64, Result<C, _>)| {
+        // This runs on the calling thread, in the order of the seeds.
+        let deliver = |(seed, result): (u64, Result<C, Duration>)| {
             self.next_seed = seed + 1;
-            match case {
-                Ok(case) => count(seed, case).map_break(|value| {
-                    final_seed.fetch_min(seed, Ordering::Relaxed);
-                    value
-                }),
+            let flow = match result {
+                Ok(case) => count(seed, case),
                 Err(duration) => {
-                    self.has_abandoned_first_case |= seed == first_seed;
-                    self.abandonment_warning =
-                        allowance.warn_of_abandonment(duration).or(self.abandonment_warning.take());
+                    self.note_abandonment(seed, allowance.warn_of_abandonment(duration));
                     ControlFlow::Continue(())
                 }
+            };
+            if flow.is_break() {
+                cutoff.end_at(seed);
             }
+            flow
         };
-        run_in_order((start..).take_while(may_begin), &mut vec![(); jobs], run, deliver)
+
+        run_in_order(seeds, &mut vec![(); jobs], run, deliver)
+    }
+
+    fn note_abandonment(&mut self, seed: u64, warning: Option<String>) {
+        self.has_abandoned_first_case |= seed == self.first_seed;
+        if warning.is_some() {
+            self.abandonment_warning = warning;
+        }
+    }
+}
+
+/// The rule by which the cases of a search are abandoned.
+#[derive(Clone)]
+struct Cutoff {
+    allowance: Allowance,
+    first_seed: u64,
+    first_case: FirstCase,
+    /// The lowest seed whose case has ended the search, or [`NO_SEED`].
+    final_seed: Arc<AtomicU64>,
+}
+
+impl Cutoff {
+    fn end_at(&self, seed: u64) {
+        self.final_seed.fetch_min(seed, Ordering::Relaxed);
+    }
+
+    fn is_before_final_seed(&self, seed: u64) -> bool {
+        seed < self.final_seed.load(Ordering::Relaxed)
+    }
+
+    /// Returns the condition under which the case of a seed is abandoned.
+    ///
+    /// Once a case has ended the search, later ones are needless. Earlier ones go on only with a budget of
+    /// cases, whose result must not depend on the machine. Until then, a case is abandoned when the time is
+    /// over, except the first one, for which [`FirstCase`] decides.
+    fn to_condition(&self, seed: u64) -> impl Fn() -> bool + 'static {
+        let Cutoff { allowance, first_seed, first_case, final_seed } = self.clone();
+        let is_over_with_reserve = allowance.is_over_with_reserve();
+        move || {
+            let final_seed = final_seed.load(Ordering::Relaxed);
+            if final_seed != NO_SEED {
+                seed > final_seed || allowance.is_timed()
+            } else if seed == first_seed {
+                first_case == FirstCase::Limited && is_over_with_reserve()
+            } else {
+                allowance.is_over()
+            }
+        }
     }
 }

@@ -60,6 +60,8 @@ impl Share<'_> {
         Turn(self)
     }
 
+    /// Returns whether a waiting case may begin: it has the lowest waiting seed of its search, and either
+    /// that search runs no case or a core is free.
     fn may_run(&self, seed: u64, busy_count: usize) -> bool {
         let cases = lock(&self.cases);
         cases.waiting_seeds.first() == Some(&seed)

@@ -75,13 +75,14 @@ impl<'a> ShrunkRun<'a> {
         let json = scenario.to_concise_json();
         let path = ScenarioText::new(json.clone()).to_path(&to_host_folder(&scenario.name));
         let first_file = write_at_once(&path, json.as_bytes()).is_ok().then_some(path.clone());
-        // This note has neither a position nor a fingerprint.
+        // A note without a position and a fingerprint makes the next start shrink from the beginning.
         _ = write_at_once(&to_note_path(&scenario.name, &path), b"\n");
 
         let Some(run) = ShrunkRun::repeat(protocol, scenario) else {
             remove_saved(&scenario.name, &path);
             return None;
         };
+
         let unreported = run.problems().first().map(|it| UnreportedFailure::keep(scenario, &it.text));
         Some(ShrunkRun { first_file, _unreported: unreported, ..run })
     }
@@ -91,6 +92,8 @@ impl<'a> ShrunkRun<'a> {
     pub fn resume(protocol: &'a dyn Protocol, path: &Path, text: &str) -> Option<ShrunkRun<'a>> {
         let ScenarioFile { scenario, found, .. } =
             read_file(protocol, &Document::parse("", text).ok()?).ok()?;
+
+        // The note has a line with the position, and one with the fingerprint. Either may be empty.
         let note = std::fs::read_to_string(to_note_path(&scenario.name, path)).ok()?;
         let (position, fingerprint) = note.split_once('\n')?;
 
@@ -98,6 +101,7 @@ impl<'a> ShrunkRun<'a> {
         if !fingerprint.is_empty() && run.fingerprint()? != fingerprint {
             return None;
         }
+
         Some(ShrunkRun { position: position.parse().ok(), earlier: Some((path.to_owned(), found)), ..run })
     }
 
@@ -196,12 +200,14 @@ impl<'a> ShrunkRun<'a> {
     /// Removes all faults that had no effect, or that their hosts do not allow. That takes one run, so it is
     /// done however little time is left.
     fn remove_idle_faults(&mut self) {
+        // There is an effect for each fault, in the same order.
         let mut effects = fault_effects(&self.summary, &self.smallest).into_iter();
         let mut scenario = self.smallest.clone();
         scenario.faults.retain(|_| effects.next().is_none_or(|effect| effect == FaultEffect::TookEffect));
         if let Some(roles) = self.protocol.role_layout(&scenario.protocol) {
             scenario.faults.retain(|fault| !is_ruled_out(fault, &roles));
         }
+
         if scenario.faults.len() < self.smallest.faults.len() {
             self.try_simpler(scenario);
         }
@@ -223,7 +229,8 @@ impl<'a> ShrunkRun<'a> {
     }
 
     /// Switches off each rare path without which the run fails, too, so that no diagram blames it.
-    /// That takes one run for each. Unless shrinking was cut short, it has done so already.
+    /// That takes one run for each. It is needed only if shrinking was cut short, because the shrinker does
+    /// the same.
     pub fn remove_needless_paths(&mut self) {
         if self.position.is_none() {
             return;
@@ -259,26 +266,44 @@ impl<'a> ShrunkRun<'a> {
         let mut report = explain(*protocol, smallest, summary) + &text.save_for_hosts(&smallest.name);
 
         let path = text.to_path(&to_host_folder(&smallest.name));
-        let is_replaced = |old: &&PathBuf| path.exists() && old.file_name() != path.file_name();
-        if let Some(old) = self.first_file.as_ref().filter(is_replaced) {
-            remove_saved(&smallest.name, old);
-        }
-        if let Some(old) = self.earlier.as_ref().map(|(old, _)| old).filter(is_replaced) {
-            remove_saved(&smallest.name, old);
-            report += "  note    this run was shrunk further, and has replaced its earlier file\n";
+        report += self.remove_replaced_files(&path);
+        report += &self.save_position(&path);
+        report
+    }
+
+    /// Removes the files of larger versions of this run, provided that its new file has been written.
+    /// Returns a row for the report if an earlier start of the test had saved one of them.
+    fn remove_replaced_files(&self, new_path: &Path) -> &'static str {
+        let is_replaced = |old: &Path| new_path.exists() && old.file_name() != new_path.file_name();
+        if let Some(old) = &self.first_file
+            && is_replaced(old)
+        {
+            remove_saved(&self.smallest.name, old);
         }
 
-        let note_path = to_note_path(&smallest.name, &path);
+        if let Some((old, _)) = &self.earlier
+            && is_replaced(old)
+        {
+            remove_saved(&self.smallest.name, old);
+            return "  note    this run was shrunk further, and has replaced its earlier file\n";
+        }
+        ""
+    }
+
+    /// Writes the note that says where the shrinking of a saved failure was cut short, and returns a row for
+    /// the report. If shrinking has finished, it removes that note, and returns no row.
+    fn save_position(&self, saved: &Path) -> String {
+        let note_path = to_note_path(&self.smallest.name, saved);
         let Some(position) = self.position else {
             _ = std::fs::remove_file(note_path);
-            return report;
+            return String::new();
         };
+
         let note = format!("{position}\n{}", self.fingerprint().unwrap_or_default());
-        report += &format!("  note    {CUT_SHORT}");
-        if write_at_once(&note_path, note.as_bytes()).is_ok() {
-            report += ". It goes on when you run the test again";
+        match write_at_once(&note_path, note.as_bytes()) {
+            Ok(()) => format!("  note    {CUT_SHORT}. It goes on when you run the test again\n"),
+            Err(_) => format!("  note    {CUT_SHORT}\n"),
         }
-        report + "\n"
     }
 }
 

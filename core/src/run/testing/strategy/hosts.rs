@@ -87,6 +87,7 @@ impl HostSearch {
         self.count(allowance.spend_with_reserve(|| self.0.run_single(scenario))?)
     }
 
+    /// Counts a run before the search, and returns it if it fails.
     fn count(&self, case: JudgedCase) -> Option<FailingRun> {
         lock(&self.0.cases).add_to_tally(&case);
         case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
@@ -153,9 +154,9 @@ pub fn retest(
     let saved = SavedFailure::read(protocol, name, text).map_err(|error| error.to_string())?;
     let outcome = saved.retest(keep_going);
 
-    // Such a fault does nothing, so only a failure of the file still means something.
-    if let (Outcome::Fixed | Outcome::Untested(_), Some(fault)) =
-        (&outcome, find_ruled_out_fault(protocol, &saved.file.scenario))
+    // A fault that the test no longer allows does nothing, so a pass does not show that the bug is fixed.
+    if let Some(fault) = find_ruled_out_fault(protocol, &saved.file.scenario)
+        && matches!(outcome, Outcome::Fixed | Outcome::Untested(_))
     {
         let name = fault.fault.name();
         let reason = format!("the test no longer allows its fault `{name}` on its hosts, so remove the file");

@@ -9,7 +9,8 @@ use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::run::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
 use crate::run::search::explicit::explicit_schedule;
-use crate::run::search::plan::{Case, Plan, run_scripts};
+use crate::run::search::lasting_outage::LastingOutage;
+use crate::run::search::plan::{Plan, run_scripts};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::tally::{CountedRun, Tally};
 use crate::run::search::unknown_runs::{
@@ -61,25 +62,20 @@ pub(super) struct JudgedCase {
 }
 
 impl JudgedCase {
-    /// Runs a seed of the plan for the `given` scenario.
+    /// Runs and judges the case that the plan has for a seed. `given` is the scenario as the user wrote it.
     pub(super) fn run(protocol: &dyn Protocol, plan: &Plan, given: &Scenario, seed: u64) -> JudgedCase {
         let _quiet = QuietThread::begin();
-        let Case {
-            strategy,
-            mut scenario,
-            scripts,
-            drawn_count,
-            walk_count,
-            walk_fault_count,
-            forgiven,
-            failing_walk,
-            unclaimed_outage,
-        } = plan.draw(seed);
-        let listed_count = scenario.faults.len();
-        let mut summary = run_scripts(protocol, &mut scenario, scripts);
-        let mut addition = strategy.to_addition(drawn_count + scenario.faults.len() - listed_count);
+        let drawn = plan.draw(seed);
 
-        // What the nodes did in a run that is too small may still point to a bug.
+        // The scripts add the faults that they fire to the scenario.
+        let mut scenario = drawn.scenario;
+        let listed_count = scenario.faults.len();
+        let mut summary = run_scripts(protocol, &mut scenario, drawn.scripts);
+        let fired_count = scenario.faults.len() - listed_count;
+        let mut addition = drawn.strategy.to_addition(drawn.drawn_count + fired_count);
+
+        // A run that is too small for a verdict or for its faults is replaced by one with the largest load.
+        // Its warnings about the nodes stay, because they may still point to a bug.
         let mut earlier_warnings = Vec::new();
         if is_too_small(&summary) || lacks_drawn_faults(&scenario, &summary) {
             earlier_warnings = list_counted_in_search(&scenario, &summary, Addition::Walk);
@@ -89,28 +85,41 @@ impl JudgedCase {
         }
 
         let mut case = JudgedCase::new(protocol, scenario, &summary, addition);
-        let draws_wipes = given.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
-        if draws_wipes && is_lost_to_wipes(protocol, &case.scenario, &summary) {
-            case.verdict = StormVerdict::Unknown(UnknownCause::Faults);
-            case.forgiven.add(Forgivable::TotalLoss, 1);
+        case.forgive_loss_to_wipes(protocol, given, &summary);
+        if let Some(outage) = &drawn.unclaimed_outage {
+            case.try_unclaimed_outage(protocol, given, outage);
         }
-
-        // A test of hosts has no way to claim that it survives the loss of one.
-        if let Some(outage) = unclaimed_outage
-            && case.verdict == StormVerdict::Passes
-            && !given.is_of_hosts()
-        {
-            case.warnings
-                .extend(outage.warn_unless_survived(protocol, "write \"tolerates\": 1 in the scenario"));
-        }
-
         case.add_warnings(earlier_warnings);
-        case.forgiven.merge(forgiven);
-        // The faults of a batch of walks include those of the walk that was repeated.
-        JudgedCase { failing_walk, walk_count, fault_count: case.fault_count.max(walk_fault_count), ..case }
+
+        // The case also stands for its batch of walks, whose faults include those of the repeated walk.
+        case.forgiven.merge(drawn.forgiven);
+        case.failing_walk = drawn.failing_walk;
+        case.walk_count = drawn.walk_count;
+        case.fault_count = case.fault_count.max(drawn.walk_fault_count);
+        case
+    }
+
+    /// Leaves the case without a verdict if the nemesis draws wipes, and these have destroyed every copy of
+    /// what its run has lost. No node can prevent that.
+    fn forgive_loss_to_wipes(&mut self, protocol: &dyn Protocol, given: &Scenario, summary: &Summary) {
+        let draws_wipes = given.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
+        if draws_wipes && is_lost_to_wipes(protocol, &self.scenario, summary) {
+            self.verdict = StormVerdict::Unknown(UnknownCause::Faults);
+            self.forgiven.add(Forgivable::TotalLoss, 1);
+        }
+    }
+
+    /// Runs an outage that the scenario does not claim to survive, and adds a warning if that run fails.
+    /// It does so only after a pass, and not for hosts, whose tests have no way to make that claim.
+    fn try_unclaimed_outage(&mut self, protocol: &dyn Protocol, given: &Scenario, outage: &LastingOutage) {
+        if self.verdict == StormVerdict::Passes && !given.is_of_hosts() {
+            let remedy = "write \"tolerates\": 1 in the scenario";
+            self.warnings.extend(outage.warn_unless_survived(protocol, remedy));
+        }
     }
 
     /// Returns the case that consists of one run.
+    /// Unless that has passed, further runs write out its faults, and find the cause of a missing verdict.
     pub(super) fn new(
         protocol: &dyn Protocol,
         scenario: Scenario,
@@ -119,6 +128,8 @@ impl JudgedCase {
     ) -> JudgedCase {
         let _quiet = QuietThread::begin();
         let mut case = JudgedCase::from_summary(scenario, summary, addition);
+
+        // A failure must be reported, so the end of the budget no longer abandons its runs.
         if summary.verdict == Verdict::Fail {
             spare_work();
         }
@@ -164,6 +175,7 @@ impl JudgedCase {
             *self = other;
             return;
         }
+
         self.walk_count += 1;
         self.fault_count += other.fault_count;
         self.forgiven.merge(other.forgiven);
@@ -171,6 +183,7 @@ impl JudgedCase {
         self.add_warnings(other.warnings);
     }
 
+    /// Adds those warnings whose kind the case does not have yet.
     fn add_warnings(&mut self, mut warnings: Vec<WarningGroup>) {
         warnings.retain(|warning| self.warnings.iter().all(|known| known.kind != warning.kind));
         self.warnings.extend(warnings);
@@ -203,7 +216,9 @@ pub(super) struct Cases {
 }
 
 impl Cases {
-    /// Counts a case of the search. If it shows that too few have a verdict, its verdict then says so.
+    /// Counts a case of the search. If it shows that too few cases have a verdict, it gets the verdict
+    /// `TooFewVerdicts`, and the count begins anew. That needs a minimum of cases, so that it rarely happens
+    /// by chance.
     pub(super) fn add(&mut self, case: &mut JudgedCase) {
         self.add_to_tally(case);
         self.drawn.runs += 1;
@@ -238,11 +253,14 @@ impl Cases {
                 (Verdict::Unknown, cause)
             }
         };
+
         let JudgedCase { ref warnings, forgiven, .. } = *case;
         self.tally.add(CountedRun { verdict, unknown_cause, unknown_text: "", warnings, forgiven });
+
         self.count += 1;
         self.walk_count += case.walk_count;
         self.fault_count += case.fault_count;
+
         for (kind, scenario) in &case.examples {
             if self.examples.iter().filter(|(known, _)| known == kind).count() < MAX_EXAMPLES {
                 self.examples.push((*kind, scenario.clone()));
@@ -250,6 +268,7 @@ impl Cases {
         }
     }
 
+    /// Returns whether the search has drawn any case, and not too many of its cases lack a verdict.
     pub(super) fn may_pass(&self) -> bool {
         self.drawn.runs > 0 && self.drawn.find_excess().is_none()
     }

@@ -58,7 +58,10 @@ impl Course<'_> {
     /// Lets each client send only one type of request, so that a write that hangs keeps no read back.
     fn keep_one_request_type_per_client(&mut self, cluster: &dyn WalkedCluster, stream: &mut Stream) {
         let drawn = cluster.drawn_requests();
-        let mut types = vec![Vec::new(); drawn.iter().map(|it| it.client.0 as usize + 1).max().unwrap_or(0)];
+        let client_count = drawn.iter().map(|request| request.client.0 as usize + 1).max().unwrap_or(0);
+
+        // For each client, the sorted list of the types that it has.
+        let mut types = vec![Vec::new(); client_count];
         for request in drawn {
             let own = &mut types[request.client.0 as usize];
             if let Err(position) = own.binary_search(&request.type_name) {
@@ -66,10 +69,13 @@ impl Course<'_> {
             }
         }
 
+        // Consecutive clients keep consecutive types, from a random one on.
         let offset = stream.below(1 << 16) as usize;
         self.unsent.retain(|index| {
-            let client = drawn[*index].client.0 as usize;
-            drawn[*index].type_name == types[client][(client + offset) % types[client].len()]
+            let request = &drawn[*index];
+            let client = request.client.0 as usize;
+            let own = &types[client];
+            request.type_name == own[(client + offset) % own.len()]
         });
     }
 
@@ -80,7 +86,8 @@ impl Course<'_> {
         (0..count).map(|_| to_turn(stream.next_word())).collect()
     }
 
-    /// Replaces the faults of the previous turn by the absence of one replica, and lets the others react.
+    /// Replaces the faults of the previous turn by the absence of one replica, mostly the leader, and lets
+    /// the others react.
     pub(super) fn change_leader(
         &mut self,
         at: Time,
@@ -96,6 +103,7 @@ impl Course<'_> {
             Some(_) | None => random,
         };
 
+        // Take that replica away.
         self.end_faults(at, cluster, &|fault| fault.cause.is_some());
         self.traffic.clear_window();
         let targets = Targets { node: absent, peer: stream.pick_one(&self.list_other_replicas(absent)) };
@@ -104,6 +112,7 @@ impl Course<'_> {
             self.make_move(at, stream.pick_one(&plan.extra_moves), targets, key, cluster, stream);
         }
 
+        // Let an election begin and get a few packets further. Sometimes its winner may serve for a while.
         if leader == Some(absent) {
             self.await_successor(absent, &plan, cluster, stream);
         } else {
@@ -114,12 +123,8 @@ impl Course<'_> {
             self.run_load_between([0.1, stream.pick_one(&MAX_TERMS)], cluster, stream);
         }
 
-        // The receiver of the latest packet may just have promised something.
-        let random = stream.pick_one(self.traffic.replicas());
-        let node = match latest {
-            Some(exchange) if stream.below(2) == 0 => exchange.ends[1],
-            Some(_) | None => random,
-        };
+        // Sometimes restart another replica, and sometimes let the absent one catch up.
+        let node = self.draw_restarted_replica(latest, stream);
         if node != absent && !plan.restarts.is_empty() && draw_share(stream) < plan.restart_chance {
             let at = self.next_instant(cluster);
             self.make_move(at, stream.pick_one(&plan.restarts), targets.aim_at(node), key, cluster, stream);
@@ -128,6 +133,16 @@ impl Course<'_> {
             self.heal_and_run_load([0.1, 2.0], cluster, stream);
         }
         self.last_turn = self.next_instant(cluster);
+    }
+
+    /// Draws a replica to restart. Half of the time it is the receiver of the `latest` packet of an election,
+    /// which may just have promised something.
+    fn draw_restarted_replica(&self, latest: Option<Exchange>, stream: &mut Stream) -> NodeId {
+        let random = stream.pick_one(self.traffic.replicas());
+        match latest {
+            Some(Exchange { ends: [_, receiver], .. }) if stream.below(2) == 0 => receiver,
+            Some(_) | None => random,
+        }
     }
 
     /// Ends the faults of all turns, and sends requests for a time between two multiples of a failover.
@@ -146,6 +161,7 @@ impl Course<'_> {
         self.traffic.replicas().iter().copied().filter(|other| *other != node).collect()
     }
 
+    /// Begins the faults that take `targets.node` away from the other replicas in this way.
     fn begin_absence(
         &mut self,
         at: Time,
@@ -211,11 +227,13 @@ impl Course<'_> {
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
     ) {
+        // The wait ends at the first data between replicas after the `guess`, or at the `limit` without any.
         let began = self.clock;
         let guess = self.draw_wait([0.5, 3.0], stream);
         let limit = if self.expects_successor { scale(self.walks.unit, MAX_ELECTION_UNITS) } else { guess };
+
+        // A successor breaks a long silence. A former leader that has just returned does so at once.
         let min_silence = scale(self.failover, 0.5);
-        // A former leader that has just returned sends at once.
         let earliest = began + if plan.awaits_election { scale(self.failover, 0.3) } else { Span::ZERO };
 
         let mut has_successor = false;
@@ -231,7 +249,7 @@ impl Course<'_> {
 
         self.expects_successor &= last.is_some();
         if has_successor {
-            // A short wait may only show a former leader, so it says little.
+            // The estimate is a moving average. A short wait may only show a former leader, so it is raised.
             let length = self.clock.since(began).max(scale(self.failover, 0.75));
             self.failover = scale(self.failover, 0.75) + scale(length, 0.25);
         }
@@ -258,6 +276,7 @@ impl Course<'_> {
         stream.span(scale(self.failover, least), scale(self.failover, most))
     }
 
+    /// Runs the cluster and sends requests, for a time between two multiples of a failover.
     fn run_load_between(
         &mut self,
         failovers: [f64; 2],
