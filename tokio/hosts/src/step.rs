@@ -62,14 +62,14 @@ impl Step {
     /// Returns a random size for a message or a value, from 0 to 262,145 bytes.
     ///
     /// In most runs, each order of magnitude is as likely as any other. In some, all sizes are 32 KiB or
-    /// more.
-    /// A quarter of the sizes are within one byte of a power of two, where windows and buffers end. As with
-    /// [`random_below`](Step::random_below), the size stays the same while a run is shrunk.
+    /// more. A quarter of the sizes are within one byte of a power of two, where windows and buffers end. As
+    /// with [`random_below`](Step::random_below), the size stays the same while a run is shrunk.
     pub fn random_size(&self) -> usize {
         let min_bits = Key::new(self.id / IDS_PER_RANGE, "sizes").stream().pick_one(&MIN_SIZE_BITS);
         let mut rng = self.rng.borrow_mut();
         let size = if rng.below(4) == 0 {
-            (1 << (min_bits + rng.below(MAX_SIZE_BITS + 1 - min_bits))) + rng.below(3) - 1
+            let power_of_two = 1 << (min_bits + rng.below(MAX_SIZE_BITS + 1 - min_bits));
+            power_of_two + rng.below(3) - 1
         } else {
             let lowest = 1 << (min_bits + rng.below(MAX_SIZE_BITS - min_bits));
             lowest + rng.below(lowest)

@@ -34,44 +34,73 @@ use workload::{Event, Events, Failure, FailureKind, History, Response, Settings,
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
 
+/// Returns the verdict on a run. A failed closure and a register that is not linearizable are both reported.
+/// Each later rule is checked only if nothing has failed so far, because it may be broken as a consequence.
 fn judge(settings: &Settings, history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
     let session = &Session::find(&settings.test);
     let registers = judge_registers(history, events, context);
-    let mut problems = Vec::new();
-    problems.extend(find_failure(session, history, events, context));
+    let mut problems = Vec::from_iter(find_failure(session, history, events, context));
     if registers.strict == Verdict::Fail && !has_abandoned_run() {
-        spare_work();
+        note_register_failure(session, history, &registers.problems[0]);
         problems.extend_from_slice(&registers.problems);
-        lock(&session.first_failure).get_or_insert(registers.problems[0].text.clone());
-        add_reader_hints(session, history);
     }
     if problems.is_empty() {
         problems.extend(judge_unknowns(settings, history, events, context));
     }
-    let mut progress = settings.crowd.map_or(0, |_| count_further_seconds(history, context));
+
     if !session.outline.channels.is_empty() {
         lock(&session.deliveries).last_broken = None;
-        progress += count_awaited_arrivals(history, events, context);
     }
-    note_progress(context, progress);
+    note_progress(context, measure_progress(session, settings, history, events, context));
+
     if problems.is_empty() {
         problems.extend(judge_delivery(session, history, events, context));
     }
     if problems.is_empty() {
         problems.extend(find_unfinished_host(session, history, context));
     }
-    if !problems.is_empty() {
-        return Judged::new(problems);
-    }
 
-    // The problems that remain are keys on which the judge has given up.
+    if problems.is_empty() {
+        conclude_without_failure(session, history, registers.problems)
+    } else {
+        Judged::new(problems)
+    }
+}
+
+/// Returns the verdict on a run that has broken no rule. It passes if the judge of registers has left no key
+/// `undecided`, and some step has succeeded or the test has none. Otherwise it proves nothing.
+fn conclude_without_failure(session: &Session, history: &History, undecided: Vec<Problem>) -> Judged<()> {
     let has_success =
         history.iter().any(|entry| entry.request.step != END_OF_RUN && find_success(entry).is_some());
-    let is_proven = registers.problems.is_empty() && (has_success || !session.outline.has_steps());
-    Judged {
-        strict: if is_proven { Verdict::Pass } else { Verdict::Unknown },
-        ..Judged::new(registers.problems)
+    let is_proven = undecided.is_empty() && (has_success || !session.outline.has_steps());
+    let strict = if is_proven { Verdict::Pass } else { Verdict::Unknown };
+    Judged { strict, ..Judged::new(undecided) }
+}
+
+/// Returns a number that grows while the hosts work off a crowd, or while awaited messages arrive.
+/// The simulator gives a run more time for as long as it grows.
+fn measure_progress(
+    session: &Session,
+    settings: &Settings,
+    history: &History,
+    events: &Events,
+    context: &RunContext<'_>,
+) -> usize {
+    let mut progress = 0;
+    if settings.crowd.is_some() {
+        progress += count_further_seconds(history, context);
     }
+    if !session.outline.channels.is_empty() {
+        progress += count_awaited_arrivals(history, events, context);
+    }
+    progress
+}
+
+/// Keeps a run with a register that is not linearizable from being abandoned, and prepares its report.
+fn note_register_failure(session: &Session, history: &History, problem: &Problem) {
+    spare_work();
+    lock(&session.first_failure).get_or_insert(problem.text.clone());
+    add_reader_hints(session, history);
 }
 
 /// Gives the report the lines of the steps that read, which the judge of registers does not know.
@@ -97,7 +126,8 @@ fn find_failure(
     })
 }
 
-/// Returns the problem of the first unknown outcome without a cause, and counts those with a doubtful one.
+/// Returns the problem of the first unknown outcome without a cause. One with a doubtful cause is forgiven
+/// and counted, unless the run forbids that doubt in order to illustrate its warning.
 fn judge_unknowns(
     settings: &Settings,
     history: &History,
@@ -110,13 +140,13 @@ fn judge_unknowns(
     }
 
     let faults = Faults::new(context);
-    let mut requests = BTreeMap::<NodeId, Vec<Time>>::new();
+    let mut request_times = BTreeMap::<NodeId, Vec<Time>>::new();
     for entry in history {
-        requests.entry(entry.node).or_default().push(entry.invoked.at);
+        request_times.entry(entry.node).or_default().push(entry.invoked.at);
     }
 
     for (node, unknown) in unknowns {
-        let kind = match faults.explain(unknown, requests.entry(node).or_default()) {
+        let kind = match faults.explain(unknown, request_times.entry(node).or_default()) {
             Explanation::Caused => continue,
             Explanation::Doubtful(doubt) if settings.forbids.as_deref() != Some(doubt.id()) => {
                 forgive(context, doubt, 1);
@@ -136,14 +166,16 @@ fn judge_unknowns(
 }
 
 /// Returns the problem of a host that has not ended its run. More time may remove it.
+/// A host that is stuck itself is blamed before one that only waits for others.
 fn find_unfinished_host(session: &Session, history: &History, context: &RunContext<'_>) -> Option<Problem> {
     // A late power loss makes the earlier final requests a part of the load, and later ones replace them.
-    let unfinished = history
-        .iter()
-        .filter(|entry| entry.phase == Phase::Final)
-        .filter(|entry| matches!(entry.outcome, Outcome::Ok(Response::NotYet(_) | Response::Waiting)));
-    let entry = unfinished
-        .min_by_key(|entry| (matches!(entry.outcome, Outcome::Ok(Response::Waiting)), entry.node))?;
+    let finals = history.iter().filter(|entry| entry.phase == Phase::Final);
+    let unfinished =
+        finals.filter(|entry| matches!(entry.outcome, Outcome::Ok(Response::NotYet(_) | Response::Waiting)));
+    let entry = unfinished.min_by_key(|entry| {
+        let waits_for_others = matches!(entry.outcome, Outcome::Ok(Response::Waiting));
+        (waits_for_others, entry.node)
+    })?;
 
     let (problem, step) = match &entry.outcome {
         Outcome::Ok(Response::NotYet(failure)) => {
@@ -159,6 +191,7 @@ fn cite_step(history: &History, failure: &Failure) -> Option<Citation> {
     history.iter().find(|entry| Some(entry.request.id) == failure.id).map(|entry| Citation::of(entry.invoked))
 }
 
+/// Puts a failure on a host into words. Failures of one kind at one place in the source count as the same.
 pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
     let Failure { action, kind, error, details, place, .. } = failure;
     let subject = format!("`{action}` on {node}");

@@ -40,7 +40,7 @@ mod shrinking;
 
 use coverage::{describe_slowness, warn_of_low_coverage};
 use doubts::warn_of_doubts;
-use long_outages::{OutageResult, try_outages};
+use long_outages::try_outages;
 use report::{Lack, NoVerdict, Report, TestError};
 use shrinking::examine_failure;
 
@@ -61,17 +61,31 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 ///
 /// # Errors
 /// If it does not pass.
-pub fn check(mut test: Test, budget: Budget) -> Result<String, Report> {
+pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
     let seed = test.seed.or_else(read_seed_variable).unwrap_or_else(|| RandomState::new().hash_one(0));
-    let (result, mut broken) = check_once(test.clone(), budget, seed);
-    let mut report = match (result, describe_counter_clock()) {
-        (Ok(note), Some(warning)) => return Ok(format!("{note}\nwarning: {warning}")),
-        (Ok(note), None) => return Ok(note),
-        (Err(report), _) => report,
-    };
-    report.seed = Some(seed);
+    let (result, broken) = check_once(test.clone(), budget, seed);
+    match result {
+        Ok(note) => match describe_counter_clock() {
+            Some(warning) => Ok(format!("{note}\nwarning: {warning}")),
+            None => Ok(note),
+        },
+        Err(mut report) => {
+            report.seed = Some(seed);
+            report.further = check_other_promises(test, budget, seed, broken);
+            Err(report)
+        }
+    }
+}
 
-    // One broken promise of a channel must not hide another, so the search goes on without it.
+/// Repeats a test without each promise of a channel that it has `broken`, so that one does not hide another.
+/// Returns the reports on the further promises that it breaks.
+fn check_other_promises(
+    mut test: Test,
+    budget: Budget,
+    seed: u64,
+    mut broken: Option<ChannelPromise>,
+) -> Vec<Report> {
+    let mut reports = Vec::new();
     while let Some(promise) = broken.filter(|promise| !test.waived.contains(promise)) {
         test.waived.push(promise);
         if test.to_sim().channels.values().all(|promises| promises.is_empty()) {
@@ -79,13 +93,13 @@ pub fn check(mut test: Test, budget: Budget) -> Result<String, Report> {
         }
 
         print_note(&format!("`{}` has failed, and now checks the other promises of its channels", test.name));
-        let result;
-        (result, broken) = check_once(test.clone(), budget, seed);
-        if let (Err(further), Some(_)) = (result, broken) {
-            report.further.push(further);
+        let (result, further_broken) = check_once(test.clone(), budget, seed);
+        if further_broken.is_some() {
+            reports.extend(result.err());
         }
+        broken = further_broken;
     }
-    Err(report)
+    reports
 }
 
 /// Returns the seed that `PROPTEST_RNG_SEED` fixes. As in proptest, an invalid value only gets a note.
@@ -104,6 +118,7 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
     let session = Session::open(test.seed(seed));
     let search = new_search(&session);
     let result = std::thread::scope(|scope| {
+        // The thread that reports progress ends when this sender is dropped.
         let (_running, ended) = mpsc::channel();
         scope.spawn(|| report_progress(&session, &search, seed, ended));
         run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
@@ -126,35 +141,23 @@ fn report_progress(session: &Session, search: &HostSearch, seed: u64, ended: mps
     }
 }
 
-/// Returns the note of a pass.
+/// Takes a test through its stages, up to the first that fails. Returns the note of a pass.
 fn check_stages(
     session: &Session,
     search: &HostSearch,
     budget: Budget,
     allowance: Allowance,
 ) -> Result<String, TestError> {
-    if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
-        return Err(TestError::Lack(Lack::Budget));
+    if let Some(lack) = find_lack_in_setup(session, budget) {
+        return Err(TestError::Lack(lack));
     }
-    let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
-    if !has_checks && session.outline.channels.is_empty() {
-        return Err(TestError::Lack(Lack::Checks));
-    }
-
-    // Once the test has failed, its saved runs are only a quick way to further broken promises.
-    let retest_budget = if session.test.waived.is_empty() { budget } else { Budget::Cases(1) };
-    let fixed_count = saved::retest_all(session, retest_budget)?;
-    // A retest also makes runs whose failures it does not count.
-    if !session.test.allows_unrepeatable_runs {
-        lock(&session.first_failure).take();
-    }
+    let fixed_count = retest_saved_failures(session, budget)?;
 
     match search_runs(session, search, allowance) {
         SearchEnd::Pass => {}
         SearchEnd::Fail(run) => return Err(examine_failure(session, &run)),
         SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
     }
-
     if !search.has_enough_verdicts() {
         return conclude_without_faults(session, search, fixed_count);
     }
@@ -162,23 +165,51 @@ fn check_stages(
         return Err(TestError::Lack(lack));
     }
 
-    let outage_result = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
-    let repetition = allowance.spend_with_reserve(|| check_repetition(session, search));
-    let warnings = Vec::from_iter(repetition.unwrap_or(Ok(Some(UNREPEATED_WARNING.to_owned())))?);
-    if lock(&session.first_failure).is_some() {
-        return Err(to_lost_failure(session));
-    }
+    let outages = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
+    let repetition_warning = match allowance.spend_with_reserve(|| check_repetition(session, search)) {
+        Some(result) => result?,
+        None => Some(UNREPEATED_WARNING.to_owned()),
+    };
+    check_no_lost_failure(session)?;
 
     let mut note = describe_pass(session, search, fixed_count);
-    note += match outage_result {
-        OutageResult::RuledOut | OutageResult::Survived => "",
-        OutageResult::TooCostly => {
-            "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)"
-        }
-        OutageResult::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
-    };
-    note += &search.describe_caveats(&warnings);
-    Ok(note + &warn_of_low_coverage(session, search, allowance) + &warn_of_doubts(session, search))
+    note += outages.describe_omission();
+    note += &search.describe_caveats(repetition_warning.as_slice());
+    note += &warn_of_low_coverage(session, search, allowance);
+    note += &warn_of_doubts(session, search);
+    Ok(note)
+}
+
+/// Returns why a test can prove nothing whatever its runs show: it has no budget, or checks nothing.
+fn find_lack_in_setup(session: &Session, budget: Budget) -> Option<Lack> {
+    if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
+        return Some(Lack::Budget);
+    }
+
+    let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
+    if !has_checks && session.outline.channels.is_empty() {
+        return Some(Lack::Checks);
+    }
+    None
+}
+
+/// Retests the saved failures, and returns how many of them are fixed.
+fn retest_saved_failures(session: &Session, budget: Budget) -> Result<u64, TestError> {
+    // Once the test has failed, its saved runs are only a quick way to further broken promises.
+    let budget = if session.test.waived.is_empty() { budget } else { Budget::Cases(1) };
+    let fixed_count = saved::retest_all(session, budget)?;
+
+    // A retest also makes runs whose failures it does not count.
+    if !session.test.allows_unrepeatable_runs {
+        lock(&session.first_failure).take();
+    }
+    Ok(fixed_count)
+}
+
+/// Fails if any run has failed although no stage has reported it, because it did not fail again.
+fn check_no_lost_failure(session: &Session) -> Result<(), TestError> {
+    let has_failed = lock(&session.first_failure).is_some();
+    if has_failed { Err(to_lost_failure(session)) } else { Ok(()) }
 }
 
 /// Ends a test whose time was over before its first case had ended.
@@ -190,9 +221,8 @@ fn conclude_without_faults(
     if search.count_runs() == 0 {
         return Err(TestError::Lack(Lack::Time));
     }
-    if lock(&session.first_failure).is_some() {
-        return Err(to_lost_failure(session));
-    }
+    check_no_lost_failure(session)?;
+
     Ok(describe_pass(session, search, fixed_count)
         + &search.describe_caveats(&[])
         + &format!("\nwarning: {FAULTLESS_WARNING}{}", describe_slowness(session)))
@@ -203,6 +233,7 @@ fn new_search(session: &Session) -> HostSearch {
     HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_faultless)
 }
 
+/// Makes the first runs without faults, and then searches with faults for as long as the budget allows.
 fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
     let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
     if let Some(run) = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT) {
@@ -217,6 +248,8 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
     search.plan(scenarios::to_plan(session));
     lock(&session.counts).forget_steps();
     let end = search.run(allowance, cycle);
+
+    // On a busy machine, the time may have been too short for the steps to prove anything.
     let is_too_short = allowance.is_timed() && search.count_runs() < MIN_RUNS && find_lack(session).is_some();
     if matches!(end, SearchEnd::Pass) && search.has_enough_verdicts() && is_too_short {
         return search.run(Allowance::start(Budget::Cases(FURTHER_CASES)), cycle.wrapping_add(1));
@@ -224,23 +257,26 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
     end
 }
 
-/// Makes the first runs, and returns one that fails. They also decide what idle time costs.
+/// Makes the first runs, which have no faults, and returns one that fails.
+/// The very first also measures what idle time costs.
 fn try_calm_runs(
     session: &Session,
     search: &HostSearch,
     allowance: Allowance,
     seed: u64,
 ) -> Option<FailingRun> {
-    // A saved failure may have measured it, too. A run that does not even reach its end is costly.
+    // What the retest of a saved failure has measured does not count.
     lock(&session.measured_idle_cost).take();
     let failing = search.try_first_run(scenarios::to_measuring(session, seed), allowance);
+    // A run that does not even reach its end is costly.
     session.idle_cost.get_or_init(|| lock(&session.measured_idle_cost).unwrap_or(IdleCost::High));
 
-    // Costly hosts get further ones with their first cases.
-    let count = if session.idle_cost() == IdleCost::Low { CALM_RUN_COUNT } else { 1 };
-    failing.or_else(|| {
-        (1..count).find_map(|number| search.try_run(scenarios::to_calm(session, seed + number), allowance))
-    })
+    // Costly hosts get their further runs without faults later, as a part of their first cases.
+    if failing.is_some() || session.idle_cost() == IdleCost::High {
+        return failing;
+    }
+    (1..CALM_RUN_COUNT)
+        .find_map(|number| search.try_run(scenarios::to_calm(session, seed + number), allowance))
 }
 
 /// Returns why the steps so far prove nothing, if so.
@@ -255,8 +291,8 @@ fn find_lack(session: &Session) -> Option<Lack> {
     find_unchecked_channel(session).map(Lack::Messages)
 }
 
-/// Fails unless a run passes or has no verdict, and has the same events when it is repeated.
-/// Returns a warning if it has other bytes.
+/// Makes one run with faults twice. The error says that it fails, or that its events differ although the test
+/// does not allow that. Returns a warning if only its bytes differ.
 fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<String>, TestError> {
     let protocol = of::<Machine>();
     let scenario = &scenarios::to_stormy(session, session.seed());
@@ -265,12 +301,13 @@ fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<Str
         return Ok(None);
     }
 
-    // What follows a failure or a difference may take its time.
+    // The report of a failure or a difference is not abandoned when the time is over.
     spare_work();
     search.add_run(scenario, &first);
     if first.verdict == Verdict::Fail {
         return Err(examine_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
     }
+
     match repetition {
         _ if session.test.allows_unrepeatable_runs => return Ok(None),
         Repetition::Same => return Ok(None),
@@ -287,6 +324,7 @@ fn has_reached_event_limit(problems: &[Problem]) -> bool {
     problems.iter().any(|problem| ProblemKind::of(problem) == Some(ProblemKind::MaxEvents))
 }
 
+/// Returns the error for a failure that has not happened again when its run was repeated.
 fn to_lost_failure(session: &Session) -> TestError {
     let problem = lock(&session.first_failure).clone();
     TestError::UnrepeatedFailure(problem.unwrap_or_else(|| "A run has not ended".to_owned()))
@@ -307,36 +345,44 @@ fn describe_runs(session: &Session, search: &HostSearch) -> String {
     format_count(search.count_runs(), "run") + &lock(&session.counts).describe()
 }
 
+/// Says in one line what a test that has passed has tried and left out.
 fn describe_pass(session: &Session, search: &HostSearch, fixed_count: u64) -> String {
-    let Session { test, outline, .. } = session;
+    let name = &session.test.name;
     let seed = session.seed();
-    let mut text = format!("`{}` with the seed {seed} passed {}", test.name, describe_runs(session, search));
+    let mut text = format!("`{name}` with the seed {seed} passed {}", describe_runs(session, search));
     if fixed_count > 0 {
         text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
     }
 
-    // The faults that spare the same hosts are listed together.
-    let mut groups: Vec<(String, Vec<String>)> = Vec::new();
-    for fault in Fault::ALL {
-        let spared = outline.roles.iter().filter(|role| !role.faults.contains(&fault));
-        let names = spared.map(|role| format!("`{}`", role.name)).collect::<Vec<_>>().join(" or ");
-        match groups.iter_mut().find(|(others, _)| *others == names) {
-            Some((_, faults)) => faults.push(format!("{fault:?}")),
-            None if names.is_empty() => {}
-            None => groups.push((names, vec![format!("Fault::{fault:?}")])),
-        }
-    }
-
-    let mut untried: Vec<_> =
-        groups.iter().map(|(names, faults)| format!("{} of {names}", faults.join(", "))).collect();
-    let of_network = NetworkFault::ALL.iter().filter(|fault| !outline.faults.contains(fault));
+    let mut untried = list_untried_host_faults(session);
+    let of_network = NetworkFault::ALL.iter().filter(|fault| !session.outline.faults.contains(fault));
     untried.extend(of_network.map(|fault| format!("NetworkFault::{fault:?}")));
     if !untried.is_empty() {
         text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
     }
+
     if session.has_synced_in_closure.load(Ordering::Relaxed) {
         text += "; no task runs during a sync in `spawn_blocking`, so it cannot find data that such a closure \
             shares before its sync";
     }
     text
+}
+
+/// Returns texts such as "Fault::Kill, Pause of `app` or `db`" for the faults that roles do not allow.
+/// Faults that the same roles rule out share a text.
+fn list_untried_host_faults(session: &Session) -> Vec<String> {
+    let mut groups: Vec<(String, Vec<String>)> = Vec::new();
+    for fault in Fault::ALL {
+        let spared = session.outline.roles.iter().filter(|role| !role.faults.contains(&fault));
+        let roles = spared.map(|role| format!("`{}`", role.name)).collect::<Vec<_>>().join(" or ");
+        if roles.is_empty() {
+            continue;
+        }
+
+        match groups.iter_mut().find(|(others, _)| *others == roles) {
+            Some((_, faults)) => faults.push(format!("{fault:?}")),
+            None => groups.push((roles, vec![format!("Fault::{fault:?}")])),
+        }
+    }
+    groups.iter().map(|(roles, faults)| format!("{} of {roles}", faults.join(", "))).collect()
 }

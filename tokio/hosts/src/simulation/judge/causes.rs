@@ -57,15 +57,18 @@ impl Causes {
     pub(crate) fn note_step(&mut self, now: Time) -> bool {
         self.recent_steps.push_back(now);
         let oldest = if self.recent_steps.len() > FLOOD_STEPS { self.recent_steps.pop_front() } else { None };
-        if oldest.is_none_or(|oldest| now.since(oldest) >= FLOOD_TIME) {
+        let is_flooded = oldest.is_some_and(|oldest| now.since(oldest) < FLOOD_TIME);
+        if !is_flooded {
             return false;
         }
 
+        let was_flooded = self.flooded_at.is_some_and(|earlier| now.since(earlier) < FLOOD_TIME);
+        self.flooded_at = Some(now);
         self.note_fault(now);
-        self.flooded_at.replace(now).is_none_or(|earlier| now.since(earlier) >= FLOOD_TIME)
+        !was_flooded
     }
 
-    /// Notes how many steps of a host are open. A flood lasts for as long as they would make one.
+    /// Notes how many steps of a host are open. A flood lasts for as long as more than `FLOOD_STEPS` are.
     pub(crate) fn note_backlog(&mut self, open_count: usize, now: Time) {
         if open_count > FLOOD_STEPS {
             self.note_fault(now);

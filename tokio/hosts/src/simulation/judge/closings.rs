@@ -29,7 +29,7 @@ pub(crate) struct Closings {
     /// By their two ends, the smaller one first.
     connections: BTreeMap<[Endpoint; 2], Connection>,
     closings: Vec<Closing>,
-    /// The indices of the closings whose connection is gone, and that end with the next data.
+    /// The indices of the closings whose connection is gone, and has not been replaced yet.
     awaiting_data: Vec<usize>,
 }
 
@@ -57,6 +57,7 @@ struct Closing {
     is_by_server: bool,
     /// When a request has arrived that has got no answer. The closing is no excuse for that step.
     asked_at: Option<Time>,
+    /// When the peer has next got data from the closer, after both had given the connection up.
     replaced_at: Option<Time>,
 }
 
@@ -97,7 +98,8 @@ impl Closings {
         }
     }
 
-    /// Notes that one end sends its last packet.
+    /// Notes that one end sends its last packet. The first end to do so closes the connection, and the second
+    /// one removes it.
     fn note_end(&mut self, key: [Endpoint; 2], closer: Endpoint, kind: PacketType, now: Time) {
         let Some(connection) = self.connections.get_mut(&key) else { return };
         match connection.closed_by {
@@ -106,21 +108,18 @@ impl Closings {
             None => {}
         }
 
-        let is_by_server = closer != connection.client;
-        let may_be_needed = now > connection.active_at || (is_by_server && connection.is_persistent);
-        connection.closed_by = Some((closer, may_be_needed.then_some(self.closings.len())));
-        if may_be_needed {
-            // A reset shows that the server has not read the request.
-            let is_unread = kind == PacketType::Reset && connection.is_persistent;
-            let may_ignore_request = is_by_server && (is_unread || connection.was_idle);
-            self.closings.push(Closing {
-                closer: closer.0,
-                peer: if key[0] == closer { key[1].0 } else { key[0].0 },
-                is_by_server,
-                asked_at: if may_ignore_request { None } else { connection.asked_at },
-                replaced_at: None,
-            });
+        if !connection.may_be_needed(closer, now) {
+            connection.closed_by = Some((closer, None));
+            return;
         }
+
+        let (peer, _) = if key[0] == closer { key[1] } else { key[0] };
+        let is_by_server = closer != connection.client;
+        let is_excused = is_by_server && connection.may_leave_request_unanswered(kind);
+        let asked_at = if is_excused { None } else { connection.asked_at };
+
+        connection.closed_by = Some((closer, Some(self.closings.len())));
+        self.closings.push(Closing { closer: closer.0, peer, is_by_server, asked_at, replaced_at: None });
     }
 
     /// Removes a connection that both ends have given up.
@@ -130,7 +129,8 @@ impl Closings {
         }
     }
 
-    /// Notes that a host gets data from another one.
+    /// Notes that a host gets data from another one. That replaces the connections which the sender has
+    /// closed, and which both have given up.
     fn note_new_data(&mut self, from: NodeId, to: NodeId, now: Time) {
         self.awaiting_data.retain(|index| {
             let closing = &mut self.closings[*index];
@@ -142,6 +142,8 @@ impl Closings {
     }
 
     /// Returns whether a closed connection may have failed a step of this host that has begun at this time.
+    /// A closing counts unless it has cut off a request of that very step, or a client has closed its
+    /// connection to another host. It is past if the connection was replaced before the step.
     pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
         let can_affect_step = |closing: &&Closing| {
             (closing.is_by_server || closing.peer == host) && closing.asked_at.is_none_or(|at| at <= began)
@@ -167,6 +169,20 @@ impl Connection {
         }
     }
 
+    /// Returns whether the other end may still need a connection that is closed now: time has passed since its
+    /// last data, or the server closes one that the client uses for several requests.
+    fn may_be_needed(&self, closer: Endpoint, now: Time) -> bool {
+        now > self.active_at || (closer != self.client && self.is_persistent)
+    }
+
+    /// Returns whether a right server may close the connection with this packet although a request has
+    /// arrived: the connection was idle before, or it is persistent and a reset shows that the request was
+    /// not read.
+    fn may_leave_request_unanswered(&self, kind: PacketType) -> bool {
+        self.was_idle || (kind == PacketType::Reset && self.is_persistent)
+    }
+
+    /// Notes that one end sends data. That of the client is a request, and that of the server answers it.
     fn note_sent_data(&mut self, sender: Endpoint, now: Time) {
         if sender == self.client {
             self.is_persistent |= self.has_answered || now > self.active_at;

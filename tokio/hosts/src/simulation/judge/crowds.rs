@@ -20,7 +20,8 @@ pub(super) fn insert_crowd(operations: &mut Vec<Operation<Request>>, size: usize
     middle..middle + size
 }
 
-/// Gives all operations to one of these hosts. They take any of its steps.
+/// Gives all operations to one host, drawn from these pairs of a host and a step. Each operation takes a
+/// random step of that host.
 pub(super) fn aim_crowd(
     operations: &mut [Operation<Request>],
     mut choices: Vec<(NodeId, &'static str)>,

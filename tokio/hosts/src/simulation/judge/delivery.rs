@@ -107,7 +107,8 @@ impl Ledger {
         ledger
     }
 
-    /// Returns whether it has all that these promises are about.
+    /// Returns whether the channel has the events that these promises are about: a receipt, and for a promise
+    /// against loss or reordering also an acknowledgement.
     fn can_check(&self, promises: &BTreeSet<Promise>) -> bool {
         let needs_acks = promises.contains(&Promise::AtLeastOnce) || promises.contains(&Promise::InOrder);
         !self.receipts.is_empty() && (!needs_acks || !self.acks.is_empty())
@@ -147,33 +148,36 @@ impl Ledger {
         Some(Violation { promise: Some(Promise::AtMostOnce), text, place, messages: vec![id] })
     }
 
+    /// Finds a message that first arrives after a later one of the same sender. A message is later only if it
+    /// was sent after the other one was acknowledged.
     fn find_reordering(&self) -> Option<Violation> {
         let mut received = BTreeSet::new();
+        let first_receipts = self.receipts.iter().filter(|(id, _)| received.insert(*id));
+
         // For each sender: the position and the id of its latest send whose message has arrived.
-        let mut newest = BTreeMap::new();
-        for &(id, place) in self.receipts.iter().filter(|(id, _)| received.insert(*id)) {
+        let mut latest_sends = BTreeMap::new();
+        for &(id, place) in first_receipts {
             let Some(send) = self.sends.get(&id) else { continue };
-            let (sent_at, new_id) = newest.get(&send.node).copied().unwrap_or((send.position, id));
-            if self.acks.get(&id).is_some_and(|ack| ack.position < sent_at) && new_id != id {
+            let latest = latest_sends.entry(send.node).or_insert((send.position, id));
+            let (latest_position, latest_id) = *latest;
+
+            if latest_id != id && self.acks.get(&id).is_some_and(|ack| ack.position < latest_position) {
                 let text = format!(
-                    "{} received message {id} after message {new_id}, although it was acknowledged before {} sent \
-                     that one",
+                    "{} received message {id} after message {latest_id}, although it was acknowledged before {} \
+                     sent that one",
                     place.node, send.node
                 );
-                return Some(Violation {
-                    promise: Some(Promise::InOrder),
-                    text,
-                    place,
-                    messages: vec![id, new_id],
-                });
+                let messages = vec![id, latest_id];
+                return Some(Violation { promise: Some(Promise::InOrder), text, place, messages });
             }
-            newest.insert(send.node, (sent_at, new_id).max((send.position, id)));
+            *latest = (*latest).max((send.position, id));
         }
         None
     }
 }
 
 /// Returns the first violation on any channel. A loss comes last, because more time may remove it.
+/// It also tells the session which channels the run has checked, and which promise it has broken.
 pub(crate) fn judge_delivery(
     session: &Session,
     history: &History,
@@ -190,29 +194,40 @@ pub(crate) fn judge_delivery(
         }
     }
 
-    let is_loss = |violation: &Violation| violation.promise == Some(Promise::AtLeastOnce);
     let (channel, violation) =
-        violations.into_iter().min_by_key(|(_, it)| (is_loss(it), it.place.position))?;
+        violations.into_iter().min_by_key(|(_, it)| (it.is_loss(), it.place.position))?;
     lock(&session.deliveries).last_broken = violation.promise.map(|promise| (channel, promise));
+    Some(violation.to_problem(channel, history, context))
+}
 
-    let (kind, subject) = match violation.promise {
-        Some(Promise::AtLeastOnce) => ("lost", "loses a message"),
-        Some(Promise::AtMostOnce) => ("repeated", "repeats a message"),
-        Some(Promise::InOrder) => ("reordered", "reorders messages"),
-        None => ("invented", "invents a message"),
-    };
-    let text = format!("`{channel}` {subject}: {}", violation.text);
-    // The problem has no value, because a diagram would say that each binary packet lacks it.
-    let mut problem = Problem::new(format!("{kind} on `{channel}`"), text);
-
-    let Place { mut time, node, .. } = violation.place;
-    if is_loss(&violation) {
-        problem = context.mark_eventual(problem);
-        time = context.ended;
+impl Violation {
+    fn is_loss(&self) -> bool {
+        self.promise == Some(Promise::AtLeastOnce)
     }
-    let steps =
-        history.iter().filter(|entry| entry.request.id > 0 && violation.messages.contains(&entry.request.id));
-    Some(context.cite(problem, || Citation::at(time, node).with_all(steps.map(|entry| entry.invoked))))
+
+    /// Returns its problem, which cites the steps that have the ids of its messages.
+    fn to_problem(&self, channel: &str, history: &History, context: &RunContext<'_>) -> Problem {
+        let (kind, subject) = match self.promise {
+            Some(Promise::AtLeastOnce) => ("lost", "loses a message"),
+            Some(Promise::AtMostOnce) => ("repeated", "repeats a message"),
+            Some(Promise::InOrder) => ("reordered", "reorders messages"),
+            None => ("invented", "invents a message"),
+        };
+        let text = format!("`{channel}` {subject}: {}", self.text);
+        // The problem has no value, because a diagram would say that each binary packet lacks it.
+        let mut problem = Problem::new(format!("{kind} on `{channel}`"), text);
+
+        // A loss is certain only at the end of the run.
+        let Place { mut time, node, .. } = self.place;
+        if self.is_loss() {
+            problem = context.mark_eventual(problem);
+            time = context.ended;
+        }
+
+        let steps =
+            history.iter().filter(|entry| entry.request.id > 0 && self.messages.contains(&entry.request.id));
+        context.cite(problem, || Citation::at(time, node).with_all(steps.map(|entry| entry.invoked)))
+    }
 }
 
 /// Returns how many of the messages for which the end of a run waits have arrived.

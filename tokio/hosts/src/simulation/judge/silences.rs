@@ -34,6 +34,7 @@ enum Silence {
 }
 
 impl Silences {
+    /// Notes data between two hosts, which may break a silence, or answer the data that has broken one.
     pub(crate) fn note_received(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
         let is_datagram = matches!(packet.kind, PacketType::Udp | PacketType::ConnectedUdp);
         if from == to || !(is_datagram || packet.kind == PacketType::Data) {
@@ -46,12 +47,14 @@ impl Silences {
         } else if link.active_at > Time::ZERO && now.since(link.active_at) >= IDLE_TIME {
             link.last_silence = Some(Silence::BrokenBy(from));
         }
+
         link.has_datagrams[usize::from(from > to)] |= is_datagram;
         link.active_at = now;
     }
 
     /// Returns whether an expired session may have failed a step of this host that has begun at this time.
-    /// That is doubtful if the host was talking to others.
+    /// That needs a link with datagrams in both directions which was silent then. The cause is doubtful, and
+    /// so counts as past, if any other link of the host was busy.
     pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
         let links = self.links.iter().filter(|(ends, _)| ends.contains(&host)).map(|(_, link)| link);
         let (silent, busy): (Vec<_>, Vec<_>) = links.partition(|link| link.was_silent_at(began));
@@ -61,6 +64,7 @@ impl Silences {
 }
 
 impl Link {
+    /// Returns whether the link was silent at this time, or its latest silence had not been answered yet.
     fn was_silent_at(&self, time: Time) -> bool {
         match self.last_silence {
             _ if time.since(self.active_at) >= IDLE_TIME => true,

@@ -27,7 +27,7 @@ pub(super) enum Explanation {
 /// What a fault can do to a step.
 #[derive(Clone, Copy, PartialEq)]
 enum Harm {
-    /// It delays or stops something, and whoever waits for that is told.
+    /// It delays something, or stops it with an error that the waiting task gets.
     Disturbs,
     /// It may lose something without notice, so a step that it hits can wait for any timeout.
     Loses,
@@ -81,7 +81,11 @@ impl Faults {
         Faults(faults)
     }
 
-    /// `requests` has the times at which the host of this outcome has got its steps.
+    /// Returns the best explanation of an unknown outcome, among the faults that have begun by its end.
+    ///
+    /// A present closing or a fault that may still affect the step is a cause. The doubtful ones follow in
+    /// this order: a clock that may still affect it, any past fault or closing, and a clock that was wrong
+    /// earlier. `requests` has the times at which the host of this outcome has got its steps.
     pub(super) fn explain(&self, unknown: &Unknown, requests: &[Time]) -> Explanation {
         let Unknown { period: step, causes, .. } = unknown;
         let seen = causes.faulted_at.map(|at| Fault { period: at..at, harm: Harm::Disturbs });
@@ -110,9 +114,15 @@ impl Faults {
 fn may_affect(faults: &[&Fault], step: &Range<Time>, requests: &[Time]) -> bool {
     let Some(start) = faults.iter().map(|fault| fault.period.start).min() else { return false };
     let end = faults.iter().map(|fault| fault.period.end).fold(start, Time::max);
-    let noticed_at =
-        requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min().unwrap_or(end);
-    end >= step.end
-        || step.end.since(noticed_at) < RECOVERY_TIME + end.since(start)
-        || faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start)
+    let next_request = requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min();
+    let noticed_at = next_request.unwrap_or(end);
+
+    if end >= step.end {
+        return true;
+    }
+
+    let is_recovering = step.end.since(noticed_at) < RECOVERY_TIME + end.since(start);
+    let may_have_lost =
+        faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start);
+    is_recovering || may_have_lost
 }

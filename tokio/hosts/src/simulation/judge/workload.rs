@@ -286,6 +286,15 @@ impl AsRef<Load> for Settings {
     }
 }
 
+/// Draws consecutive ids from a random one on, and shuffles them in groups.
+fn draw_ids(count: usize, rng: &mut Stream) -> Vec<u64> {
+    let mut ids: Vec<u64> = (1 + rng.below(FIRST_ID_BOUND)..).take(count).collect();
+    for group in ids.chunks_mut(SHUFFLED_IDS) {
+        rng.shuffle(group);
+    }
+    ids
+}
+
 /// Moves most operations to the time of the one before. Many also repeat its step, on any host that has that
 /// step, because most races are between two requests of one kind.
 fn form_bursts(operations: &mut [Operation<Request>], choices: &[(NodeId, &str)], rng: &mut Stream) {
@@ -297,6 +306,7 @@ fn form_bursts(operations: &mut [Operation<Request>], choices: &[(NodeId, &str)]
         let Operation { at, node: previous_node, request: Request { step, .. }, .. } = operations[index - 1];
         let operation = &mut operations[index];
         operation.at = at;
+
         if rng.below(3) == 0 {
             let mut with_same_step = choices.to_vec();
             with_same_step.retain(|(_, name)| *name == step);
@@ -304,6 +314,7 @@ fn form_bursts(operations: &mut [Operation<Request>], choices: &[(NodeId, &str)]
             if with_same_step.len() > 1 {
                 with_same_step.retain(|(node, _)| *node != previous_node);
             }
+
             operation.node = rng.pick_one(&with_same_step).0;
             operation.client.0 = operation.node.0;
             operation.request.step = step;
@@ -325,6 +336,8 @@ impl Workload for Steps {
     type Witness = Vec<(Time, NodeId, Event)>;
     type Figures = ();
 
+    /// Draws the times of the load, and gives each operation a random step of a random host.
+    /// The settings may then group the operations into bursts, and add a crowd.
     fn draw(settings: &Settings, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         let outline = &Session::find(&settings.test).outline;
         let mut choices = Vec::new();
@@ -335,21 +348,20 @@ impl Workload for Steps {
             return Vec::new();
         }
 
+        // The requests are placeholders until each gets its step and its id.
         let mut operations =
             settings.load.draw(members, clients, key, |_| (FINAL_REQUEST, ReadOrWrite::Changes));
         let crowd = settings.crowd.map(|size| insert_crowd(&mut operations, size)).unwrap_or_default();
-        let mut rng = Key::new(key.stream().next_word(), "steps").stream();
-        let mut ids: Vec<u64> = (1 + rng.below(FIRST_ID_BOUND)..).take(operations.len()).collect();
-        for chunk in ids.chunks_mut(SHUFFLED_IDS) {
-            rng.shuffle(chunk);
-        }
 
+        let mut rng = Key::new(key.stream().next_word(), "steps").stream();
+        let ids = draw_ids(operations.len(), &mut rng);
         for (operation, id) in operations.iter_mut().zip(ids) {
             let (node, step) = rng.pick_one(&choices);
             operation.node = node;
             operation.client.0 = node.0;
             operation.request = Request { step, id };
         }
+
         if settings.has_bursts {
             form_bursts(&mut operations, &choices, &mut rng);
         }

@@ -26,7 +26,8 @@ pub(super) fn warn_of_doubts(session: &Session, search: &HostSearch) -> String {
     text
 }
 
-/// Returns the problem and the diagram of a run that was forgiven this kind of error.
+/// Shrinks a run that was forgiven this kind of error, and returns its problem and its diagram.
+/// Returns `None` if it does not fail once that kind is forbidden, or if the error needs a clock that drifts.
 fn illustrate(session: &Session, scenario: &Scenario, kind: Forgivable) -> Option<String> {
     let mut run = shrink_briefly(session, &FailingRun { scenario: forbid(scenario, kind), walk: None })?;
     if kind == Forgivable::ClockError && !try_without_drift(&mut run) {

@@ -46,6 +46,19 @@ pub(super) enum OutageResult {
     Survived,
 }
 
+impl OutageResult {
+    /// Returns what the note of a pass says about these runs. It is empty unless they have proved nothing.
+    pub(super) fn describe_omission(self) -> &'static str {
+        match self {
+            OutageResult::RuledOut | OutageResult::Survived => "",
+            OutageResult::TooCostly => {
+                "; its hosts are too busy for an outage that outlasts TCP's 925 s (raise the budget)"
+            }
+            OutageResult::Unproven => "; no run with an outage that outlasts TCP's 925 s had a verdict",
+        }
+    }
+}
+
 /// Makes runs until their share of the budget is used up. The error is the first one that fails.
 pub(super) fn try_outages(
     session: &Session,
@@ -65,17 +78,12 @@ pub(super) fn try_outages(
     };
     let allowance = Allowance::start(overtime);
     let max_events = total_events.max(MIN_EVENT_LIMIT);
+    let lengths = list_affordable_lengths(session, search, max_events, allowance)?;
 
-    let idle = to_idle(session, Span::from_secs(IDLE_SECONDS));
-    let Some(idle) = try_run(search, idle, max_events * IDLE_SECONDS / LENGTHS[0], allowance)? else {
-        return Ok(OutageResult::TooCostly);
-    };
-    let idle_events = idle.counters.events;
-    let lengths = LENGTHS.into_iter().filter(|seconds| idle_events * seconds <= max_events * IDLE_SECONDS);
-
+    // The best result of any run counts.
     let mut outage_result = OutageResult::TooCostly;
     let mut event_count = 0;
-    for (number, seconds) in (0..).zip(lengths.cycle()) {
+    for (number, seconds) in (0..).zip(lengths.into_iter().cycle()) {
         let seed = session.seed().wrapping_add(number);
         let scenario = to_very_long_outage(session, Span::from_secs(seconds), seed);
         let Some(summary) = try_run(search, scenario, max_events, allowance)? else { break };
@@ -91,6 +99,23 @@ pub(super) fn try_outages(
         }
     }
     Ok(outage_result)
+}
+
+/// Makes a short run without steps, and returns those `LENGTHS` in which hosts that are as busy stay within
+/// `max_events`. The error is that run, if it fails.
+fn list_affordable_lengths(
+    session: &Session,
+    search: &HostSearch,
+    max_events: u64,
+    allowance: Allowance,
+) -> Result<Vec<u64>, Box<FailingRun>> {
+    // Hosts that exceed this limit cannot afford even the shortest length.
+    let max_idle_events = max_events * IDLE_SECONDS / LENGTHS[0];
+    let scenario = to_idle(session, Span::from_secs(IDLE_SECONDS));
+    let Some(idle) = try_run(search, scenario, max_idle_events, allowance)? else { return Ok(Vec::new()) };
+
+    let is_affordable = |seconds: &u64| idle.counters.events * seconds <= max_events * IDLE_SECONDS;
+    Ok(LENGTHS.into_iter().filter(is_affordable).collect())
 }
 
 /// Makes and counts a run. Returns `None` if its events or the time were used up first.

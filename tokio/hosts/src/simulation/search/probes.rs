@@ -41,6 +41,7 @@ pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
         let run = match search_runs(&session, &search, Allowance::start(budget)) {
             SearchEnd::Fail(run) => run,
             SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(&session, &search, &scenario)),
+            // A failure in a long outage counts even if the search has proved too little.
             SearchEnd::Pass => match (find_lack(&session), try_outages(&session, &search, budget)) {
                 (_, Err(run)) => run,
                 (Some(lack), Ok(_)) => return Err(TestError::Lack(lack)),

@@ -68,13 +68,13 @@ pub(super) fn examine_failure(session: &Session, failing: &FailingRun) -> TestEr
     let Some(mut run) = ShrunkRun::save_and_repeat(of::<Machine>(), &failing.scenario) else {
         return to_lost_failure(session);
     };
-    // A right system may be that busy, too.
+    // The limit on events is no failure, because a right system may be that busy, too.
     if has_reached_event_limit(run.problems()) {
         run.discard();
         return TestError::Lack(Lack::Events);
     }
 
-    // The test may be stopped before its report.
+    // The failure is announced at once, because the test may be stopped before its report.
     let name = &session.test.name;
     print_note(&format!(
         "`{name}` with the seed {} is shrinking a failure: {}",
@@ -91,13 +91,15 @@ pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> O
     Some(shrink_and_report(session, ShrunkRun::resume(of::<Machine>(), path, text)?, &limit))
 }
 
+/// Shrinks and saves a run, gives the session its remedies, and returns its report.
 fn shrink_and_report(session: &Session, mut run: ShrunkRun<'_>, limit: &TimeLimit) -> String {
     shrink(&mut run, limit);
     let needs_short_read = !has_whole_reads(run.scenario());
     let text = run.report();
     advise(session, run.scenario());
 
-    // Shared state cannot explain such a failure. The runs for the report have added the hint again.
+    // Shared state cannot explain a failure that needs a short read. The hint is removed only now, because
+    // the runs for the report add it again.
     if needs_short_read {
         lock(&session.hints).remove(&Hint::SharedState);
     }
