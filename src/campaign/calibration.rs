@@ -133,7 +133,8 @@ impl HuntTrials<'_, '_, '_> {
         })
     }
 
-    /// Counts the last run without faults, if it matters.
+    /// Counts the last run without faults if it has failed, ends the hunt, or was forgiven something.
+    /// Returns `None` if the hunt ends with it.
     fn judge_calm_run(&self, run: MeasuredRun) -> Option<TrialEnd> {
         let goes_on = match run.outcome.verdict {
             _ if run.outcome.known.unjudged_runs > 0 => false,
@@ -218,6 +219,7 @@ fn list_outages(scenario: &Scenario, file: Option<&Deployment>, busiest: NodeId)
 
     let mut nodes: Vec<_> = scope.nodes.iter().collect();
     nodes.sort_by_cached_key(|&node| (node != busiest, !is_first_of_role(node)));
+
     let count_peers = |node| {
         file.map_or(scenario.nodes as usize, |file| file.nodes_of(file.role_of(node), &file.members()).len())
     };

@@ -276,7 +276,8 @@ fn list_closing_rows(args: &Args, hunt: &Hunt<'_>, ended: &EndedHunt) -> Vec<Row
 
     let is_cut_short = is_cut_short(ended);
     let has_failures = !result.failures.is_empty();
-    if result.settings.is_none() && !is_cut_short && result.complete && has_failures && !args.stop.fail_fast {
+    let has_ended_without_plan = result.settings.is_none() && result.complete && !is_cut_short;
+    if has_ended_without_plan && has_failures && !args.stop.fail_fast {
         rows.push(Row::warning("no faults were tried, because a run without them fails and passes no check"));
     }
 

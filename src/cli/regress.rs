@@ -284,24 +284,10 @@ fn run_files(
     let (end, _) = Batch { progress: ProgressOutput::Silent, ..batch }.run(run, is_failure, on_result)?;
     lock(&regression.retester.progress).end();
 
-    // A command that names a program must not pass without running it.
-    if has_program
-        && results.iter().all(|result| result.case.outcome == Outcome::Pass && !result.has_run_program)
-    {
-        let failure = Failure::usage(
-            "this was saved from a built-in protocol, and no file runs your program; remove the program, or the key `protocol`",
-        );
-        for result in &mut results {
-            *result = FileResult::of_error(&result.case.name, &failure);
-        }
+    if has_program {
+        reject_pass_without_program(&mut results);
     }
-
-    let cause = if end == BatchEnd::Interrupted { "an interrupt" } else { "--fail-fast" };
-    for file in &files[results.len()..] {
-        let message = format!("not run, because of {cause}");
-        let case = Case { message, ..Case::new(file.name.clone(), Outcome::Skipped) };
-        results.push(FileResult::without_run(case, 0));
-    }
+    add_skipped_files(&mut results, files, end);
 
     print(
         out,
@@ -317,6 +303,28 @@ fn run_files(
         Err(regression.retester.interrupt.to_failure(""))
     } else {
         Ok(exit_code)
+    }
+}
+
+/// Turns all results into errors if all pass although no file has run the program that the command names.
+fn reject_pass_without_program(results: &mut [FileResult]) {
+    if results.iter().all(|result| result.case.outcome == Outcome::Pass && !result.has_run_program) {
+        let failure = Failure::usage(
+            "this was saved from a built-in protocol, and no file runs your program; remove the program, or the key `protocol`",
+        );
+        for result in results {
+            *result = FileResult::of_error(&result.case.name, &failure);
+        }
+    }
+}
+
+/// Adds a result for each file that was not run, because the batch has ended early.
+fn add_skipped_files(results: &mut Vec<FileResult>, files: &[FoundFile], end: BatchEnd) {
+    let cause = if end == BatchEnd::Interrupted { "an interrupt" } else { "--fail-fast" };
+    for file in &files[results.len()..] {
+        let message = format!("not run, because of {cause}");
+        let case = Case { message, ..Case::new(file.name.clone(), Outcome::Skipped) };
+        results.push(FileResult::without_run(case, 0));
     }
 }
 

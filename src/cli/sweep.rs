@@ -375,7 +375,6 @@ fn run_remaining(
 
     let batch = Batch {
         runs_per_seed: if takes_turns { point_count } else { 1 },
-
         unit: if point_count > 1 { "runs" } else { "seeds" },
         stored: (summary.runs(), summary.failures()),
         ..args.stop.to_batch(summary.runs()..total, args.jobs, interrupt.flag())

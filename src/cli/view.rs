@@ -342,26 +342,8 @@ fn export_packets(
 ) -> Result<(), Failure> {
     note_unused(&[("--value", args.value.is_some())], "a capture has whole connections");
     let capture = match loaded {
-        Some(loaded) => {
-            let protocol = loaded.protocol();
-            let scenario = loaded.scenario.clone();
-            let interrupt = Interrupt::install()?;
-            let _quiet = QuietPanics::begin();
-            let capture = interrupt.run_interruptible(move || {
-                let mut capture = Capture::new(&scenario.names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
-                protocol.run(&scenario, None, Some(&mut capture));
-                capture
-            })?;
-            capture.ok_or_else(|| interrupt.to_failure(""))?
-        }
-        None => {
-            let path = &to_path(&args.input);
-            let names = header(&read_first_line(path)?).map(|header| header.list_names()).unwrap_or_default();
-            let mut capture = Capture::new(&names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
-            replay_trace(open_text(path)?, &mut capture)
-                .map_err(|error| Failure::bad_scenario(format!("{}: {error}", args.input)))?;
-            capture
-        }
+        Some(loaded) => capture_run(loaded, window)?,
+        None => capture_trace(&args.input, window)?,
     };
 
     let text = match capture.finish() {
@@ -375,6 +357,30 @@ fn export_packets(
             .to_owned(),
     };
     Err(Failure::usage(format!("{}: {text}", args.input)))
+}
+
+/// Runs a scenario, and returns its packets.
+fn capture_run(loaded: &LoadedScenario<'_>, window: Window) -> Result<Capture, Failure> {
+    let protocol = loaded.protocol();
+    let scenario = loaded.scenario.clone();
+    let interrupt = Interrupt::install()?;
+    let _quiet = QuietPanics::begin();
+    let capture = interrupt.run_interruptible(move || {
+        let mut capture = Capture::new(&scenario.names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
+        protocol.run(&scenario, None, Some(&mut capture));
+        capture
+    })?;
+    capture.ok_or_else(|| interrupt.to_failure(""))
+}
+
+/// Reads a trace, and returns its packets.
+fn capture_trace(input: &str, window: Window) -> Result<Capture, Failure> {
+    let path = &to_path(input);
+    let names = header(&read_first_line(path)?).map(|header| header.list_names()).unwrap_or_default();
+    let mut capture = Capture::new(&names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
+    replay_trace(open_text(path)?, &mut capture)
+        .map_err(|error| Failure::bad_scenario(format!("{input}: {error}")))?;
+    Ok(capture)
 }
 
 /// The reason why options that run a scenario do not apply to a trace.

@@ -207,6 +207,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Tells the TCP stack of a node which faults of connections are active.
     fn give_tcp_faults(&self, id: NodeId) {
         let Some(kernel) = self.find_stream_kernel(id) else { return };
         let key = self.env.keys.key_at(self.now).with(u64::from(id.0)).with(self.now.as_nanos());
@@ -217,6 +218,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let fault = &self.faults.all[index].fault;
             active.extend(to_connection_fault(fault, index, Peer::Node(id), node_count, key));
         }
+
         let mut stack = kernel.stack.lock();
         stack.faults.active = active;
         if self.shows_lost_segments() {

@@ -36,6 +36,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let probe = self.view_probe.as_ref().filter(|probe| self.now <= probe.until)?;
         let input = Input::Request(probe.read.clone(), Call::new(PROBE_CALL));
 
+        // The handler gets an outbox of its own, whose effects never happen. A panic only gives no view.
         let mut outbox = Outbox::new();
         let _files = if const { Self::HAS_FILES } { self.hosts.enter_files(id) } else { None };
         let host = &mut self.hosts[id.index()];

@@ -83,6 +83,8 @@ impl Capture {
         self.packets.sort_by_key(|seen| (seen.sent, seen.rank()));
         let offsets = ByteOffsets::new(self.packets.iter().map(|seen| &seen.packet));
         let mut bytes = pcapng::begin_file(&self.list_addresses());
+
+        // The file ends before the first packet that does not fit as a whole.
         for seen in &self.packets {
             let length = bytes.len();
             for frame in ip::to_frames(&seen.packet, &offsets) {

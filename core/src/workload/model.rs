@@ -77,8 +77,9 @@ impl<M: Model> Workload for Linearizable<M> {
         let latest = list_latest_requests::<Self>(history);
         let all: Vec<_> = latest.values().copied().cloned().chain(draw_sample::<M>(0)).collect();
         for (name, request) in latest {
-            let is_rival = |other| M::is_read(other) == M::is_read(request) && Self::function(other) != name;
-            if all.iter().any(is_rival) {
+            let is_other_type_with_same_effect =
+                |other| M::is_read(other) == M::is_read(request) && Self::function(other) != name;
+            if all.iter().any(is_other_type_with_same_effect) {
                 plan.further_types.push(to_request_type::<M>(name, request.clone()));
             }
         }

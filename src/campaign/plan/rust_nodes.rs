@@ -32,6 +32,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
         require(has_other_kinds, Refusal::Choice(reason))?;
     }
 
+    // The scenarios have long outages unless there is a reason against them.
     let to_scenario = |timed: &TimedScenario| {
         let mut scenario = timed.scenario.clone();
         if let Some(nemesis) = &mut scenario.nemesis {
@@ -46,17 +47,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
     let scenarios = Scenarios {
         usual: to_scenario(&planner.load_with_steps(given.clone(), planner.time_limit, planner.rate)?),
         variants: planner.basis.variants.iter().map(to_scenario).collect(),
-        open: OpenSettings {
-            rate: given.load.rate.is_none(),
-            time_limit: planner.require_open_length().is_ok(),
-            interval: given.faults.interval.is_none(),
-            delay: given.faults.delay.is_none(),
-            size: given.transactions.key_count.is_none()
-                && find_size_path(&given.workload).is_some_and(|path| {
-                    !given.replaces(&path)
-                        && !given.scenario_file.as_ref().is_some_and(|file| has_key(file, &path))
-                }),
-        },
+        open: find_open_settings(planner),
         idle_cost: IdleCost::Low,
         clients: Vec::new(),
     };
@@ -65,6 +56,23 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
     match plan.explain_absence(Strategy::Walks) {
         Some(reason) => Err(Refusal::Choice(reason)),
         None => Ok(plan),
+    }
+}
+
+/// Returns the settings that neither the options nor the scenario file choose.
+fn find_open_settings(planner: &Planner<'_>) -> OpenSettings {
+    let given = &planner.given;
+    let has_open_size = given.transactions.key_count.is_none()
+        && find_size_path(&given.workload).is_some_and(|path| {
+            !given.replaces(&path) && !given.scenario_file.as_ref().is_some_and(|file| has_key(file, &path))
+        });
+
+    OpenSettings {
+        rate: given.load.rate.is_none(),
+        time_limit: planner.require_open_length().is_ok(),
+        interval: given.faults.interval.is_none(),
+        delay: given.faults.delay.is_none(),
+        size: has_open_size,
     }
 }
 

@@ -119,7 +119,28 @@ impl SeedsReport<'_> {
             describe_cost(terminal, elapsed),
         ]);
 
-        let (verdict, sentence) = if stats.runs < requested_runs {
+        let mut warnings: Vec<String> = self.results.unreached_conditions().collect();
+        for warning in &self.results.tally.warnings {
+            warnings.push(warning.format_after(&self.results.in_seeds(warning.runs)));
+        }
+
+        let known = &self.results.breakdown.known;
+        let requested = [
+            &known.to_rows(),
+            self.stop_rows,
+            &system::to_rows_of_seeds(self.scenario, known, &stats.reached),
+        ]
+        .concat();
+
+        let (verdict, sentence) = self.conclude_without_failure();
+        let rows = self.list_pass_rows();
+        Pass { verdict, heading, sentence, requested, warnings, rows }.render(terminal)
+    }
+
+    /// Returns the verdict on seeds of which none has failed, and a sentence that says what they show.
+    fn conclude_without_failure(&self) -> (Verdict, String) {
+        let stats = &self.results.stats;
+        if stats.runs < self.requested_runs {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
         } else if self.results.has_judged_too_little() {
             (Verdict::Unknown, format!("This proves nothing: {NOTHING_TO_JUDGE}."))
@@ -133,46 +154,27 @@ impl SeedsReport<'_> {
                 Verdict::Pass,
                 format!("A bug that shows in {rate} of the seeds or more would have been found (95 % sure)."),
             )
-        };
+        }
+    }
 
-        let mut warnings: Vec<String> = self.results.unreached_conditions().collect();
-        warnings.extend(
-            self.results
-                .tally
-                .warnings
-                .iter()
-                .map(|warning| warning.format_after(&self.results.in_seeds(warning.runs))),
-        );
-
-        let mut rows: Vec<_> = self
-            .scenario
-            .shares_random_graph()
-            .then(|| Row::text("note", SHARED_GRAPH))
-            .into_iter()
-            .collect();
-
+    /// Returns the rows with what the seeds were forgiven, what they have tried, and their figures.
+    fn list_pass_rows(&self) -> Vec<Row> {
+        let mut rows = Vec::new();
+        if self.scenario.shares_random_graph() {
+            rows.push(Row::text("note", SHARED_GRAPH));
+        }
         rows.extend(forgiven_row(self.results.tally.forgiven));
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
+
         let untried = describe_untried_paths(self.results.breakdown.untried_paths.iter().copied());
         rows.extend(untried.map(|text| Row::text("not tried", &text)));
-        rows.extend(
-            self.columns
-                .iter()
-                .zip(&stats.values)
-                .filter_map(|(column, values)| self.figure_row(column, values)),
-        );
 
+        for (column, values) in self.columns.iter().zip(&self.results.stats.values) {
+            rows.extend(self.figure_row(column, values));
+        }
         rows.push(Row::text("more", "add --verbose for all figures"));
-        let known = &self.results.breakdown.known;
-        let requested = [
-            &known.to_rows(),
-            self.stop_rows,
-            &system::to_rows_of_seeds(self.scenario, known, &stats.reached),
-        ]
-        .concat();
-
-        Pass { verdict, heading, sentence, requested, warnings, rows }.render(terminal)
+        rows
     }
 
     /// Says how many seeds did not pass, such as "2 of 10 seeds (4, 9)".

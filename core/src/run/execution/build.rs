@@ -51,7 +51,8 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
     sim
 }
 
-/// Returns what runs the nodes of a scenario without requests and faults, if the check of exchanges asks.
+/// Returns a function that runs the nodes of a scenario without requests and faults, and says whether they
+/// keep an exchange of messages going by design, as with a token.
 fn to_idle_control<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     supervision: &Supervision,

@@ -47,41 +47,44 @@ pub(crate) struct RunEnd<'a> {
 impl RunEnd<'_> {
     /// Returns the problem that ended the run early, if any.
     pub(crate) fn into_problem(self) -> Option<Problem> {
-        if let (Ok(RunOutcome::Livelock(time)), Some(exchange)) = (&self.outcome, self.exchange) {
-            return Some(describe_exchange(exchange, *time, &self.messages));
-        }
-
         match self.outcome {
             Ok(RunOutcome::Done) => None,
-            Ok(RunOutcome::Livelock(time)) => {
-                let earlier_count = self.messages.partition_point(|(envelope, _)| envelope.sent < time);
-                let time = format_time(time);
-                let cause = "events cause each other without end, so the virtual time does not advance";
-                let last = self.handler.latest_call();
-                let mut last = format!("In the end {} was handling {}", last.node, last.input.describe());
-                if let Some(name) = find_usual_type(&self.messages[earlier_count..]) {
-                    last += &format!(", and the nodes were mostly sending `{name}`");
-                }
-                let advice = "Look for messages or timers without delay that are repeated forever";
-                Some(Problem::new(
-                    ProblemKind::Livelock,
-                    format!("livelock: at {time}, {cause}. {last}. {advice}"),
-                ))
-            }
-            Ok(RunOutcome::MaxEvents(time)) => {
-                let time = format_time(time);
-                let limit = self.max_events;
-                let cause = describe_latest_messages(&self.messages);
-                let text = format!(
-                    "the run was stopped at {time}, after max_events = {limit} events. {cause}If the run needs more, increase max_events"
-                );
-                Some(Problem::new(ProblemKind::MaxEvents, text))
-            }
+            Ok(RunOutcome::Livelock(time)) => Some(match self.exchange {
+                Some(exchange) => describe_exchange(exchange, time, &self.messages),
+                None => self.describe_livelock(time),
+            }),
+            Ok(RunOutcome::MaxEvents(time)) => Some(self.describe_event_limit(time)),
             Ok(RunOutcome::Stranded(error)) => {
                 Some(Problem::new(ProblemKind::NotSerializable, error.to_string()))
             }
             Err(panic) => Some(describe_panic(&*panic, self.handler, self.invariant, self.now)),
         }
+    }
+
+    /// Returns the problem of a run whose virtual time has stopped at `time`.
+    fn describe_livelock(&self, time: Time) -> Problem {
+        let call = self.handler.latest_call();
+        let mut last = format!("In the end {} was handling {}", call.node, call.input.describe());
+        let earlier_count = self.messages.partition_point(|(envelope, _)| envelope.sent < time);
+        if let Some(name) = find_usual_type(&self.messages[earlier_count..]) {
+            last += &format!(", and the nodes were mostly sending `{name}`");
+        }
+
+        let time = format_time(time);
+        let cause = "events cause each other without end, so the virtual time does not advance";
+        let advice = "Look for messages or timers without delay that are repeated forever";
+        Problem::new(ProblemKind::Livelock, format!("livelock: at {time}, {cause}. {last}. {advice}"))
+    }
+
+    /// Returns the problem of a run that has reached `max_events` at `time`.
+    fn describe_event_limit(&self, time: Time) -> Problem {
+        let time = format_time(time);
+        let limit = self.max_events;
+        let cause = describe_latest_messages(&self.messages);
+        let text = format!(
+            "the run was stopped at {time}, after max_events = {limit} events. {cause}If the run needs more, increase max_events"
+        );
+        Problem::new(ProblemKind::MaxEvents, text)
     }
 }
 

@@ -122,7 +122,8 @@ struct EndPlan<'a> {
 }
 
 impl EndPlan<'_> {
-    /// Runs both ends, and returns them if their final states differ.
+    /// Runs one end with the groups in order, and one in reverse. Returns both if their final states differ.
+    /// That proves nothing unless both were the same run up to the turns.
     fn find_difference(&self, care: Care) -> Result<Option<[End; 2]>, Obstacle> {
         let forward = self.run_end(self.groups.clone(), care)?;
         let backward = self.run_end(self.groups.iter().rev().cloned().collect(), care)?;
@@ -135,12 +136,15 @@ impl EndPlan<'_> {
         Ok(Some([forward, backward]))
     }
 
+    /// Repeats the run with its last messages held, releases those of each group in turn, and returns the
+    /// views before and after that.
     fn run_end(&self, turns: Vec<NodeSet>, care: Care) -> Result<End, Obstacle> {
         let cluster = &mut *self.repeater.repeat(self.held_from).ok_or(Obstacle::NoAnswer)?;
         let before = match care {
             Care::Screening => read_after(cluster, self.turn)?,
             Care::Confirming(quiet_time) => await_rest(cluster, quiet_time)?,
         };
+
         let digest = cluster.digest();
         let late_answer = cluster.find_late_answer();
 
@@ -157,7 +161,7 @@ impl EndPlan<'_> {
             }
         };
 
-        // Such an update may have had another context in each end.
+        // An update that was answered during the turns may have had another context in each end.
         if cluster.find_late_answer() != late_answer {
             return Err(Obstacle::LateUpdate);
         }

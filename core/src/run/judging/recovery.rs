@@ -452,7 +452,11 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
         recovery.warning = warning.map(|text| (text, kind));
         return recovery;
     }
+    to_failed_check(findings, cluster)
+}
 
+/// Returns the result of a check that has these findings.
+fn to_failed_check(mut findings: Vec<Finding>, cluster: &mut dyn CheckedCluster) -> Recovery {
     // The evidence has positions in the history, but reports need the numbers that traces use.
     let numbers = cluster.operation_indices();
     for evidence in findings.iter_mut().filter_map(|finding| finding.evidence.as_mut()) {
@@ -461,7 +465,7 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
     Recovery {
         findings,
         ended: cluster.now(),
-        awaits_events: shape.is_judged_by_events,
+        awaits_events: cluster.shape().is_judged_by_events,
         ..Recovery::default()
     }
 }
@@ -484,17 +488,8 @@ fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
     let control_from = rounds.cluster.now() + scenario.timeout;
 
-    // It is not worth minutes to wait for a request that has never succeeded, although nothing was in its
-    // way.
     let shape = rounds.cluster.shape();
-    let mut probes = shape.list_probes();
-    if past.is_in_real_time && !past.has_faults() && !shape.has_duplicates {
-        probes.retain(|probe| {
-            let best = rounds.cluster.best_reply_of_run(probe.to_request());
-            *probe == Probe::Read || best.is_none_or(|reply| reply == Reply::Service)
-        });
-    }
-
+    let mut probes = choose_probes(past, rounds.cluster);
     let mut excuse = None;
     if !shape.may_be_refused {
         excuse = require_service(course, rounds, &mut probes, &unready)?;
@@ -515,8 +510,22 @@ fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared
     excuse.map_or(Ok(()), Err)
 }
 
-/// Requires some node to serve each probe. Returns the first reason for which one that none serves is no
-/// failure. A probe that a new cluster does not serve either is removed.
+/// Returns the kinds of requests that the check sends. In real time and without faults, it leaves out one
+/// that the load has tried and that has never succeeded, because waiting for it would cost minutes.
+fn choose_probes(past: &PastFaults, cluster: &mut dyn CheckedCluster) -> Vec<Probe> {
+    let shape = cluster.shape();
+    let mut probes = shape.list_probes();
+    if past.is_in_real_time && !past.has_faults() && !shape.has_duplicates {
+        probes.retain(|probe| {
+            let best = cluster.best_reply_of_run(probe.to_request());
+            *probe == Probe::Read || best.is_none_or(|reply| reply == Reply::Service)
+        });
+    }
+    probes
+}
+
+/// Requires some node to serve each probe. A probe that a new cluster does not serve either is removed.
+/// Returns the first excuse for a probe that no node serves, if there is one.
 fn require_service(
     course: &Course<'_>,
     rounds: &mut Rounds<'_>,

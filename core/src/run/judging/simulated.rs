@@ -375,13 +375,16 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         }
 
         let mut cluster = EndedSim::new(&mut self.sim, None);
-        let mut played = cluster.interrupt_power(&loss.victims, self.scenario.settle);
+        let mut is_running = cluster.interrupt_power(&loss.victims, self.scenario.settle).is_some();
         let settled = cluster.now();
-        if let (Some(()), Some(read)) = (played, N::Workload::final_request()) {
+
+        // The final reads before the loss say nothing about the state after it.
+        if is_running && let Some(read) = N::Workload::final_request() {
             let targets = to_targets(&loss.readers, settled);
-            played = cluster.repeat_final_request(&read, read_or_write::<N::Workload>(&read), &targets);
+            let effect = read_or_write::<N::Workload>(&read);
+            is_running = cluster.repeat_final_request(&read, effect, &targets).is_some();
         }
-        played.map(|()| settled).ok_or_else(|| to_wait_error(cluster.finish(Recovery::default())))
+        if is_running { Ok(settled) } else { Err(to_wait_error(cluster.finish(Recovery::default()))) }
     }
 
     fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>> {

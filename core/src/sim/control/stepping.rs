@@ -100,19 +100,6 @@ impl Stepper {
             self.inputs[call.node.index()] = identify_input(event, call);
         }
 
-        /// Returns the sender of the input of a handler, and a number that stands for its type.
-        #[inline(always)]
-        fn identify_input(event: ProcessedEvent, call: HandlerCall) -> (NodeId, u64) {
-            match event {
-                ProcessedEvent::Message { src, type_hash, .. } => (src, type_hash),
-                // Inverted, to keep the types of timers apart from those of messages.
-                ProcessedEvent::Timer { type_hash } => (call.node, !type_hash),
-                ProcessedEvent::Sync(_) | ProcessedEvent::Faults | ProcessedEvent::Other => {
-                    (call.node, call.input as u64)
-                }
-            }
-        }
-
         let file_step = if const { has_files::<N>() } { sim.disks.file_step.take() } else { None };
         self.step = match event {
             _ if has_input => Some(self.to_step(call.node, Some(call.input), before)),
@@ -122,6 +109,8 @@ impl Stepper {
             }
             _ => None,
         };
+
+        // A step also says what its packet carries. Steps with other calls on files are of another kind.
         if let (Some(step), ProcessedEvent::Message { packet, .. }) = (&mut self.step, event) {
             step.packet = packet;
         }
@@ -176,5 +165,18 @@ impl Stepper {
     #[inline]
     pub(crate) fn event_count(&self) -> u64 {
         self.activity.events
+    }
+}
+
+/// Returns the sender of the input of a handler, and a number that stands for its type.
+#[inline(always)]
+fn identify_input(event: ProcessedEvent, call: HandlerCall) -> (NodeId, u64) {
+    match event {
+        ProcessedEvent::Message { src, type_hash, .. } => (src, type_hash),
+        // Inverted, to keep the types of timers apart from those of messages.
+        ProcessedEvent::Timer { type_hash } => (call.node, !type_hash),
+        ProcessedEvent::Sync(_) | ProcessedEvent::Faults | ProcessedEvent::Other => {
+            (call.node, call.input as u64)
+        }
     }
 }

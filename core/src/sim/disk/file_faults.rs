@@ -160,7 +160,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
 
             let has_exited = files.stopped_by.take_if(|index| *index == fault).is_some();
-            if files.failed_by.take_if(|index| *index == fault).is_some() {
+            let has_failed_sync = files.failed_by.take_if(|index| *index == fault).is_some();
+            // A power loss follows a failed sync, either now or, on a rare path, after the run.
+            if has_failed_sync {
                 let word = self.disks.key(id, self.now).stream().next_word();
                 if self.rare_paths.as_ref().is_some_and(|paths| postpones_power_loss(paths, self.now, word)) {
                     files.awaits_power_loss = true;

@@ -79,7 +79,9 @@ impl Chain {
     /// Compares the last message and the one before it with an earlier pair. If that has not recurred within
     /// `max_period` hops, the new pair replaces it.
     fn count_repeats(&mut self, hash: u64, max_period: u64) {
-        let pair_hash = hash_of(&(std::mem::replace(&mut self.last_hash, hash), hash));
+        let pair_hash = hash_of(&(self.last_hash, hash));
+        self.last_hash = hash;
+
         if pair_hash == self.pair_hash {
             self.repeats += 1;
             self.pair_hop = self.hops;
@@ -206,6 +208,7 @@ impl ExchangeCheck {
 
     /// Returns what shows that the exchange of this chain is endless, without regard to other exchanges.
     fn find_sign(&mut self, chain: Chain, run: RunState) -> Option<Sign> {
+        // The control only asks whether any exchange goes on while time passes.
         if matches!(self.design, Design::UnderTest) && chain.hops >= CONCLUSIVE_HOPS && chain.began < run.now
         {
             return Some(Sign::Lasts);
@@ -223,6 +226,8 @@ impl ExchangeCheck {
         if chain.instant_hops >= CONCLUSIVE_HOPS || run.in_flight_count > run.max_messages() {
             return Some(sign);
         }
+
+        // Any other exchange may wait for a timer or for the end of a fault, or may go on by design.
         let has_had_time = run.now >= chain.began.max(run.calm_from) + MAX_SPIN;
         (has_had_time && !self.is_perpetual(run.now)).then_some(sign)
     }

@@ -36,6 +36,7 @@ struct Extent {
 
 impl ByteOffsets {
     pub(super) fn new<'a>(packets: impl Iterator<Item = &'a Packet>) -> ByteOffsets {
+        // As in TCP, the packets that open and close a connection count as one byte.
         let mut lengths = BTreeMap::new();
         for packet in packets {
             let length = match packet.kind {
@@ -46,6 +47,7 @@ impl ByteOffsets {
             lengths.insert(((packet.from, packet.to), packet.seq), length);
         }
 
+        // Each segment begins where the previous one of its direction ends.
         let mut extents = BTreeMap::new();
         for ((direction, seq), length) in lengths {
             let start = match extents.last_key_value() {
@@ -124,6 +126,7 @@ impl TcpHeader {
         segment.extend(options);
         segment.extend(data);
 
+        // The checksum covers a pseudo header with the addresses, the protocol and the length.
         let mut checked = [self.from.ip().octets(), self.to.ip().octets()].concat();
         checked.extend([0, TCP]);
         checked.extend((segment.len() as u16).to_be_bytes());
@@ -150,6 +153,7 @@ fn to_port_unreachable(from: SocketAddrV4, to: SocketAddrV4) -> Vec<u8> {
 }
 
 fn to_ip(from: SocketAddrV4, to: SocketAddrV4, protocol: u8, content: &[u8]) -> Vec<u8> {
+    // Version 4, a header of five words, and no type of service.
     let mut frame = vec![0x45, 0];
     frame.extend((20 + content.len() as u16).to_be_bytes());
     // No identification, "don't fragment", the time to live, and the checksum.

@@ -49,6 +49,8 @@ pub fn choose<'a>(
 ) -> Vec<&'a Candidate> {
     let Proposals { cited, flood, .. } = proposals;
     let chosen = choose_around(cited, events, calls, proposals, max_rows);
+
+    // If no message has been chosen, the choice is made again with the messages of a flood as required rows.
     let has_room = max_rows.max(cited.len()) >= ROWS_FOR_FLOOD;
     if flood.is_empty() || !has_room || chosen.iter().any(|candidate| candidate.has_messages()) {
         return chosen;

@@ -53,24 +53,22 @@ pub struct Ranking {
 }
 
 impl Ranking {
+    /// Ranks the events that have led to a failure, and those that show what has not happened.
     pub fn new(events: &Events<'_>) -> Ranking {
         let graph = CauseGraph::new(events);
         let steady = events.focus.absence.map(|_| SteadyState::new(events, &graph));
 
+        // If something has not happened, the last chances and changes say why. A round of messages shows what
+        // the cluster does instead.
         let mut leads = list_chances(events, &graph);
         let mut round = Vec::new();
         if let Some(steady) = &steady {
             leads.extend(list_last_changes(events, steady));
             round = choose_round(events, steady);
         }
+        let absence = rank_absence(events, &leads, &round);
 
-        // Without progress, the round says the most.
-        let mut absence = Vec::new();
-        if events.focus.absence == Some(Absence::Progress) {
-            absence.extend(round.iter().take(2).chain(leads.first()).chain(&round));
-        }
-        absence.extend(leads.iter().chain(&round));
-
+        // A distant cause that only copies a message of the round adds nothing.
         let mut causes = rank_causes(events, &graph, &leads, steady.as_ref());
         causes.retain(|(distance, cause)| {
             *distance < 2 * EARLIER || !round.iter().any(|message| is_idle_copy(events, *cause, *message))
@@ -82,15 +80,18 @@ impl Ranking {
         causes.sort_by_key(|(distance, _)| *distance);
         let bursts = fold_bursts(events, &absence, &mut causes);
 
+        // Each ranked event must be able to have a row, so it is split from its series.
         let singles = bursts.keys().copied().chain(stale_reads.iter().map(|(_, note)| *note)).collect();
         let mut series = split_series(events, &with_copies(events, &graph, &absence), &causes, singles);
-        // The count of a livelock's messages would only be that of the kept ones.
-        let mut repeating =
-            with_copies(events, &graph, if events.focus.is_livelock() { &absence } else { &round });
+
+        // A series that keeps repeating has no count. In a livelock, it would only count the kept messages.
+        let repeated = if events.focus.is_livelock() { &absence } else { &round };
+        let mut repeating = with_copies(events, &graph, repeated);
         repeating.retain(|message| steady.as_ref().is_some_and(|steady| steady.keeps_repeating(*message)));
         for series in &mut series {
             series.keeps_repeating = repeating.contains(&series.position);
         }
+
         Ranking { absence, causes: causes.into_iter().map(|(_, cause)| cause).collect(), series, bursts }
     }
 }
@@ -126,6 +127,17 @@ fn list_pivots(events: &Events<'_>, graph: &CauseGraph) -> Vec<(u32, Position)> 
     ranked
 }
 
+/// Returns the events that show what has not happened, the most telling first.
+/// The `leads` come before the `round`, except that a lack of progress shows best in the round.
+fn rank_absence(events: &Events<'_>, leads: &[Position], round: &[Position]) -> Vec<Position> {
+    let mut absence = Vec::new();
+    if events.focus.absence == Some(Absence::Progress) {
+        absence.extend(round.iter().take(2).chain(leads.first()).chain(round));
+    }
+    absence.extend(leads.iter().chain(round));
+    absence
+}
+
 /// Returns a few stale answers of stores, each with its question and the write that it has missed, and with
 /// their distance. They are the nearest among the `causes`, or else the last ones that a main node has got.
 fn list_stale_reads(events: &Events<'_>, causes: &[(u32, Position)]) -> Vec<(u32, Position)> {
@@ -138,6 +150,8 @@ fn list_stale_reads(events: &Events<'_>, causes: &[(u32, Position)]) -> Vec<(u32
     let positions = causes.iter().map(|(_, cause)| *cause).chain(at_main_nodes);
     let answers: IndexSet<Position> =
         positions.filter(|answer| remarks.is_stale(&entries[*answer])).collect();
+
+    // Each further answer is two steps farther away.
     let mut ranked = Vec::new();
     for (distance, answer) in (EARLIER..).step_by(2 * EARLIER as usize).zip(answers).take(FEW) {
         ranked.push((distance, answer));
@@ -297,7 +311,8 @@ fn rank_causes(
     ranked.retain(|(distance, _)| *distance <= MAX_DISTANCE);
     ranked.sort_by_key(|(distance, _)| *distance);
 
-    // Shrinking removes the paths that a failure does not need, but a run takes the others all the time.
+    // Shrinking removes the rare paths that a failure does not need, but a run takes the others all the time.
+    // So only the few nearest notes of them stay.
     let mut paths = IndexSet::default();
     ranked.retain(|(distance, cause)| {
         let is_own_path = matches!(events.entries[*cause].event, Event::Note(_, Note::OwnPath));

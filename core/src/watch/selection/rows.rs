@@ -18,7 +18,7 @@ use super::wording::labels::{Label, Labeller, is_http_flow, is_http_request};
 use super::wording::log_lines::is_of_client;
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape};
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{NodeId, NodeSet};
+use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
 use crate::base::text::{format_count, format_thousands, printable, truncate_chars};
 use crate::base::time::{Span, Time};
@@ -157,8 +157,37 @@ struct RowWriter<'a> {
     shown: Tally,
 }
 
+/// Returns the lanes of a diagram from left to right: those of the `receivers`, of the offending node, and of
+/// the calls. `clients` are those whose requests it shows.
+fn choose_lanes(
+    events: &Events<'_>,
+    calls: &CallRows,
+    receivers: &IndexSet<NodeId>,
+    clients: &IndexSet<ClientId>,
+) -> Vec<NodeId> {
+    let mut lanes = receivers.clone();
+    // A very small cluster is shown whole.
+    if events.cluster.len() <= 3 {
+        lanes.extend(&events.cluster);
+    }
+    // The row of the problem may mark the offending node.
+    if events.focus.problem.is_some()
+        && let Some(&offender) = events.focus.nodes.first()
+    {
+        lanes.insert(offender);
+    }
+    lanes.extend(calls.lanes.keys());
+    if calls.has_clients && !clients.is_empty() {
+        lanes.insert(CLIENT_LANE);
+    }
+
+    let mut lanes: Vec<_> = lanes.into_iter().collect();
+    lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
+    lanes
+}
+
 impl<'a> RowWriter<'a> {
-    /// Creates a writer for the chosen candidates and the calls, and decides which lanes the diagram has.
+    /// Creates a writer for the chosen candidates and the calls.
     fn new(
         events: &'a Events<'a>,
         calls: &'a CallRows,
@@ -173,23 +202,7 @@ impl<'a> RowWriter<'a> {
             }
         }
 
-        let mut lanes = receivers.clone();
-        // A very small cluster is shown whole.
-        if events.cluster.len() <= 3 {
-            lanes.extend(&events.cluster);
-        }
-        // The row of the problem may mark the offending node.
-        if events.focus.problem.is_some()
-            && let Some(&offender) = events.focus.nodes.first()
-        {
-            lanes.insert(offender);
-        }
-        lanes.extend(calls.lanes.keys());
-        if calls.has_clients && !clients.is_empty() {
-            lanes.insert(CLIENT_LANE);
-        }
-        let mut lanes: Vec<_> = lanes.into_iter().collect();
-        lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
+        let lanes = choose_lanes(events, calls, &receivers, &clients);
 
         let series = chosen.iter().flat_map(|candidate| candidate.series());
         let members = series.flat_map(|series| events.repeats.list_members(series));

@@ -51,7 +51,8 @@ impl Pipe {
         }
     }
 
-    /// Lets the connection have all that waits for at most so many calls. Returns whether there is any.
+    /// Releases the bytes and the end that wait for at most so many calls on files. Returns whether there are
+    /// any.
     pub(super) fn release(&mut self, performed_count: usize) -> bool {
         let counts = self.outgoing.iter_mut().map(|chunk| &mut chunk.call_count);
         let mut has_released = false;

@@ -70,6 +70,31 @@ impl Disturbance {
         shorter
     }
 
+    /// Returns how many of `length` bytes a write takes: mostly all.
+    fn shorten_write(&mut self, length: usize) -> usize {
+        self.shorten(length).max(length.min(self.whole_write_bytes))
+    }
+
+    /// Returns how many of `length` bytes a write takes that fills a tiny send buffer.
+    fn fill_buffer(&mut self, length: usize) -> usize {
+        self.has_filled_buffer = true;
+        let shorter = self.draw_length(length).max(length.min(self.whole_write_bytes));
+        if shorter < length {
+            self.context.note(&TakenPath(SMALL_BUFFERS));
+        }
+        shorter
+    }
+
+    /// Draws where a write of `length` bytes is cut into two segments, if it takes that rare path.
+    /// The parts have latencies of their own, so the reader may wait in the middle of any write.
+    fn draw_cut(&mut self, length: usize) -> Option<usize> {
+        if length > 1 && self.context.rare_path(SPLIT_SEGMENTS) {
+            Some(self.draw_length(length - 1))
+        } else {
+            None
+        }
+    }
+
     fn draw_length(&mut self, max: usize) -> usize {
         1 + self.rng.below(max as u64) as usize
     }
@@ -234,6 +259,7 @@ impl SocketCall<'_> {
 
         let mut length = bytes.len().min(flow_of(connection).room_bytes()).min(MAX_SEGMENT_BYTES);
         if length == 0 || socket.full_since.is_some() {
+            // A write that waits although the window has room is noted once.
             if length > 0
                 && socket.writer.is_none()
                 && let Some(disturbance) = disturbance
@@ -245,22 +271,13 @@ impl SocketCall<'_> {
 
         let mut cut = None;
         if let Some(disturbance) = disturbance {
-            let min_length = length.min(disturbance.whole_write_bytes);
             if disturbance.context.decide_rare_path(SMALL_BUFFERS) {
                 socket.full_since = Some(connection.count_timeouts());
-                disturbance.has_filled_buffer = true;
-                let shorter = disturbance.draw_length(length).max(min_length);
-                if std::mem::replace(&mut length, shorter) > shorter {
-                    disturbance.context.note(&TakenPath(SMALL_BUFFERS));
-                }
+                length = disturbance.fill_buffer(length);
             } else {
-                length = disturbance.shorten(length).max(min_length);
+                length = disturbance.shorten_write(length);
             }
-
-            // The parts have latencies of their own, so the reader may wait in the middle of any write.
-            if length > 1 && disturbance.context.rare_path(SPLIT_SEGMENTS) {
-                cut = Some(disturbance.draw_length(length - 1));
-            }
+            cut = disturbance.draw_cut(length);
         }
 
         let call_count = count_calls();

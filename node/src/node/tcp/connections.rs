@@ -226,7 +226,8 @@ impl<E: SocketEnd> Connections<E> {
         self.due.sort_unstable_by_key(|slot| to_key(self.slots.get(*slot).endpoints));
 
         let mut has_changed = false;
-        for slot in self.due.drain(..) {
+        for index in 0..self.due.len() {
+            let slot = self.due[index];
             let connection = self.slots.get_mut(slot);
             let host = connection.endpoints.1.ip();
             if std::mem::take(&mut connection.has_progressed)
@@ -242,36 +243,42 @@ impl<E: SocketEnd> Connections<E> {
             if connection.phase == Phase::Established {
                 transitions.extend(connection.socket.map(Transition::Established));
             }
-            if !connection.has_ended() {
+
+            if connection.has_ended() {
+                transitions.extend(self.remove_ended(slot, now));
+            } else {
                 self.slots.follow_deadline(slot);
-                continue;
-            }
-
-            let key = to_key(connection.endpoints);
-            if connection.phase == Phase::Finished && connection.has_closed_first {
-                let expires_at = now + TIME_WAIT_NANOS;
-                let last_ack = connection.build_packet(PacketType::Ack);
-                let wait = TimeWait { expires_at, last_ack, reuse: connection.settings.reuse };
-                self.time_waits.insert(key, Box::new(wait));
-                self.expiries.push_back((expires_at, key));
-            }
-            if let Some(aborts) = &mut self.aborts
-                && connection.may_leave_peer_half_open()
-            {
-                aborts.add(connection.build_packet(PacketType::Keepalive), now);
-            }
-
-            self.open.remove(&key);
-            let connection = self.slots.remove(slot);
-            if let Some(id) = connection.socket {
-                transitions.push(Transition::Ended(id, connection));
             }
         }
+        self.due.clear();
 
         if let Some(aborts) = &mut self.aborts {
             aborts.send_due_probes(now, outbox);
         }
         has_changed
+    }
+
+    /// Removes a connection that has ended, and returns the transition for its socket, if it has one.
+    /// It may leave a TIME_WAIT behind, or a probe that tells its peer of the end.
+    fn remove_ended(&mut self, slot: Slot, now: u64) -> Option<Transition<E>> {
+        let connection = self.slots.get_mut(slot);
+        let key = to_key(connection.endpoints);
+        if connection.phase == Phase::Finished && connection.has_closed_first {
+            let expires_at = now + TIME_WAIT_NANOS;
+            let last_ack = connection.build_packet(PacketType::Ack);
+            let wait = TimeWait { expires_at, last_ack, reuse: connection.settings.reuse };
+            self.time_waits.insert(key, Box::new(wait));
+            self.expiries.push_back((expires_at, key));
+        }
+        if let Some(aborts) = &mut self.aborts
+            && connection.may_leave_peer_half_open()
+        {
+            aborts.add(connection.build_packet(PacketType::Keepalive), now);
+        }
+
+        self.open.remove(&key);
+        let connection = self.slots.remove(slot);
+        Some(Transition::Ended(connection.socket?, connection))
     }
 
     /// Returns the time of the next retransmission or probe.

@@ -18,8 +18,10 @@ pub(super) fn watch(thread: &Arc<NodeThread>) {
     }
 }
 
-/// Returns only if the thread is in no run. A cluster under manual control may outlive its use, so it counts
-/// only during a handler.
+/// Blocks a thread that calls `process::exit` during a run, until the watchdog ends the process with a
+/// report. Returns only if the thread is in no run.
+///
+/// A cluster under manual control has no recipe. It may outlive its use, so it counts only during a handler.
 fn hold_back(thread: &Arc<NodeThread>) {
     let mut runs = lock(&RUNS).clone();
     runs.retain(|run| Arc::ptr_eq(&run.thread, thread));

@@ -172,6 +172,8 @@ impl Observer for InputFinder {
         }
     }
 
+    /// Follows the repetition of a run. At the stuck call, it sends the input and the diagram, and never
+    /// returns.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let Some(drawing) = &mut self.drawing {
             drawing.timeline.see(now, event);

@@ -197,10 +197,11 @@ impl Wait<'_> {
         let mut progress = latest.summary.evidence_table.progress;
         let first_asked_at = latest.asked_at;
         let mut wrong_at = first_asked_at;
+
         while is_only_late(&latest.summary) {
             wrong_at = latest.asked_at;
 
-            // The retries end early if the state stays the same, so record whether it has changed.
+            // The retries end early if the state stays the same, and go on for longer after progress.
             let state = self.hash_state(&latest);
             let has_progressed = latest.summary.evidence_table.progress > progress;
             progress = progress.max(latest.summary.evidence_table.progress);

@@ -68,9 +68,13 @@ struct NewCluster<'a> {
 }
 
 impl NewCluster<'_> {
+    /// Waits until a node serves, and counts those that refuse or are silent meanwhile.
+    /// Returns `None` if the cluster cannot run on.
     fn measure(&mut self, nodes: &[NodeId]) -> Option<Control> {
         self.cluster.await_nodes()?;
         let mut replies = self.await_service(nodes)?;
+
+        // The best reply comes first.
         replies.sort_by(|_, one, _, other| other.cmp(one));
         match replies[0] {
             Reply::Silence => return Some(Control::Silent),
@@ -78,17 +82,11 @@ impl NewCluster<'_> {
             Reply::Service => {}
         }
 
-        // Followers may need longer than the leader, or may not have heard of it yet.
         if replies.values().any(|reply| *reply == Reply::Silence) {
-            self.timeout = Span::from_nanos(4 * self.timeout.as_nanos());
-            let followers: Vec<NodeId> = replies.keys().skip(1).copied().collect();
-            for (node, reply) in self.ask(&followers, self.cluster.now())? {
-                // This only decides the order. `confirm` finds out whether they serve.
-                replies.insert(node, reply.min(Reply::Refusal));
-            }
-            replies.sort_by(|_, one, _, other| other.cmp(one));
+            self.ask_followers_again(&mut replies)?;
         }
 
+        // One round is enough only if all nodes serve, and the request cannot block.
         let has_duplicates = self.cluster.shape().has_duplicates;
         if has_duplicates || replies.values().any(|reply| *reply != Reply::Service) {
             let ranked: Vec<NodeId> = replies.into_keys().collect();
@@ -127,6 +125,20 @@ impl NewCluster<'_> {
             start = (start + self.timeout).max(self.cluster.now());
             self.timeout = self.timeout + self.timeout;
         }
+    }
+
+    /// Asks all nodes but the first again with a longer timeout, and sorts the replies, the best first.
+    /// Followers may need longer than the leader, or may not have heard of it yet.
+    fn ask_followers_again(&mut self, replies: &mut IndexMap<NodeId, Reply>) -> Option<()> {
+        self.timeout = Span::from_nanos(4 * self.timeout.as_nanos());
+        let followers: Vec<NodeId> = replies.keys().skip(1).copied().collect();
+        for (node, reply) in self.ask(&followers, self.cluster.now())? {
+            // This only decides the order. `confirm` finds out whether they serve.
+            replies.insert(node, reply.min(Reply::Refusal));
+        }
+
+        replies.sort_by(|_, one, _, other| other.cmp(one));
+        Some(())
     }
 
     /// Asks one node after the other, up to the first that is silent. The first of the nodes has just served.

@@ -101,7 +101,9 @@ impl<'a> Course<'a> {
                 last_success: None,
                 has_served_with_others: false,
             });
+
             if entry.reply == Reply::Service {
+                // It has served twice in a row, and another node has served between these requests.
                 record.has_served_with_others |=
                     record.last_reply == Reply::Service && last_server != Some(entry.node);
                 record.last_success = Some(entry.invoked);

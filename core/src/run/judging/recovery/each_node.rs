@@ -60,6 +60,35 @@ impl Spared {
     }
 }
 
+/// The nodes that do not serve, although nothing explains that so far.
+struct Suspects {
+    /// These are silent, which fails the run.
+    dead: Vec<NodeId>,
+    /// These refuse, which gives a warning.
+    retired: Vec<NodeId>,
+}
+
+impl Suspects {
+    fn is_empty(&self) -> bool {
+        self.dead.is_empty() && self.retired.is_empty()
+    }
+
+    fn to_nodes(&self) -> Vec<NodeId> {
+        [self.dead.as_slice(), &self.retired].concat()
+    }
+}
+
+/// The numbers of nodes after a round, by their best replies.
+#[derive(Clone, Copy)]
+struct ReplyCounts {
+    /// Those that serve or refuse.
+    answering: usize,
+    /// Those that are silent or refuse, including `silent_before`.
+    not_serving: usize,
+    /// Those that were silent for an earlier kind of request, and are not asked again.
+    silent_before: usize,
+}
+
 /// The step in which each node must answer one kind of request.
 pub(super) struct EachNode<'a, 'c> {
     course: &'a Course<'a>,
@@ -83,7 +112,8 @@ impl<'a, 'c> EachNode<'a, 'c> {
         self.ask(nodes)
     }
 
-    /// Asks the nodes until the design explains all that do not serve, and adds those to `spared`.
+    /// Asks the nodes in rounds, until a new cluster or the run explains all that do not serve, and adds those
+    /// to `spared`. Fails if the silence of a node is still unexplained after the last round.
     ///
     /// A control starts every node again, so it runs only if a node has not served by `control_from`.
     pub(super) fn require_answers(
@@ -99,57 +129,73 @@ impl<'a, 'c> EachNode<'a, 'c> {
         loop {
             let silent = self.select(&nodes, Some(Reply::Silence));
             let refusing = self.select(&nodes, Some(Reply::Refusal));
-            let follower_count = spared.silent.len() + silent.len() + refusing.len();
+            let counts = ReplyCounts {
+                answering: nodes.len() - silent.len(),
+                not_serving: spared.silent.len() + silent.len() + refusing.len(),
+                silent_before: spared.silent.len(),
+            };
             let is_over = self.rounds.check_deadline(&silent)?;
-            let mut dead = silent.clone();
-            dead.retain(|node| !self.rounds.overloaded.contains(node));
-            let mut retired: Vec<_> =
-                refusing.into_iter().filter(|node| self.has_served_without_leading(*node)).collect();
 
-            let suspects = [dead.as_slice(), &retired].concat();
+            let mut suspects = self.find_suspects(&silent, refusing);
             if control.is_none()
                 && !suspects.is_empty()
                 && (is_over || self.rounds.cluster.now() >= control_from)
             {
-                control = Some(run_control(self.course, self.rounds.cluster, self.probe, &suspects));
-                // In real time, the messages of the nodes have had to wait for the control.
-                if self.course.past.is_in_real_time {
-                    self.rounds.note_progress();
+                control = Some(self.ask_new_cluster(&suspects));
+            }
+            if let Some(control) = control {
+                self.remove_explained(&mut suspects, control, counts);
+                if is_over && !suspects.dead.is_empty() {
+                    return Err(self.describe_dead(&suspects.dead, spared, control));
                 }
             }
 
-            match control {
-                None => {}
-                Some(Control::Served(followers)) => {
-                    if spared.silent.len() + dead.len() <= followers.silent_count {
-                        dead.clear();
-                    }
-                    if follower_count <= followers.count {
-                        retired.clear();
-                    }
-                }
-                Some(unserved) => {
-                    let answer_count = nodes.len() - silent.len();
-                    dead.retain(|node| self.is_dead_by_history(*node, answer_count, unserved));
-                }
-            }
-
-            if is_over
-                && let Some(control) = control
-                && !dead.is_empty()
-            {
-                return Err(self.describe_dead(&dead, spared, control));
-            }
-            if is_over || (dead.is_empty() && retired.is_empty()) {
+            if is_over || suspects.is_empty() {
                 match self.probe {
                     Probe::Read | Probe::Write => spared.silent.extend(silent),
                     Probe::Further(_) => spared.partly_silent.extend(silent),
                 }
-                spared.refusing.extend(retired);
+                spared.refusing.extend(suspects.retired);
                 return Ok(());
             }
+
             self.rounds.back_off();
-            self.ask([dead, retired].concat())?;
+            self.ask(suspects.to_nodes())?;
+        }
+    }
+
+    /// Returns the silent nodes that are not overloaded, and the refusing ones that have served without
+    /// leading.
+    fn find_suspects(&self, silent: &[NodeId], refusing: Vec<NodeId>) -> Suspects {
+        Suspects {
+            dead: silent.iter().copied().filter(|node| !self.rounds.overloaded.contains(node)).collect(),
+            retired: refusing.into_iter().filter(|node| self.has_served_without_leading(*node)).collect(),
+        }
+    }
+
+    /// Runs the control, which shows how many nodes of a new cluster do not serve.
+    fn ask_new_cluster(&mut self, suspects: &Suspects) -> Control {
+        let control = run_control(self.course, self.rounds.cluster, self.probe, &suspects.to_nodes());
+        // In real time, the messages of the nodes have had to wait for the control.
+        if self.course.past.is_in_real_time {
+            self.rounds.note_progress();
+        }
+        control
+    }
+
+    /// Removes the suspects if a new cluster has at least as many nodes like them.
+    /// If that does not serve at all, the history of the run decides about each silent node.
+    fn remove_explained(&self, suspects: &mut Suspects, control: Control, counts: ReplyCounts) {
+        let Control::Served(followers) = control else {
+            suspects.dead.retain(|node| self.is_dead_by_history(*node, counts.answering, control));
+            return;
+        };
+
+        if counts.silent_before + suspects.dead.len() <= followers.silent_count {
+            suspects.dead.clear();
+        }
+        if counts.not_serving <= followers.count {
+            suspects.retired.clear();
         }
     }
 
@@ -180,8 +226,12 @@ impl<'a, 'c> EachNode<'a, 'c> {
             && self.records.get(&node).is_some_and(|record| record.has_served_with_others)
     }
 
-    /// Returns whether a silent node is dead, if a new cluster does not serve, and so cannot tell.
-    /// `answer_count` nodes have answered. Silent followers leave only one, and serve only as leaders.
+    /// Returns whether a silent node is dead, for the case that a new cluster does not serve, and so cannot
+    /// tell. `answer_count` nodes have answered.
+    ///
+    /// If none has, the node is dead if it served during the run. If one has, that may be a leader with
+    /// silent followers, so the node must have served together with others. If several have, silence is not
+    /// the design. No node is dead if the request is a duplicate that a new cluster may ignore, too.
     fn is_dead_by_history(&self, node: NodeId, answer_count: usize, control: Control) -> bool {
         let may_block = matches!(control, Control::Silent | Control::Unavailable);
         if may_block && self.rounds.cluster.shape().has_duplicates {

@@ -293,6 +293,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         targets: &[(Time, NodeId)],
         timeout: Span,
     ) -> Option<Vec<Attempt>> {
+        // Each target gets a write of its own, whereas all get the same read.
         let may_write = request.probe() != Probe::Read;
         let mut questions = Vec::new();
         for targets in targets.chunks(if may_write { 1 } else { targets.len() }) {
@@ -303,6 +304,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
 
         let mut attempts = Vec::new();
         for entry in &self.cluster.ask_each(questions, timeout)? {
+            // A response of the wrong type is at best a refusal. So is an error, unless the plan accepts it.
             let can_serve = match &entry.outcome {
                 Outcome::Ok(response) => W::answers(&entry.request, response),
                 Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {

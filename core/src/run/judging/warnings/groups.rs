@@ -76,6 +76,7 @@ pub fn list_counted_in_search(
         return warnings;
     };
 
+    // For each fault without an effect, the kind of its warning. The faults that the user wrote come first.
     let effects = fault_effects(summary, scenario);
     let mut idle_kinds = Vec::new();
     for (fault, effect) in scenario.faults.iter().zip(&effects) {
@@ -85,11 +86,14 @@ pub fn list_counted_in_search(
         });
     }
 
+    // A warning about idle faults is removed if only drawn ones have caused it.
     let written_count = scenario.faults.len() - drawn_count;
     let (written, drawn) = idle_kinds.split_at(written_count.min(idle_kinds.len()));
     warnings.retain(|warning| written.contains(&Some(warning.kind)) || !drawn.contains(&Some(warning.kind)));
 
-    if summary.faults.len() > written_count && effects.contains(&FaultEffect::TookEffect) {
+    // Added faults are meant to leave requests without a result.
+    let has_added_faults = summary.faults.len() > written_count;
+    if has_added_faults && effects.contains(&FaultEffect::TookEffect) {
         warnings.retain(|warning| !is_about_few_results(warning.kind));
     }
     warnings

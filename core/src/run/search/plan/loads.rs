@@ -131,6 +131,8 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
 
         let mut scenario = Scenario { nemesis: Some(nemesis), ..given.clone() };
         load.apply(&mut scenario, open);
+
+        // A low limit on events was meant for a load that the user has chosen.
         if (open.rate || open.time_limit) && given.max_events < default_max_events() {
             scenario.max_events = default_max_events().min(given.max_events * EVENTS_FACTOR);
         }

@@ -47,9 +47,8 @@ impl ScenarioTrials<'_> {
         };
 
         let is_costly = find_rate(given).is_some_and(|rate| rate > MAX_KEPT_RATE);
-        trial
-            .load
-            .apply(&mut scenario, OpenSettings { time_limit: true, rate: open.rate || is_costly, ..open });
+        let replaced = OpenSettings { time_limit: true, rate: open.rate || is_costly, ..open };
+        trial.load.apply(&mut scenario, replaced);
         scenario
     }
 }
@@ -73,6 +72,7 @@ impl TrialRunner for ScenarioTrials<'_> {
             BusiestFinder::new(scenario.nodes, scenario.members().iter().next().unwrap_or(NodeId(0)));
         let mut messages = MessageObserver(&mut finder);
         let mut observers = MultiObserver(vec![&mut log, &mut messages]);
+
         let summary = self.protocol.run_steered(&scenario, &Steering::default(), &mut observers);
         if has_abandoned_run() {
             return None;
@@ -85,7 +85,10 @@ impl TrialRunner for ScenarioTrials<'_> {
         } else {
             TrialEnd::Measured
         };
-        if end == TrialEnd::Failed || (trial.outage.is_none() && !count_forgiven(&summary).is_empty()) {
+
+        // No fault explains what a trial without an outage was forgiven, so the search must report that.
+        let is_unexplained = trial.outage.is_none() && !count_forgiven(&summary).is_empty();
+        if end == TrialEnd::Failed || is_unexplained {
             self.counted.push((scenario, summary));
         }
         Some(Observation { log, busiest: finder.busiest(), end })

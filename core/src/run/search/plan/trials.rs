@@ -197,6 +197,8 @@ pub fn calibrate(
     if !open.rate {
         loads.dedup_by_key(|load| load.time_limit);
     }
+
+    // The load without faults grows until it is large enough for a verdict.
     for load in loads {
         let Observation { log, busiest, end } = runner.run(&Trial { load, outage: None }, &likely)?;
         if end != TrialEnd::TooSmall {
@@ -255,6 +257,8 @@ fn measure_outage(
     for (trial, period) in list_outage_trials(scenario, outage) {
         let Observation { log, end, .. } = runner.run(&trial, likely)?;
         measured.pace = log.measure(outage.node, &period);
+
+        // Clients notice an outage if the cluster does not fail over, or if their requests are disturbed.
         measured.is_noticed |=
             measured.pace.failover_ns.is_none() || log.has_disturbance(outage.node, &period);
         measured.has_failed = end == TrialEnd::Failed;

@@ -112,6 +112,7 @@ enum DiskLoss {
     ExplainsAll,
 }
 
+/// Repeats a run, and returns how many of its problems follow from disks that faults have destroyed.
 fn find_disk_loss(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> DiskLoss {
     let mut copies = DurableCopies::new(values);
     let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();

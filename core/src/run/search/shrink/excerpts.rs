@@ -149,6 +149,8 @@ impl Source {
         Scenario { faults, ..self.scenario.clone() }
     }
 
+    /// Draws a run with up to so many faults and a new seed. It keeps only the periods around these faults
+    /// and the cited requests, and removes the time between them.
     fn draw_excerpt(&self, fault_count: usize, stream: &mut Stream) -> Scenario {
         let faults = self.draw_faults(fault_count, stream);
         let periods = self.draw_periods(&faults, stream);
@@ -159,20 +161,27 @@ impl Source {
         let operations = excerpt.operations.get_or_insert_default();
         operations.retain(|operation| periods.iter().any(|period| period.contains(&operation.at)));
 
+        // A new time is the start of the load, plus all kept time before the old one.
         map_times(&excerpt, |time| {
-            let earlier = periods.iter().map(|period| time.min(period.end).since(period.start));
-            earlier.fold(time.min(self.load.start), |sum, length| sum + length)
+            let kept_lengths = periods.iter().map(|period| time.min(period.end).since(period.start));
+            kept_lengths.fold(time.min(self.load.start), |sum, length| sum + length)
         })
     }
 
     /// Draws up to `count` faults, preferably late ones: some that follow each other, some of one kind, or
     /// the longest ones.
     fn draw_faults(&self, count: usize, stream: &mut Stream) -> Vec<Fault> {
+        // They are chosen from the last `count` faults, or from twice as many, and so on up to all.
         let total = self.faults.len();
         let doublings = stream.below(u64::from((total / count).ilog2()) + 2);
         let mut faults = self.faults[total.saturating_sub(count << doublings)..].to_vec();
+
+        // Each method moves its choice to the front.
         match stream.below(3) {
-            0 => _ = faults.drain(..stream.below((faults.len() - count + 1) as u64) as usize),
+            0 => {
+                let start = stream.below((faults.len() - count + 1) as u64) as usize;
+                faults.drain(..start);
+            }
             1 => {
                 let kind = faults[stream.below(faults.len() as u64) as usize].fault.name();
                 faults.retain(|fault| fault.fault.name() == kind);

@@ -18,6 +18,7 @@ type Pair = [NodeId; 2];
 pub(crate) struct Connections(IndexMap<Position, (Pair, usize)>);
 
 impl Connections {
+    /// Numbers the connections between each pair of nodes from 1, in the order of their first segments.
     pub(crate) fn new(entries: &[Entry]) -> Connections {
         let mut ports_by_pair: IndexMap<Pair, IndexSet<[(NodeId, u64); 2]>> = IndexMap::default();
         let mut connections = Connections::default();

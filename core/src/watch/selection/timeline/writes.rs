@@ -128,12 +128,15 @@ fn is_part(packet: &Packet) -> bool {
     matches!(packet.kind, PacketType::Data | PacketType::Close)
 }
 
+/// Groups the segments by their direction and their sequence number, and finds when each was readable.
 fn list_streams(entries: &[Entry], packets: &[Option<Packet>]) -> Vec<Stream> {
     let mut streams: IndexMap<Direction, Stream> = IndexMap::default();
     for (index, (entry, packet)) in entries.iter().zip(packets).enumerate() {
         let (&Event::Message(envelope, fate), Some(packet)) = (&entry.event, packet) else { continue };
         let from = (envelope.src, packet.from.port());
         let to = (envelope.dst, packet.to.port());
+
+        // A packet acknowledges the segments of the other direction.
         if packet.kind != PacketType::Reset {
             let opposite = streams.entry([to, from]).or_default();
             opposite.acknowledged = opposite.acknowledged.max(packet.ack);
@@ -149,6 +152,8 @@ fn list_streams(entries: &[Entry], packets: &[Option<Packet>]) -> Vec<Stream> {
             drops: Vec::new(),
             readable: None,
         });
+
+        // A retransmission may arrive before the copy that was sent first.
         if envelope.sent < entries[part.original].departure() {
             part.original = index;
             part.packet = packet.clone();
@@ -165,10 +170,13 @@ fn list_streams(entries: &[Entry], packets: &[Option<Packet>]) -> Vec<Stream> {
 }
 
 impl Stream {
-    /// Sets `readable` of each part. The timeline of a long run lacks some segments, so only one that it has
-    /// and that is not acknowledged holds up those behind it.
+    /// Sets `readable` of each part, which is the latest arrival of it and of the consecutive parts before
+    /// it.
+    ///
+    /// The timeline of a long run lacks some events. So a gap holds up no later part, and neither does a part
+    /// that has been acknowledged without a known arrival.
     fn find_readable(&mut self) {
-        // The next sequence number, and the arrival from which on only that segment is missing.
+        // The sequence number after the previous part, and when that part was readable.
         let mut next: Option<(u64, Option<usize>)> = None;
         for (&seq, part) in &mut self.parts {
             part.readable = match next {
@@ -195,6 +203,8 @@ struct Merger<'a> {
 }
 
 impl<'a> Merger<'a> {
+    /// Indexes the acknowledgements, and for each node the events at which its program acts.
+    /// Packets that its kernel sends by itself are no such events.
     fn new(entries: &'a [Entry], packets: &[Option<Packet>], until: Time) -> Merger<'a> {
         let mut acks = IndexSet::default();
         let mut actions: IndexMap<NodeId, Vec<u64>> = IndexMap::default();
@@ -240,10 +250,13 @@ impl<'a> Merger<'a> {
     }
 
     /// Returns whether `part` belongs to the write that has `byte_count` bytes up to the end of `previous`.
+    /// It must be the next segment of data. And either the same handler has sent both, or the write is long
+    /// and an acknowledgement has made room for it.
     fn continues(&self, previous: &Part, byte_count: usize, part: &Part) -> bool {
         let is_data = [previous, part].iter().all(|part| part.packet.kind == PacketType::Data);
         let earlier = &self.entries[previous.original];
         let later = &self.entries[part.original];
+
         let is_of_same_handler = earlier.departure() == later.departure()
             && earlier.cause == later.cause
             && previous.packet.ack == part.packet.ack;
@@ -253,6 +266,8 @@ impl<'a> Merger<'a> {
     }
 
     /// Returns an entry for each transmission of a write that has failed.
+    /// A short write is shown whole, once for each time and fate. A long one has an entry for each lost
+    /// segment.
     fn place_drops(&self, write: &[&Part]) -> Vec<Placed> {
         let mut drops: Vec<usize> = write.iter().flat_map(|part| &part.drops).copied().collect();
         drops.sort_unstable();
@@ -282,6 +297,8 @@ impl<'a> Merger<'a> {
         let mut shown_count = 0;
         for (number, part) in write.iter().enumerate() {
             let Some(index) = part.readable else { continue };
+
+            // The last part completes the write, and its entry has all bytes.
             let Some(next) = write.get(number + 1) else {
                 let progress = Progress { arrived_bytes: total_bytes, total_bytes };
                 let entry = self.to_arrival(index, write[0], write);

@@ -87,6 +87,7 @@ impl SetHistory<'_> {
                 continue;
             }
 
+            // Its only copies were wiped before they could spread, or are on nodes that are gone.
             let may_have_no_copy = || {
                 is_lost_before_replication(ack_times(element), &wipes, first_two(element.value))
                     || (ack_times(element).all(|(node, _)| departures.is_gone(node))

@@ -68,6 +68,7 @@ pub(crate) fn check_answers(entries: &[Entry]) -> IndexMap<u64, OddAnswer> {
             continue;
         };
 
+        // An answer may belong to several questions. It is odd only if it gets the same remark for each.
         let latest = keys.entry((question.service, key.clone())).or_default();
         for (serial, reply) in &question.answers {
             let remark = question.check(reply, &latest.values);
@@ -77,6 +78,7 @@ pub(crate) fn check_answers(entries: &[Entry]) -> IndexMap<u64, OddAnswer> {
                 *common = None;
             }
         }
+
         bursts.entry(question.burst).or_default().push((question, latest.clone()));
         question.apply(latest);
     }
@@ -107,13 +109,18 @@ fn match_reads(burst: &[(&Question, Latest)]) -> Option<Vec<(u64, OddAnswer)>> {
         Reply::ReadOk { value } => latest.values.contains(value),
         _ => latest.write.is_none(),
     };
+
+    // All reads of the burst have the same list of answers. A read first takes the one at its own position.
     let (first, _) = burst.first()?;
     let pairs = burst.iter().zip(&first.answers);
     let (mut reads, mut answers): (Vec<_>, Vec<_>) =
         pairs.filter(|((_, latest), (_, reply))| !is_fresh(reply, latest)).unzip();
+
+    // Otherwise it takes any other one that is fresh for it.
     reads.retain(|(_, latest)| {
-        let own = answers.iter().position(|(_, reply)| is_fresh(reply, latest));
-        own.map(|index| answers.remove(index)).is_none()
+        let Some(own) = answers.iter().position(|(_, reply)| is_fresh(reply, latest)) else { return true };
+        answers.remove(own);
+        false
     });
 
     let stale = reads.into_iter().zip(answers).map(|((question, latest), (serial, _))| {
@@ -122,6 +129,7 @@ fn match_reads(burst: &[(&Question, Latest)]) -> Option<Vec<(u64, OddAnswer)>> {
     Some(stale.collect())
 }
 
+/// Returns the requests to seq-kv and lww-kv, each with the answers that may be its own.
 fn list_questions(entries: &[Entry]) -> Vec<Question> {
     let mut questions = Vec::new();
     let mut bursts: IndexMap<(NodeId, Service), Burst> = IndexMap::default();
@@ -216,6 +224,7 @@ impl Question {
                 write.get_or_insert(self.serial);
                 return;
             }
+            // A `cas` that may have failed adds a possible value. Too many of them count as unknown.
             Ask::Cas { to, .. } if !self.is_answered || success_count < self.answers.len() => {
                 if (1..MAX_CANDIDATES).contains(&values.len()) {
                     values.push(to.clone());

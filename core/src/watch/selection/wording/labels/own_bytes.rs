@@ -21,6 +21,8 @@ pub(super) fn is_of_rust_code(packet: &Fields<'_>) -> bool {
 }
 
 pub(super) fn label_own_bytes(name: String, data: &[u8]) -> (Label, Content) {
+    // Each run of printable bytes that looks like text is quoted, and the bytes between such runs are
+    // described.
     let mut parts = Vec::new();
     let mut content = Content::StreamBytes;
     let mut shown_bytes = 0;
