@@ -9,7 +9,7 @@ use rumormill::workload::channel::{Channel, Inbox, Request, Response};
 use rumormill_core::internal::plan::{Plan, find_open_settings};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
-use support::choose_size;
+use support::{capture_notes, choose_size};
 
 mod oracle;
 
@@ -142,7 +142,7 @@ fn run_with_loss(mut scenario: Json, at: &str) -> Summary {
 
 #[test]
 fn a_right_stream_passes() {
-    assert_seeds_pass::<Stream>(&storm(Flaw::None), 0..20);
+    capture_notes(|| assert_seeds_pass::<Stream>(&storm(Flaw::None), 0..20));
 }
 
 #[test]

@@ -8,6 +8,7 @@ use rumormill::workload::Verdict;
 use rumormill::workload::replicated_log::{Proposals, ReplicatedLog, Request};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
+use support::capture_notes;
 
 mod oracle;
 
@@ -140,7 +141,7 @@ fn run_with_crash(flaw: Flaw, node: &str) -> Summary {
 
 #[test]
 fn a_right_log_passes() {
-    assert_seeds_pass::<Replica>(&storm(Flaw::None), 0..20);
+    capture_notes(|| assert_seeds_pass::<Replica>(&storm(Flaw::None), 0..20));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use rumormill::protocol::gossip::Gossip;
 use rumormill::run::assert_seeds_pass;
 use rumormill::strategy::{Storms, storms};
 use rumormill::workload::Verdict;
-use support::{CommandOutput, Workspace, assert_says};
+use support::{CommandOutput, Workspace, assert_says, capture_notes};
 
 use crate::first_tries::Connecting;
 use crate::own_node::{catch_message, run_odd_nodes};
@@ -139,30 +139,36 @@ fn a_pass_of_nodes_in_rust_is_thin_until_the_shards_have_a_hundred_runs() {
 
 #[test]
 fn a_property_test_with_walks_draws_again_if_faults_leave_no_verdict() {
-    // With the last setting, most faults leave no time to serve.
-    let text = scenario(r#"{ "connects_in": { "@vary": ["1ms", "2ms", "3ms", "900ms"] } }"#);
-    assert_eq!(test_property(&storms::<Connecting>(&text).with_walks(), 30), None);
+    capture_notes(|| {
+        // With the last setting, most faults leave no time to serve.
+        let text = scenario(r#"{ "connects_in": { "@vary": ["1ms", "2ms", "3ms", "900ms"] } }"#);
+        assert_eq!(test_property(&storms::<Connecting>(&text).with_walks(), 30), None);
 
-    // Without walks the same scenario fails, and the message has the reason that shrinking has removed.
-    let message = test_property(&storms::<Connecting>(&text), 30).unwrap();
-    assert_has(&message, &["had no verdict before it was shrunk", QUOTES[0]]);
+        // Without walks the same scenario fails, and the message has the reason that shrinking has removed.
+        let message = test_property(&storms::<Connecting>(&text), 30).unwrap();
+        assert_has(&message, &["had no verdict before it was shrunk", QUOTES[0]]);
 
-    let lying = scenario(LIES).replace(r#", "max_faults": 2"#, "");
-    let message = test_property(&storms::<Connecting>(&lying).with_walks(), 30).unwrap();
-    assert_has(&message, &["FAIL", "assert_fixed"]);
+        let lying = scenario(LIES).replace(r#", "max_faults": 2"#, "");
+        let message = test_property(&storms::<Connecting>(&lying).with_walks(), 30).unwrap();
+        assert_has(&message, &["FAIL", "assert_fixed"]);
+    });
 }
 
 #[test]
 fn even_one_case_fails_for_a_node_that_never_serves() {
-    let message = test_property(&storms::<Connecting>(&scenario(NEVER_SERVES)).with_walks(), 1).unwrap();
-    assert_has(&message, &["no run had a verdict", QUOTES[0], "certificate", "rumormill view "]);
+    capture_notes(|| {
+        let message = test_property(&storms::<Connecting>(&scenario(NEVER_SERVES)).with_walks(), 1).unwrap();
+        assert_has(&message, &["no run had a verdict", QUOTES[0], "certificate", "rumormill view "]);
+    });
 }
 
 #[test]
 fn even_one_case_fails_if_faults_leave_too_few_verdicts() {
-    let text = scenario(r#"{ "connects_in": "900ms" }"#);
-    let message = test_property(&storms::<Connecting>(&text).with_walks(), 1).unwrap();
-    assert_has(&message, &["This test proves nothing", QUOTES[0]]);
+    capture_notes(|| {
+        let text = scenario(r#"{ "connects_in": "900ms" }"#);
+        let message = test_property(&storms::<Connecting>(&text).with_walks(), 1).unwrap();
+        assert_has(&message, &["This test proves nothing", QUOTES[0]]);
+    });
 }
 
 /// `assert_pass` reads the environment and writes files, so it runs in a process of its own.

@@ -13,7 +13,7 @@ use rumormill::workload::echo::{Echo, Request, Response};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use support::Workspace;
+use support::{Workspace, capture_notes};
 
 use crate::own_node::run_odd_nodes;
 
@@ -135,13 +135,17 @@ fn list_causes(scenario: &Value) -> Vec<&'static str> {
 
 #[test]
 fn a_failure_shrinks_to_its_one_late_message() {
-    assert_eq!(list_causes(&to_scenario(Weakness::LateMessage, &["partition"])), ["delay"]);
-    assert_eq!(list_causes(&to_scenario(Weakness::LateCopy, &["partition", "flaky"])), ["duplicate"]);
+    capture_notes(|| {
+        assert_eq!(list_causes(&to_scenario(Weakness::LateMessage, &["partition"])), ["delay"]);
+        assert_eq!(list_causes(&to_scenario(Weakness::LateCopy, &["partition", "flaky"])), ["duplicate"]);
+    });
 }
 
 #[test]
 fn a_failure_shrinks_to_one_late_message_although_each_removal_moves_it() {
-    assert_eq!(list_causes(&to_scenario(Weakness::LateAnswer, &["partition"])), ["delay"]);
+    capture_notes(|| {
+        assert_eq!(list_causes(&to_scenario(Weakness::LateAnswer, &["partition"])), ["delay"]);
+    });
 }
 
 #[test]
@@ -224,15 +228,17 @@ fn the_first_run_of_a_hunt_is_small() {
 
 #[test]
 fn a_property_test_begins_with_small_runs() {
-    let mut scenario = to_scenario(Weakness::WrongEcho, &["partition"]);
-    scenario["workload"] = json!({ "echo": {} });
-    for seed in 0..5 {
-        let mut runner = TestRunner::new(Config { rng_seed: RngSeed::Fixed(seed), ..Config::default() });
-        let storm =
-            storms::<Probe>(&scenario.to_string()).with_walks().new_tree(&mut runner).unwrap().current();
-        assert_eq!(storm.run().verdict, Verdict::Fail);
-        assert!(storm.scenario().operations.as_ref().unwrap().len() <= 12, "{storm:?}");
-    }
+    capture_notes(|| {
+        let mut scenario = to_scenario(Weakness::WrongEcho, &["partition"]);
+        scenario["workload"] = json!({ "echo": {} });
+        for seed in 0..5 {
+            let mut runner = TestRunner::new(Config { rng_seed: RngSeed::Fixed(seed), ..Config::default() });
+            let storm =
+                storms::<Probe>(&scenario.to_string()).with_walks().new_tree(&mut runner).unwrap().current();
+            assert_eq!(storm.run().verdict, Verdict::Fail);
+            assert!(storm.scenario().operations.as_ref().unwrap().len() <= 12, "{storm:?}");
+        }
+    });
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use rumormill::run::assert_fixed;
 use rumormill::strategy::{Budget, storms};
 use serde_json::json;
+use support::capture_notes;
 
 use super::failure_of;
 use super::map::{Map, put, to_scenario};
@@ -27,10 +28,12 @@ fn a_report_has_each_update_once_and_the_views_instead_of_saved_bytes() {
 /// A run takes at least 70 ms, and complete shrinking needs more than 30 runs.
 #[test]
 fn a_budget_of_seconds_cuts_shrinking_short_and_the_failure_is_saved() {
-    let settings = json!({ "reconciles_at": "update", "sleep_micros": 500 });
-    let scenario = to_scenario(settings, json!({ "network": {} }));
-    let message = failure_of(|| storms::<Map>(&scenario).assert_pass_within(Budget::Seconds(1)));
-    for part in ["answer each other without end", "shrinking was cut short", "  saved   "] {
-        assert!(message.contains(part), "{message}");
-    }
+    capture_notes(|| {
+        let settings = json!({ "reconciles_at": "update", "sleep_micros": 500 });
+        let scenario = to_scenario(settings, json!({ "network": {} }));
+        let message = failure_of(|| storms::<Map>(&scenario).assert_pass_within(Budget::Seconds(1)));
+        for part in ["answer each other without end", "shrinking was cut short", "  saved   "] {
+            assert!(message.contains(part), "{message}");
+        }
+    });
 }

@@ -14,6 +14,7 @@ mod environment;
 mod in_process;
 pub mod manual;
 mod needs;
+mod notes;
 mod paths;
 mod workspace;
 
@@ -27,6 +28,7 @@ pub use needs::{
     BASIC_TRACING, DEV_FULL, DOTNET, JUNIT_PARSER, LOOP_DEVICE, NAMESPACES, NON_UTF8_NAMES, OTHER_USERS,
     TRACING, WITHOUT_NETWORK, WITHOUT_PROC, skip_without,
 };
+pub use notes::capture_notes;
 pub use paths::{ROOT, built_program, example, program, root};
 pub use test_size::{choose_cases, choose_size, few_or_many, is_quick, is_thorough};
 pub use workspace::Workspace;
