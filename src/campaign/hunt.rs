@@ -59,6 +59,8 @@ impl Hunt<'_> {
         check_nodes: impl FnOnce() -> Result<(), Failure>,
     ) -> Result<EndedHunt, Failure> {
         empty.breakdown.known = self.to_sorter().to_empty_tally();
+
+        // An unfinished hunt in the same folder has left its failures there.
         let earlier = match self.folder {
             Some(folder) => stored_hunt::reopen(folder, &empty)?,
             None => Vec::new(),
@@ -72,6 +74,8 @@ impl Hunt<'_> {
             (self.abandon)(&journal.to_unfinished_result());
         };
 
+        // The journal is also stored if the hunt cannot end by itself: a hunt of programs may be abandoned,
+        // and a node in Rust may have a stuck handler.
         let mut ended = match self.subject.program {
             Some(_) => {
                 let search = || with_deadline(self.time_limits.strict_deadline(), || self.search(&journal));

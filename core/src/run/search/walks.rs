@@ -218,8 +218,8 @@ impl Walks {
         Walks::for_cluster(scenario, open, &[], IdleCost::Low, batch_number)
     }
 
-    /// Does the same for a cluster in which these nodes are only `clients`, and whose idle time has this
-    /// cost.
+    /// Like [`new`](Walks::new), for a cluster in which these nodes are only `clients`, and whose idle time
+    /// has this cost.
     pub(super) fn for_cluster(
         scenario: &Scenario,
         open: OpenSettings,
@@ -231,24 +231,20 @@ impl Walks {
         let nodes: Vec<_> = scenario.members().iter().collect();
         let kinds = nemesis.kinds_to_mix();
         let moves = Move::list_allowed(&kinds, nodes.len());
-        let has_long_outages = kinds.contains(&NemesisKind::LongOutage);
+        if moves.is_empty() && !kinds.contains(&NemesisKind::LongOutage) {
+            return None;
+        }
 
+        // Faults happen in the first part of the load. The unit of time is the interval of the nemesis.
         let load_start = Time::ZERO + scenario.warmup;
         let length = storm_end(scenario)?.since(load_start);
         let period = load_start + nemesis.delay..load_start + scale(length, FAULT_SHARE);
         let unit = nemesis.interval.min(scale(length, MAX_UNIT_SHARE));
-        if (moves.is_empty() && !has_long_outages) || period.is_empty() || unit.is_zero() {
+        if period.is_empty() || unit.is_zero() {
             return None;
         }
 
-        let wait_seconds = if has_long_outages {
-            Some(LONG_WAIT_SECONDS)
-        } else if open.time_limit && open.interval {
-            Some(SHORT_WAIT_SECONDS)
-        } else {
-            None
-        };
-
+        let wait_seconds = choose_wait_seconds(&kinds, open);
         // Long outages alone need walks that wait. A size that the scenario rules out becomes the usual one.
         let size = match WalkSize::of_batch(batch_number, idle_cost) {
             _ if moves.is_empty() => WalkSize::Waiting,
@@ -358,6 +354,18 @@ impl Walks {
         self.moves.contains(&Move::SKEW)
             && self.moves.iter().any(|other| *other != Move::SKEW)
             && !self.habits.reads_wall_clock
+    }
+}
+
+/// Returns the bounds of a wait in seconds, or `None` if no walk may wait. A long wait needs the kind
+/// "long-outage", and a short one needs a scenario that leaves its length and its interval open.
+fn choose_wait_seconds(kinds: &[NemesisKind], open: OpenSettings) -> Option<[f64; 2]> {
+    if kinds.contains(&NemesisKind::LongOutage) {
+        Some(LONG_WAIT_SECONDS)
+    } else if open.time_limit && open.interval {
+        Some(SHORT_WAIT_SECONDS)
+    } else {
+        None
     }
 }
 

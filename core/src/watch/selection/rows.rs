@@ -670,16 +670,18 @@ impl<'a> RowWriter<'a> {
             return life_verb(Life::LosesWrites, 1).to_owned();
         }
 
-        let entries = self.events.entries;
-        let crash = self
-            .events
-            .lives
-            .list_outage_before(node, position)
-            .find(|earlier| matches!(entries[*earlier].event, Event::Life(_, Life::Crashes)));
-        let was_down = crash
-            .is_some_and(|crash| entries[crash].at < entries[position].at || self.is_killed(node, crash));
-        let verb = if was_down { "then loses power, and with it" } else { "loses" };
+        let verb =
+            if self.was_down_before(node, position) { "then loses power, and with it" } else { "loses" };
         format!("{verb} {}", printable(&summarize_losses(losses.into_iter())))
+    }
+
+    /// Returns whether a node was down already when it lost writes at this position: it had stopped at an
+    /// earlier time, or by a kill, which loses no writes by itself.
+    fn was_down_before(&self, node: NodeId, position: Position) -> bool {
+        let Events { entries, lives, .. } = self.events;
+        let mut outage = lives.list_outage_before(node, position);
+        let crash = outage.find(|earlier| matches!(entries[*earlier].event, Event::Life(_, Life::Crashes)));
+        crash.is_some_and(|crash| entries[crash].at < entries[position].at || self.is_killed(node, crash))
     }
 
     /// Says when the nodes of a row run again, as in "restarts at 3 s".

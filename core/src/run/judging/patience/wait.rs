@@ -193,8 +193,12 @@ impl Wait<'_> {
     fn retry(&mut self, mut latest: Assessment, writers: &[NodeId]) -> WaitEnd {
         let chosen_settle = find_chosen_settle(self.scenario);
         let mut retries = Retries::new(DEFAULT_PATIENCE, chosen_settle, self.cluster.end());
+
+        // The state and the highest progress of the earlier assessments.
         let mut earlier_state = None;
         let mut progress = latest.summary.evidence_table.progress;
+
+        // When the nodes were first asked, and when they last gave a wrong answer.
         let first_asked_at = latest.asked_at;
         let mut wrong_at = first_asked_at;
 
@@ -223,6 +227,7 @@ impl Wait<'_> {
             match self.assess_after(Round { is_first: retries.waited().is_zero(), writers, until }) {
                 Ok(assessment) => latest = assessment,
                 Err(WaitError::Failed(recovery)) => return WaitEnd::Stopped(*recovery),
+                // Nodes that were still making progress are not blamed for the limit on events.
                 Err(WaitError::OutOfEvents) if has_progressed => {
                     return WaitEnd::Decided(to_unfinished(latest.summary), wrong_at);
                 }

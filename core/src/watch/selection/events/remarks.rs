@@ -128,10 +128,12 @@ impl Remarks {
         // For each node, its renamings since its last loss, by the words with which a loss lists them.
         let mut renamings: IndexMap<Option<NodeId>, IndexMap<String, u64>> = IndexMap::default();
         for entry in entries {
-            if entry.paths.len() == 2 {
+            let is_renaming = entry.paths.len() == 2;
+            if is_renaming {
                 let own = renamings.entry(entry.event.actor()).or_default();
                 own.insert(describe_renaming(&entry.paths), entry.serial);
             } else if entry.lists_lost_files {
+                // The body has a line for each lost change. The loss is related to its last few renamings.
                 let own = renamings.swap_remove(&entry.event.actor()).unwrap_or_default();
                 let lost: Vec<u64> = entry.body.lines().filter_map(|loss| own.get(loss).copied()).collect();
                 self.by_event.extend(lost.iter().map(|serial| (*serial, Remark::LostRenaming)));
