@@ -112,8 +112,8 @@ impl<'a, 'c> EachNode<'a, 'c> {
         self.ask(nodes)
     }
 
-    /// Asks the nodes in rounds, until a new cluster or the run explains all that do not serve, and adds those
-    /// to `spared`. Fails if the silence of a node is still unexplained after the last round.
+    /// Asks the nodes in rounds, until a new cluster or the run explains all that do not serve, and adds
+    /// those to `spared`. Fails if the silence of a node is still unexplained after the last round.
     ///
     /// A control starts every node again, so it runs only if a node has not served by `control_from`.
     pub(super) fn require_answers(

@@ -169,8 +169,8 @@ impl Connection {
         }
     }
 
-    /// Returns whether the other end may still need a connection that is closed now: time has passed since its
-    /// last data, or the server closes one that the client uses for several requests.
+    /// Returns whether the other end may still need a connection that is closed now: time has passed since
+    /// its last data, or the server closes one that the client uses for several requests.
     fn may_be_needed(&self, closer: Endpoint, now: Time) -> bool {
         now > self.active_at || (closer != self.client && self.is_persistent)
     }
