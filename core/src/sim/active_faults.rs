@@ -107,6 +107,7 @@ fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,
         FaultKind::Crash(_) => allowed.crash.is_some(),
+        FaultKind::Wipe(_) => allowed.wipe,
         FaultKind::Skew(_) => allowed.skew,
         FaultKind::ClockStep(_) => allowed.clock_step,
         FaultKind::Disk(_) => allowed.disk,
@@ -343,10 +344,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let fault = self.faults.all[fault_index].clone();
         let roles = RoleLayout::of::<N>(&self.config);
         for id in fault.hosts_among(&self.env.members) {
-            if !self.is_stopped() && roles.as_ref().is_none_or(|roles| may_hit(&fault.fault, roles, id)) {
+            if !self.is_stopped() && roles.as_ref().is_none_or(|roles| self.hits(&fault.fault, roles, id)) {
                 action(self, id, &fault.fault);
             }
         }
+    }
+
+    /// Returns whether a fault hits a node that has a role. Of hosts, only the first that a run wipes loses
+    /// its disk. So the answer is the same at the end of the fault as at its beginning.
+    fn hits(&self, fault: &FaultKind, roles: &RoleLayout, id: NodeId) -> bool {
+        let is_further_wipe = matches!(fault, FaultKind::Wipe(_))
+            && self.faults.wipes.first().is_some_and(|(first, _)| *first != id);
+        let is_spared = is_further_wipe && find_host_faults(roles, id).is_some_and(|host| !host.further_wipe);
+        may_hit(fault, roles, id) && !is_spared
     }
 
     /// Crashes a node: applies `loss` to its disk, records the crash or wipe, and drops its queued inputs.

@@ -20,12 +20,14 @@ pub enum Fault {
     FailingDisk,
     /// A write to a file is cut short, and the next one fails with `StorageFull`.
     FullDisk,
+    /// The machine loses power, and starts again with an empty disk. In one run, only one host does so.
+    Wipe,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Fault; 7] = {
+    pub(crate) const ALL: [Fault; 8] = {
         use Fault::*;
-        [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk]
+        [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe]
     };
 
     /// Returns its name among the kinds of a nemesis.
@@ -38,6 +40,7 @@ impl Fault {
             Fault::ClockStep => "clock-step",
             Fault::FailingDisk => "disk",
             Fault::FullDisk => "full-disk",
+            Fault::Wipe => "wipe",
         }
     }
 }

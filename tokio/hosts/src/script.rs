@@ -61,6 +61,7 @@ pub(crate) enum Command {
     Release { from: u32, to: u32 },
     Kill(u32),
     Crash(u32),
+    Wipe(u32),
     Restart(u32),
     Pause(u32),
     Resume(u32),
@@ -118,7 +119,7 @@ impl ScriptState {
 
         sim.channels.clear();
         for role in &mut sim.roles {
-            role.faults.extend([Fault::Kill, Fault::Crash, Fault::Pause]);
+            role.faults.extend([Fault::Kill, Fault::Crash, Fault::Wipe, Fault::Pause]);
             role.steps.clear();
             role.checks.clear();
         }
@@ -226,7 +227,16 @@ impl Script {
         self.push(Command::Crash(host));
     }
 
-    /// Starts a host again after a [`kill`](Script::kill) or a [`crash`](Script::crash).
+    /// Cuts the power of a host and erases its disk. After [`restart`](Script::restart), it has no files.
+    #[track_caller]
+    pub fn wipe(&self, host: &str) {
+        let host = self.find_other_host(host);
+        self.0.down.borrow_mut().insert(host);
+        self.push(Command::Wipe(host));
+    }
+
+    /// Starts a host again after a [`kill`](Script::kill), a [`crash`](Script::crash) or a
+    /// [`wipe`](Script::wipe).
     ///
     /// # Panics
     /// If the host is not down.
@@ -234,7 +244,7 @@ impl Script {
     pub fn restart(&self, host: &str) {
         let id = self.find_other_host(host);
         let was_down = self.0.down.borrow_mut().remove(&id);
-        assert!(was_down, "`{host}` is not down; call `kill` or `crash` before `restart`");
+        assert!(was_down, "`{host}` is not down; call `kill`, `crash` or `wipe` before `restart`");
         self.0.paused.borrow_mut().remove(&id);
         self.push(Command::Restart(id));
     }

@@ -39,6 +39,10 @@ pub struct HostFaults {
     pub kill: bool,
     /// What it loses with its power, or `None` if it may not lose power.
     pub crash: Option<DataLoss>,
+    /// Whether it may lose its disk.
+    pub wipe: bool,
+    /// Whether it may do so although another host has lost its own, which could destroy all copies of a value.
+    pub further_wipe: bool,
     /// Whether its clocks may have an offset and another rate.
     pub skew: bool,
     /// The lowest rate that a skew can give its clocks.

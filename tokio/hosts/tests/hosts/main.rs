@@ -42,6 +42,7 @@ mod sockets;
 mod std_files;
 mod stdout;
 mod store;
+mod wipes;
 
 use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};

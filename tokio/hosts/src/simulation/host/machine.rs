@@ -396,15 +396,26 @@ impl Machine {
 
 fn list_roles(config: &Config) -> RoleLayout {
     let Session { test, outline, .. } = &*Session::find(&config.test);
+    let is_script = test.script.is_some();
     // A script has one seed, so a random loss could spare an unsynced write for good.
-    let loss = if test.script.is_some() { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
+    let loss = if is_script { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
     let hosts = outline.hosts.iter().map(|host| {
         let role = &outline.roles[host.role];
-        let [pause, kill, crash, skew, clock_step, disk, full_disk] =
-            Fault::ALL.map(|fault| role.faults.contains(&fault));
-        let (min_rate, max_rate) = role.clock_rates.clone().into_inner();
-        let crash = crash.then_some(loss);
-        (host.name, HostFaults { pause, kill, crash, skew, min_rate, max_rate, clock_step, disk, full_disk })
+        let allows = |fault| role.faults.contains(&fault);
+        let faults = HostFaults {
+            pause: allows(Fault::Pause),
+            kill: allows(Fault::Kill),
+            crash: allows(Fault::Crash).then_some(loss),
+            wipe: allows(Fault::Wipe),
+            further_wipe: is_script,
+            skew: allows(Fault::ClockSkew),
+            min_rate: *role.clock_rates.start(),
+            max_rate: *role.clock_rates.end(),
+            clock_step: allows(Fault::ClockStep),
+            disk: allows(Fault::FailingDisk),
+            full_disk: allows(Fault::FullDisk),
+        };
+        (host.name, faults)
     });
     to_host_layout(hosts, outline.files.max_size(MAX_FILE_SIZE))
 }

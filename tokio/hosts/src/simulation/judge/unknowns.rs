@@ -44,7 +44,7 @@ impl Fault {
     fn new(fault: &FaultPeriod) -> Fault {
         let (harm, end) = match fault.kind {
             "skew" | "clock_step" => (Harm::Misleads, fault.to),
-            "partition" | "cut" | "link" | "crash" => (Harm::Loses, fault.to),
+            "partition" | "cut" | "link" | "crash" | "wipe" => (Harm::Loses, fault.to),
             // Its connections stay silent after its end.
             "silent_drop" => (Harm::Loses, Time::MAX),
             _ => (Harm::Disturbs, fault.to),

@@ -199,6 +199,7 @@ impl Driver {
             Command::Release { from, to } => cluster.release(from, to),
             Command::Kill(host) => cluster.kill(host),
             Command::Crash(host) => cluster.crash(host),
+            Command::Wipe(host) => cluster.wipe(host),
             Command::Restart(host) => cluster.restart(host),
             Command::Pause(host) => cluster.pause(host),
             Command::Resume(host) => cluster.resume(host),
