@@ -21,8 +21,9 @@ mod scope;
 ))]
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::scope::clock_loops::{MAX_CLOCK_READINGS, let_waits_end, report_clock_loops_with};
+    pub use crate::scope::clock_loops::report_clock_loops_with;
     pub use crate::scope::libc_functions::{read_real_clock, route_system_calls_with, watch_futexes_with};
+    pub use crate::scope::{enter, replace_clocks};
 }
 
 /// The value for [`Node::AMBIENT`](rumormill_node::node::Node::AMBIENT).

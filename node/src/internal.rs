@@ -46,7 +46,8 @@ pub mod files {
         calls::{Call, CallTiming},
         faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
         hosting::{
-            count_syncs, end_process, evict_pages, is_over_limit, may_stop, report_failed_read, to_inode,
+            RunningSync, end_process, evict_pages, is_over_limit, may_stop, report_failed_read, stall,
+            to_inode,
         },
     };
 }

@@ -1,5 +1,7 @@
 //! What `rumormill-hosts` needs from this crate. Nothing here is promised to users.
 
+use std::sync::Arc;
+
 use rumormill_node::internal::SLOW_TASKS;
 use rumormill_node::node::{Context, Node};
 use rumormill_node::time::Span;
@@ -7,7 +9,7 @@ use rumormill_node::time::Span;
 pub use crate::runtime::MAX_LAG;
 use crate::runtime::Turn;
 use crate::runtime::simulated::{self, Simulated};
-pub use crate::runtime::simulated::{AllocatorHooks, ClosureOwner, SocketHooks, is_aborting, note_unwinding};
+pub use crate::runtime::simulated::{AllocatorHooks, FreedBlock, SocketHooks, is_aborting, note_unwinding};
 
 /// A simulated runtime whose tasks may use `tokio::net`.
 pub struct HostRuntime(Simulated);
@@ -67,10 +69,14 @@ impl HostRuntime {
         self.0.describe_tasks()
     }
 
-    /// Runs the closures of `spawn_blocking` that wait. Call it before [`crash`](HostRuntime::crash), which
-    /// would run them after the destructors.
-    pub fn finish_closures(&self) {
-        self.0.finish_closures();
+    /// Returns the function that each thread of the host must call first, so that its panics fail the run.
+    pub fn to_thread_hook(&self) -> Arc<dyn Fn() + Send + Sync> {
+        self.0.to_thread_hook()
+    }
+
+    /// Advances tokio's clock within a task that has blocked for so long.
+    pub fn skip_time(length: Span) {
+        simulated::skip_time(length);
     }
 
     /// Drops `state` and all tasks, and ignores the panics of their destructors.

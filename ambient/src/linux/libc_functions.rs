@@ -154,6 +154,9 @@ unsafe fn call_real_clock(clock: clockid_t, time: *mut timespec) -> c_int {
 
 /// Returns `None` outside of a scope, and for clocks of CPU time.
 fn read_virtual_clock(clock: clockid_t) -> Option<Duration> {
+    super::virtual_values()?;
+    let further_time = super::clock_loops::count_reading();
+
     let values = super::virtual_values()?;
     let wall_start = values.start_date.map_or(WALL_START_SECONDS, |date| date.as_unix_seconds());
     let (start, time) = match clock {
@@ -165,11 +168,7 @@ fn read_virtual_clock(clock: clockid_t) -> Option<Duration> {
         _ => return None,
     };
 
-    Some(
-        Duration::from_secs(start)
-            + Duration::from_nanos(time.as_nanos())
-            + super::clock_loops::count_reading(),
-    )
+    Some(Duration::from_secs(start) + Duration::from_nanos(time.as_nanos()) + further_time)
 }
 
 /// Returns `None` if the seconds do not fit.
@@ -234,28 +233,19 @@ unsafe extern "C" fn syscall(
 unsafe fn call_futex([a, b, c, d, e, f]: [c_long; 6]) -> c_long {
     // SAFETY: the call is passed on as it is, or with another deadline that outlives it.
     unsafe {
-        let Some((deadline, length)) =
-            to_real_deadline(b as c_int, std::ptr::with_exposed_provenance(d as usize))
-        else {
-            return call_kernel(libc::SYS_futex, [a, b, c, d, e, f]);
-        };
-
-        let deadline = (&raw const deadline).expose_provenance() as c_long;
-        let result = call_kernel(libc::SYS_futex, [a, b, c, deadline, e, f]);
-        if result < 0 && *libc::__errno_location() == libc::ETIMEDOUT {
-            super::clock_loops::note_wait(length);
-        }
-        result
+        let real_deadline = to_real_deadline(b as c_int, std::ptr::with_exposed_provenance(d as usize));
+        let deadline =
+            real_deadline.as_ref().map_or(d, |it| std::ptr::from_ref(it).expose_provenance() as c_long);
+        call_kernel(libc::SYS_futex, [a, b, c, deadline, e, f])
     }
 }
 
 /// Converts the deadline of a handler's wait on a futex from the virtual clock to that of the kernel, so that
-/// the wait takes as long as intended, and returns it with that length. Returns `None` outside of a scope,
-/// and for a call without a deadline.
+/// the wait takes as long as intended. Returns `None` outside of a scope, and for a call without a deadline.
 ///
 /// # Safety
 /// The arguments must be those of a call of `futex`.
-unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Option<(timespec, Duration)> {
+unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Option<timespec> {
     if operation & libc::FUTEX_CMD_MASK != libc::FUTEX_WAIT_BITSET {
         return None;
     }
@@ -270,7 +260,7 @@ unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Optio
     // SAFETY: the variable is a place for the result.
     unsafe { call_real_clock(clock, &raw mut real_now) };
     let length = virtual_deadline.saturating_sub(virtual_now);
-    Some((to_timespec(to_duration(real_now)?.checked_add(length)?)?, length))
+    to_timespec(to_duration(real_now)?.checked_add(length)?)
 }
 
 /// Makes a system call. Returns -1 and sets `errno` if it fails.

@@ -39,9 +39,11 @@ thread_local! {
     static PREPARED: Cell<Option<Prepared>> = const { Cell::new(None) };
 }
 
+/// Gives the calling thread these clocks and random numbers.
+///
 /// # Panics
 /// If a scope is open. Scopes cannot be nested, because the generators of `rand` cannot be saved.
-pub(crate) fn enter(values: AmbientValues) {
+pub fn enter(values: AmbientValues) {
     assert!(
         virtual_values().is_none(),
         "a simulation has begun inside a handler of another one, and their clocks and random numbers would mix. \
@@ -56,6 +58,15 @@ pub(crate) fn enter(values: AmbientValues) {
     clock_loops::begin_handler();
     SOURCE.set(Source::Virtual(values_with_seed(values, seed)));
     thread_rngs::reseed();
+}
+
+/// Sets the clocks of the open scope, whose random numbers go on. Returns its previous values, or `None` if
+/// there is no scope.
+pub fn replace_clocks(clocks: AmbientValues) -> Option<AmbientValues> {
+    let previous = virtual_values()?;
+    clock_loops::begin_handler();
+    SOURCE.set(Source::Virtual(values_with_seed(clocks, previous.seed)));
+    Some(previous)
 }
 
 pub(crate) fn leave() {

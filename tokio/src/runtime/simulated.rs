@@ -2,10 +2,9 @@
 //!
 //! It relies on behaviour which tokio does not promise, so each process checks that once.
 
-use std::any::Any;
 use std::cell::Cell;
 use std::future::poll_fn;
-use std::panic::Location;
+use std::panic::{Location, resume_unwind};
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
@@ -23,7 +22,6 @@ use tokio::task::AbortHandle;
 use super::Turn;
 
 mod budget;
-mod closure_lag;
 mod order;
 mod panics;
 mod tasks;
@@ -31,16 +29,14 @@ mod teardown;
 mod threads;
 
 use budget::{MAX_LEFT, lower_budget, spend_budget};
-use closure_lag::ClosureLag;
 use order::Order;
+pub use panics::{FreedBlock, is_aborting, note_unwinding};
 use panics::{
     PHASE, PanicRules, Phase, end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics,
 };
-pub use panics::{is_aborting, note_unwinding};
 use tasks::{Method, Tasks};
 use teardown::TaskHandles;
-pub use threads::ClosureOwner;
-use threads::{Failure, Permit, Shared, check_blocking_task, control_threads};
+use threads::{Permit, Shared, adopt_thread, check_blocking_task, control_threads, leak_blocking_task};
 
 /// Minimum time for which slow tasks wait.
 const MIN_LAG: Span = Span::from_nanos(100_000);
@@ -60,24 +56,32 @@ static BUDGET: LazyLock<Option<u64>> = LazyLock::new(probe_tokio);
 thread_local! {
     /// Where the task that was polled last has been spawned.
     static LAST_TASK: Cell<Option<&'static Location<'static>>> = const { Cell::new(None) };
+    /// The time by which [`skip_time`] has advanced the clock within the present handler.
+    static SKIPPED_TIME: Cell<Span> = const { Cell::new(Span::ZERO) };
 }
 
-/// The simulated sockets of a runtime.
+/// The simulated sockets and threads of a runtime.
 pub struct SocketHooks {
     /// Turns on tokio's driver for I/O, for which this package lacks the feature.
     pub enable_io: fn(&mut Builder),
-    /// Returns whether that driver would get an event now.
+    /// Returns whether that driver would get an event now, or a thread of the host could go on.
     pub has_events: Box<dyn Fn() -> bool + Send + Sync>,
     /// Is called if tasks have been ready for too many polls, with their number and the words for the last.
     pub report_busy_task: fn(u64, String),
-    /// Is called just before the runtime spawns its blocking thread.
+    /// Is called with the text of each panic of a task, before that unwinds.
+    pub inspect_panic: fn(&str),
+    /// Lets threads of the host run, also those of `spawn_blocking`. Returns whether any has run.
+    pub run_threads: fn() -> bool,
+    /// Returns a number that grows whenever such a thread runs. They also do while a task blocks.
+    pub count_turns: fn() -> u64,
+    /// Is called just before the runtime starts a thread for `spawn_blocking`.
     pub announce_thread: fn(),
-    /// Is called on that thread when it starts.
-    pub adopt_thread: Box<dyn Fn() + Send + Sync>,
-    /// Is called on that thread before it works through its queue. It drops the result afterwards.
-    pub begin_closures: fn() -> Box<dyn Any>,
-    /// Is called on that thread after each closure, and returns whether that has synced a file.
-    pub end_closure: fn(ClosureOwner) -> bool,
+    /// The time for which such a thread waits for further closures.
+    pub thread_keep_alive: Duration,
+    /// Is called after each closure, unless that has only looked up a name.
+    pub note_closure: fn(),
+    /// Is called if a thread outside the host has woken a task, if possible on that thread.
+    pub refuse_wake: Box<dyn Fn() + Send + Sync>,
     /// `None` if the program does not allocate its memory through the C library.
     pub allocator: Option<AllocatorHooks>,
 }
@@ -123,7 +127,6 @@ pub(crate) struct Simulated {
     now: Time,
     busy_milliseconds: u32,
     lag: Option<Lag>,
-    closure_lag: ClosureLag,
     /// Whether the last lag that was asked for was granted.
     is_slow: bool,
 }
@@ -153,7 +156,7 @@ impl Simulated {
     ) -> Simulated {
         let (permits, receiver) = mpsc::channel();
         let allocator = sockets.as_ref().and_then(|sockets| sockets.allocator);
-        let panic_rules = PanicRules::new(allowed_panics, allocator);
+        let panic_rules = PanicRules::new(allowed_panics, sockets.as_ref());
         let shared = Arc::new(Shared::new(receiver, panic_rules, sockets));
 
         let mut builder = Builder::new_current_thread();
@@ -190,7 +193,6 @@ impl Simulated {
             now,
             busy_milliseconds: 0,
             lag: None,
-            closure_lag: ClosureLag::default(),
             is_slow: false,
         };
         runtime.hold_clock();
@@ -201,14 +203,21 @@ impl Simulated {
     /// unfinished.
     ///
     /// The plain way is a task that waits, but its thread makes each start of a node many times slower.
-    /// So this spawns a task, and unwinds when tokio asks for the name of the thread. tokio has counted
-    /// the task by then, and never finishes it.
     fn hold_clock(&self) {
         if cfg!(panic = "unwind") {
-            ignore_panic(|| drop(self.tokio.handle().spawn_blocking(|| {})));
+            leak_blocking_task(self.tokio.handle());
+        } else if self.shared.sockets.is_some() {
+            let shared = Arc::clone(&self.shared);
+            self.tokio.handle().spawn_blocking(move || shared.wait_for_end());
         } else {
             self.run_blocking_tasks();
         }
+    }
+
+    /// Returns the function that each thread of a host must call first, so that its panics fail the run.
+    pub(crate) fn to_thread_hook(&self) -> Arc<dyn Fn() + Send + Sync> {
+        let shared = Arc::clone(&self.shared);
+        Arc::new(move || adopt_thread(&shared))
     }
 
     pub(super) fn enter(&self) -> EnterGuard<'_> {
@@ -221,14 +230,7 @@ impl Simulated {
 
     /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
     pub(crate) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
-        let delay = self.run_tasks(turn, deliver);
-        // While all tasks lag, the closures wait, too.
-        let until = self.closure_lag.until.filter(|until| *until > self.now);
-        let closure_delay = until.map(|until| until.since(self.now).max(MIN_DELAY));
-        [delay, closure_delay].into_iter().flatten().min()
-    }
-
-    fn run_tasks(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
+        SKIPPED_TIME.set(Span::ZERO);
         self.tasks.now = turn.host_time;
         let elapsed = turn.now.since(self.now);
         self.now = self.now.max(turn.now);
@@ -238,6 +240,7 @@ impl Simulated {
         };
 
         let sleep = self.take_turn(turn, begin);
+        self.now = self.now + SKIPPED_TIME.get();
         if let Some(lag) = self.lag {
             return Some(lag.until.since(self.now).max(MIN_DELAY));
         }
@@ -257,7 +260,7 @@ impl Simulated {
     /// leaves a lag.
     fn take_turn(&mut self, mut turn: Turn<'_>, begin: &mut dyn FnMut()) -> Option<Duration> {
         if turn.max_lag.is_zero() {
-            return self.poll_tasks(&turn, Order::Usual, begin);
+            return self.poll_tasks(Order::Usual, begin);
         }
 
         let mut rng = Key::new(turn.seed, "order").stream();
@@ -283,7 +286,7 @@ impl Simulated {
             Style::Shuffle => Order::Shuffled(rng),
             Style::Hold => held_lag.and_then(|lag| lag.task).map_or_else(|| Order::seek(rng), Order::hold),
         };
-        let sleep = self.poll_tasks(&turn, order, begin);
+        let sleep = self.poll_tasks(order, begin);
         let task = order::find_held_task();
         if task.is_none() || sleep != Some(Duration::ZERO) {
             return sleep;
@@ -293,7 +296,7 @@ impl Simulated {
             Some(lag) => Some(lag).filter(|lag| now < lag.until),
             None => self.ask_for_lag(&mut turn, length).map(|until| Lag { task, until }),
         };
-        if self.lag.is_some() { None } else { self.poll_tasks(&turn, Order::Usual, &mut || {}) }
+        if self.lag.is_some() { None } else { self.poll_tasks(Order::Usual, &mut || {}) }
     }
 
     /// Returns the end of a lag of this length, if it is granted.
@@ -333,17 +336,14 @@ impl Simulated {
 
     /// Calls `begin`, and polls tasks until none can go on, or a millisecond is used up. Returns the time
     /// until there is more work, which is zero while a task is held.
-    fn poll_tasks(&mut self, turn: &Turn<'_>, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
+    fn poll_tasks(&mut self, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
         order.apply();
         let mut poll_count = self.tick(POLLS_PER_MILLISECOND, begin);
         loop {
-            let has_unblocked = self.metrics.blocking_queue_depth() > 0 && !self.closure_lag.holds(turn);
-            if has_unblocked {
-                self.finish_closures();
-                if self.shared.has_synced.swap(false, Ordering::Relaxed) {
-                    self.closure_lag.note_sync();
-                }
-            }
+            let has_unblocked = match &self.shared.sockets {
+                Some(sockets) => (sockets.run_threads)(),
+                None => self.finish_closures(),
+            };
             if let Some(failure) = self.shared.failure.get() {
                 failure.raise();
             }
@@ -361,22 +361,36 @@ impl Simulated {
     /// Runs one batch of tasks, and returns their number. If one panics, so does this, with its text.
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
-        let (poll_count, ()) = self.tasks.record(|| {
+        let turn_count = self.count_turns();
+        let result = self.tasks.record(|| {
             propagate_panics(self.shared.panic_rules, &mut self.last_panic_text, || {
                 self.tokio.tick_with(max_polls, begin)
             })
         });
-        if self.metrics.remote_schedule_count() != remote_wakes {
-            Failure::Wake.raise();
+
+        // A task that joins a thread may panic only because that thread has.
+        if let Some(failure) = self.shared.failure.get() {
+            failure.raise();
+        }
+        let (poll_count, ()) = result.unwrap_or_else(|panic| resume_unwind(panic));
+
+        if self.metrics.remote_schedule_count() != remote_wakes && self.count_turns() == turn_count {
+            self.shared.note_outside_wake();
         }
         poll_count
     }
 
-    /// Runs all closures of `spawn_blocking` that wait, and those that these spawn.
-    pub(crate) fn finish_closures(&self) {
+    fn count_turns(&self) -> u64 {
+        self.shared.sockets.as_ref().map_or(0, |sockets| (sockets.count_turns)())
+    }
+
+    /// Runs the waiting closures of an async node, and those that these spawn. Returns whether it had any.
+    fn finish_closures(&self) -> bool {
+        let has_closures = self.metrics.blocking_queue_depth() > 0;
         while self.metrics.blocking_queue_depth() > 0 {
             self.run_blocking_tasks();
         }
+        has_closures
     }
 
     /// Lets the blocking thread work through its queue while this thread waits, so that nothing races.
@@ -401,7 +415,7 @@ impl Simulated {
     /// Drops the node, then its methods in the order of their starts, and then all other tasks. A real crash
     /// runs no destructor, so their panics are ignored.
     pub(crate) fn crash(self, node: impl Sized) {
-        let Simulated { handles, permits, mut tokio, tasks, .. } = self;
+        let Simulated { handles, permits, mut tokio, tasks, shared, .. } = self;
         let phase = PHASE.replace(Phase::Crashing);
         _ = permits.send(Permit::AfterDestructors);
 
@@ -416,7 +430,12 @@ impl Simulated {
             ignore_panic(|| handles.drop_tasks(&mut tokio));
         }
         drop(permits);
-        drop(tokio);
+        // A host ends its threads itself, and a closure there may never return.
+        if shared.sockets.is_some() {
+            tokio.shutdown_background()
+        } else {
+            drop(tokio)
+        }
         PHASE.set(phase);
     }
 }
@@ -430,6 +449,15 @@ fn spawn_method(name: &'static str, method: Rc<Method>) {
     let of_task = Rc::clone(&method);
     let id = tokio::task::spawn_local(poll_fn(move |cx| poll_method(&of_task, cx))).id();
     tasks::note_method(id, name, method);
+}
+
+/// Advances the clock within a task that has blocked for so long.
+pub(crate) fn skip_time(length: Span) {
+    if Handle::try_current().is_ok() {
+        // This panics if the task has entered another runtime.
+        ignore_panic(|| advance_clock(length));
+        SKIPPED_TIME.set(SKIPPED_TIME.get() + length);
+    }
 }
 
 fn advance_clock(elapsed: Span) {
@@ -473,9 +501,7 @@ fn probe_tokio() -> Option<u64> {
         _ = sender.send(full);
     });
 
-    let turn =
-        Turn { now: Time::ZERO, host_time: Time::ZERO, seed: 0, max_lag: MIN_LAG, may_lag: &mut |_| false };
-    let is_clock_held = runtime.poll_tasks(&turn, Order::Usual, &mut || {}) == Some(SLEEP);
+    let is_clock_held = runtime.poll_tasks(Order::Usual, &mut || {}) == Some(SLEEP);
     if is_clock_held { budget.try_recv().ok() } else { None }
 }
 

@@ -152,8 +152,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             };
             let timing = call.timing();
             if timing == CallTiming::Change && std::mem::take(&mut handler.needs_gap) {
-                handler.wait = Some(Wait::GapUntil(self.now + GAP));
-                self.queue.push(self.now + GAP, ScheduledEvent::FinishSync(id).into());
+                handler.wait = Some(self.begin_gap(id, GAP));
                 break;
             }
 
@@ -162,6 +161,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.perform_call(id);
             match (timing, handler.effects.timer) {
                 (CallTiming::Change | CallTiming::Instant, _) => {}
+                (CallTiming::Stall(length), _) => {
+                    let length = self.env.clocks.virtual_span(id, length).max(GAP);
+                    handler.wait = Some(self.begin_gap(id, length));
+                }
                 (CallTiming::BackgroundSync, Some(timer)) => self.begin_sync(id, None, Some(timer)),
                 (CallTiming::BackgroundSync, None) | (CallTiming::BlockingSync, _) => {
                     handler.wait = Some(Wait::Sync);
@@ -174,6 +177,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.disks.file_step = handler.to_step(next_call);
         self.disk_mut(id).expect("a running node has a disk").held_handler = Some(handler);
         None
+    }
+
+    /// Schedules the end of a time for which a node waits, and returns that wait.
+    fn begin_gap(&mut self, id: NodeId, length: Span) -> Wait {
+        self.queue.push(self.now + length, ScheduledEvent::FinishSync(id).into());
+        Wait::GapUntil(self.now + length)
     }
 
     /// Reports and performs the next call of a node.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::file::SyncScope;
+use crate::base::time::Span;
 use crate::node::file_operation::{FileCall, FileOperation, MISSING_FILE};
 use crate::node::program_disks::SyncOutcome;
 use crate::node::volume::{Entry, Inode, NameChange};
@@ -27,6 +28,10 @@ pub(super) enum Work {
         outcome: SyncOutcome,
         timing: CallTiming,
     },
+    /// The node waits until the earlier syncs have finished. It makes nothing durable itself.
+    Barrier,
+    /// The node waits for this time on its own clock.
+    Stall(Span),
     Close(Inode),
     /// The program wants to read this file from the disk, and not from the page cache.
     Evict(Inode),
@@ -68,6 +73,8 @@ pub enum CallTiming {
     BlockingSync,
     /// The node goes on during this sync.
     BackgroundSync,
+    /// The node waits for this time on its own clock.
+    Stall(Span),
     /// It takes no time.
     Instant,
 }
@@ -78,6 +85,8 @@ impl Call {
         match self.work {
             Work::Edit(_) if self.name.is_some() => CallTiming::Change,
             Work::Sync { timing, .. } => timing,
+            Work::Barrier => CallTiming::BlockingSync,
+            Work::Stall(length) => CallTiming::Stall(length),
             Work::Edit(_) | Work::Close(_) | Work::Evict(_) | Work::Refusal | Work::Read(_) => {
                 CallTiming::Instant
             }
@@ -107,6 +116,8 @@ impl Call {
             Work::Refusal => operation.error = Some("ENOSPC".to_owned()),
             Work::Edit(_)
             | Work::Sync { .. }
+            | Work::Barrier
+            | Work::Stall(_)
             | Work::Close(_)
             | Work::Evict(_)
             | Work::Read(Finding::Folder) => {}

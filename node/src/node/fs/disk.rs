@@ -140,9 +140,10 @@ impl FileDisk {
                 self.volume.begin_sync(&target).expect(IN_MEMORY);
                 self.unfinished_syncs.push_back(call);
             }
+            Work::Barrier => self.unfinished_syncs.push_back(call),
             Work::Close(file) => self.volume.close(file).expect(IN_MEMORY),
             Work::Evict(file) => self.volume.revive_dropped_pages(file),
-            Work::Refusal | Work::Read(_) => {}
+            Work::Stall(_) | Work::Refusal | Work::Read(_) => {}
         }
 
         // Removed files are kept until their removal is durable, and must not fill the memory.
@@ -184,10 +185,10 @@ impl FileDisk {
         !self.unfinished_syncs.is_empty()
     }
 
-    /// Ends the oldest sync. If it fails, returns what observers see of that.
+    /// Ends the oldest sync or barrier. If it fails, returns what observers see of that.
     pub fn end_sync(&mut self) -> Option<FileOperation> {
         let call = self.unfinished_syncs.pop_front()?;
-        let Work::Sync { outcome, .. } = call.work else { unreachable!("only syncs are unfinished") };
+        let Work::Sync { outcome, .. } = call.work else { return None };
         self.volume.end_sync(outcome);
         self.view.lock().finished_syncs += 1;
         match outcome {

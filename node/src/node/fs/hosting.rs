@@ -4,16 +4,51 @@
 use std::task::{Poll, Waker};
 
 use super::Metadata;
+use super::calls::{CallTiming, Work};
 use super::root::with_view;
+use crate::base::time::Span;
 
 /// Returns the number of the running handler's calls that its disk has yet to perform.
 pub fn count_calls() -> usize {
     with_view(|view| view.calls.len()).unwrap_or(0)
 }
 
-/// Returns the number of syncs that the node has begun since it has started.
-pub fn count_syncs() -> u64 {
-    with_view(|view| view.begun_syncs).unwrap_or(0)
+/// A sync during which its node goes on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RunningSync {
+    number: u64,
+}
+
+impl RunningSync {
+    /// Calls `work`, whose syncs return at once and do not block the node. Returns the last of them.
+    pub fn begin_within<T>(work: impl FnOnce() -> T) -> (T, Option<RunningSync>) {
+        let set_timing = |timing| {
+            with_view(|view| {
+                view.sync_timing = timing;
+                view.begun_syncs
+            })
+        };
+
+        let earlier_count = set_timing(CallTiming::BackgroundSync);
+        let result = work();
+        let count = set_timing(CallTiming::BlockingSync);
+        (result, count.filter(|count| Some(*count) > earlier_count).map(|number| RunningSync { number }))
+    }
+
+    /// Returns whether the disk has finished this sync.
+    pub fn has_ended(self) -> bool {
+        with_view(|view| view.finished_syncs >= self.number).unwrap_or(true)
+    }
+
+    /// Blocks the node until all its syncs have ended. The later effects of the handler wait for that.
+    pub fn block_node(self) {
+        with_view(|view| view.record_wait(Work::Barrier));
+    }
+}
+
+/// Blocks the node for this time on its own clock. The later effects of the handler wait for that.
+pub fn stall(length: Span) {
+    with_view(|view| view.record_wait(Work::Stall(length)));
 }
 
 /// Makes a task wait for a later handler, if the disk has yet to perform any calls.

@@ -8,7 +8,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
-use super::calls::{Call, Edit, Finding, Work};
+use super::calls::{Call, CallTiming, Edit, Finding, Work};
 use super::faults::{DiskFaults, Errno};
 use super::file::LockKind;
 use super::listing::Kind;
@@ -54,6 +54,8 @@ pub(super) struct View {
     pub(super) has_met_fault: bool,
     pub(super) is_over_limit: bool,
 
+    /// The timing of a sync that does not ask for the background itself.
+    pub(super) sync_timing: CallTiming,
     pub(super) begun_syncs: u64,
     pub(super) finished_syncs: u64,
     /// The tasks that wait for a sync, by its number from 1.
@@ -100,6 +102,7 @@ impl View {
             faults: DiskFaults::default(),
             has_met_fault: false,
             is_over_limit: false,
+            sync_timing: CallTiming::BlockingSync,
             begun_syncs: 0,
             finished_syncs: 0,
             sync_waiters: BTreeMap::new(),
@@ -166,6 +169,11 @@ impl View {
     pub(super) fn report_failed_read(&mut self, file: Inode, read_bytes: u64) {
         let finding = Finding::BadPage { size: self.tree.size_of(file), read_bytes };
         self.record_on(self.path_of(file), FileCall::Read, Work::Read(finding));
+    }
+
+    /// Records a call with which the node only waits.
+    pub(super) fn record_wait(&mut self, work: Work) {
+        self.record(Call { name: None, path: self.path_of(ROOT), new_path: None, work });
     }
 
     pub(super) fn excuses_panic(&self) -> bool {

@@ -2,13 +2,14 @@
 //! judge what they have done. It does not know which runs a test makes.
 
 mod admission;
-mod closures;
 mod ending;
 mod exit;
 mod idle_meter;
 pub(crate) mod machine;
 mod packet;
 mod process;
+mod program;
 pub(crate) mod run;
+mod runtime_hooks;
 pub(crate) mod script_tasks;
 mod time_meter;

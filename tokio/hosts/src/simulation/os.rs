@@ -1,5 +1,5 @@
-//! The operating system of a host: its sockets, files, variables and output, and the way to them from a call
-//! of the C library. It knows no task, no step and no verdict.
+//! The operating system of a host: its sockets, files, threads, variables and output, and the way to them
+//! from a call of the C library. It knows no task, no step and no verdict.
 
 pub(crate) mod clocks;
 pub(crate) mod current;
@@ -11,4 +11,5 @@ pub(crate) mod kernel;
 pub(crate) mod libc_functions;
 pub(crate) mod output;
 mod outside_threads;
+pub(crate) mod threads;
 pub(crate) mod variables;

@@ -361,9 +361,9 @@ fn describe_pass(session: &Session, search: &HostSearch, fixed_count: u64) -> St
         text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
     }
 
-    if session.has_synced_in_closure.load(Ordering::Relaxed) {
-        text += "; no task runs during a sync in `spawn_blocking`, so it cannot find data that such a closure \
-            shares before its sync";
+    if session.has_threads.load(Ordering::Relaxed) {
+        text += "; nothing preempts a thread or a closure of `spawn_blocking`, so it has tried their races \
+            only where they wait";
     }
     text
 }

@@ -61,8 +61,8 @@ pub(crate) struct Session {
     /// The cost by which the search chooses its scenarios. Its first run decides it.
     pub(crate) idle_cost: OnceLock<IdleCost>,
     pub(crate) deliveries: Mutex<Findings>,
-    /// Whether a closure of `spawn_blocking` has synced a file, other than one of `tokio::fs`.
-    pub(crate) has_synced_in_closure: AtomicBool,
+    /// Whether a host has had threads or closures of `spawn_blocking` that did more than look up names.
+    pub(crate) has_threads: AtomicBool,
 }
 
 /// A promise with the name of its channel.
@@ -186,7 +186,7 @@ impl Session {
             measured_idle_cost: Mutex::default(),
             idle_cost: OnceLock::new(),
             deliveries: Mutex::default(),
-            has_synced_in_closure: AtomicBool::new(false),
+            has_threads: AtomicBool::new(false),
         });
 
         let name = &session.test.name;

@@ -42,6 +42,10 @@ mod sockets;
 mod std_files;
 mod stdout;
 mod store;
+mod thread_ends;
+mod thread_races;
+mod thread_refusals;
+mod threads;
 mod wipes;
 
 use std::io::Write as _;

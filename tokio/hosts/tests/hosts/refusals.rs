@@ -13,41 +13,27 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::sync::Notify;
 
-use crate::{SECOND, assert_says, check, new_test, run_on_host};
+use crate::{SECOND, assert_says, run_on_host};
 
 #[track_caller]
-fn assert_refuses(deed: &str, code: fn()) {
+pub(crate) fn assert_refuses(deed: &str, code: fn()) {
     let message = run_on_host(async move || {
         code();
         Ok(())
     });
-    assert_says(message.as_deref(), &["REFUSED  app", deed, "hosts::refusals::", "cure", "tracer"]);
+    assert_says(message.as_deref(), &["REFUSED  app", deed, "refusals::", "cure", "tracer"]);
 }
 
 #[test]
-fn threads_runtimes_and_processes_are_refused() {
-    assert_refuses("starts a thread", || _ = std::thread::spawn(|| {}));
-    assert_refuses("starts a thread", || {
-        drop(tokio::task::spawn_blocking(|| std::thread::Builder::new().spawn(|| {})))
-    });
-    assert_refuses("second runtime", || {
-        _ = tokio::runtime::Builder::new_current_thread().enable_io().build()
-    });
-    assert_refuses("starts a process", || _ = Command::new("true").status());
-    assert_refuses("sleep", || std::thread::sleep(SECOND));
-
-    let message = run_on_host(async || tokio::task::block_in_place(|| Ok(())));
-    assert_says(message.as_deref(), &["REFUSED  app calls `block_in_place`"]);
-}
-
-#[test]
-fn the_thread_of_another_runtime_has_a_remedy_of_its_own() {
-    mod async_io {
-        pub(super) fn start_driver() {
-            _ = std::thread::Builder::new().spawn(|| {});
-        }
+fn runtimes_and_processes_are_refused() {
+    fn build_runtime() {
+        _ = tokio::runtime::Builder::new_current_thread().enable_io().build();
     }
-    assert_refuses("its feature for tokio", async_io::start_driver);
+
+    assert_refuses("second runtime", build_runtime);
+    assert_refuses("second runtime", || _ = std::thread::spawn(build_runtime));
+    assert_refuses("calls `block_in_place`", || tokio::task::block_in_place(|| {}));
+    assert_refuses("starts a process", || _ = Command::new("true").status());
 }
 
 #[expect(unsafe_code, reason = "std calls none of these")]
@@ -80,14 +66,6 @@ fn a_host_cannot_end_the_test_program_with_success() {
         assert_eq!(output.status.code(), Some(101), "{function}");
         assert_says(str::from_utf8(&output.stderr).ok(), &["REFUSED  app", "`exit(0)`", NAME]);
     }
-}
-
-#[test]
-fn a_thread_that_only_the_first_run_starts_ends_the_test() {
-    static WORKER: LazyLock<bool> = LazyLock::new(|| std::thread::Builder::new().spawn(|| {}).is_ok());
-    let test =
-        new_test("lazy", |sim| _ = sim.host("app", async || Ok(*WORKER)).step("idle", async |_, _| Ok(())));
-    assert_says(check(test, 1_000).as_deref(), &["REFUSED  app starts a thread"]);
 }
 
 #[test]

@@ -332,11 +332,11 @@ fn a_script_can_change_its_time_limit() {
 
 #[test]
 fn a_refusal_ends_a_script() {
-    let message = find_failure(Test::new("thread", add_hosts), async |_| {
-        _ = std::thread::Builder::new().spawn(|| {});
+    let message = find_failure(Test::new("process", add_hosts), async |_| {
+        _ = std::process::Command::new("true").status();
         Ok(())
     });
-    assert_says(Some(&message), &["REFUSED  script starts a thread"]);
+    assert_says(Some(&message), &["REFUSED  script starts a process"]);
 }
 
 #[test]

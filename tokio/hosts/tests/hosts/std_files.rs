@@ -114,10 +114,7 @@ fn add_log_store(sim: &mut Sim, moment: Moment) {
 #[test]
 fn a_task_must_not_show_a_value_during_its_sync() {
     assert_finds("shown-early", &["\"k\""], |sim| add_log_store(sim, Moment::BeforeSync));
-
-    let test = new_test("shown-late", |sim| add_log_store(sim, Moment::AfterSync));
-    let note = check(test.seed(1), Budget::Cases(3)).unwrap();
-    assert!(!note.contains("spawn_blocking"), "{note}");
+    assert_passes("shown-late", |sim| add_log_store(sim, Moment::AfterSync));
 }
 
 /// What a server does between a write to its log and the answer.
@@ -205,9 +202,9 @@ fn add_blocking_store(sim: &mut Sim) {
 }
 
 #[test]
-fn a_pass_says_that_it_cannot_look_into_a_closure_that_syncs() {
+fn a_pass_says_that_closures_are_not_preempted() {
     let note = check(new_test("closure", add_blocking_store).seed(1), Budget::Cases(1));
-    assert_says(note.ok().as_deref(), &["passed", "during a sync in `spawn_blocking`"]);
+    assert_says(note.ok().as_deref(), &["passed", "their races only where they wait"]);
 }
 
 #[test]

@@ -12,9 +12,10 @@ use rumormill_node::internal::{PanicFilter, PanicSite};
 use tokio::runtime::UnhandledPanic;
 use tokio::task::{Id, try_id};
 
-use super::AllocatorHooks;
+use super::SocketHooks;
 use super::tasks::Method;
-use super::threads::{Failure, find_owner};
+use super::threads::{Failure, Shared, find_owner};
+use crate::lock;
 
 const NO_MESSAGE: &str = "without a message";
 const SOCKETS: &str = "`tokio::net`, `tokio::process` and `tokio::signal` cannot be simulated. Use \
@@ -44,18 +45,21 @@ pub(super) struct PanicRules {
     /// The beginnings of the messages of panics that the node handles.
     allowed: &'static [&'static str],
     arbiter: Arbiter,
+    /// See [`SocketHooks::inspect_panic`].
+    inspect: Option<fn(&str)>,
 }
 
 impl PanicRules {
-    pub(super) const DEFAULT: PanicRules = PanicRules { allowed: &[], arbiter: Arbiter::Tokio };
+    pub(super) const DEFAULT: PanicRules =
+        PanicRules { allowed: &[], arbiter: Arbiter::Tokio, inspect: None };
 
-    pub(super) fn new(allowed: &'static [&'static str], allocator: Option<AllocatorHooks>) -> PanicRules {
-        let arbiter = match (allocator, allowed) {
+    pub(super) fn new(allowed: &'static [&'static str], sockets: Option<&SocketHooks>) -> PanicRules {
+        let arbiter = match (sockets.and_then(|sockets| sockets.allocator), allowed) {
             (Some(_), _) => Arbiter::Allocator,
             (None, []) => Arbiter::Tokio,
             (None, [_, ..]) => Arbiter::Hook,
         };
-        PanicRules { allowed, arbiter }
+        PanicRules { allowed, arbiter, inspect: sockets.map(|sockets| sockets.inspect_panic) }
     }
 
     pub(super) fn to_policy(self) -> UnhandledPanic {
@@ -105,8 +109,10 @@ pub(super) enum Phase {
     Unwinding,
     /// [`poll_method`] has caught the panic of the task that is being polled.
     Panicked,
-    /// This is the blocking thread, and one of its closures has begun a panic.
+    /// This is another thread of the runtime, on which tokio catches the panics of closures.
     InClosures,
+    /// The same for one on which only the standard library does, when the thread ends.
+    InThread,
     Crashing,
     Aborting,
 }
@@ -116,8 +122,6 @@ thread_local! {
     static RULES: Cell<PanicRules> = const { Cell::new(PanicRules::DEFAULT) };
     /// The text of the last panic in the present runtime. `resume_unwind` continues it without any hook.
     static LAST_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
-    /// The last panic of the blocking thread, unless it is allowed.
-    static CLOSURE_PANIC: Cell<Option<Failure>> = const { Cell::new(None) };
     /// The panics of the present batch of tasks, about which tokio decides.
     static UNDECIDED: RefCell<Vec<TaskPanic>> = const { RefCell::new(Vec::new()) };
     static PANIC_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
@@ -156,17 +160,27 @@ pub(super) fn end_poll() {
     }
 }
 
+/// What a thread frees during a panic.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum FreedBlock {
+    /// The exception of that panic, which has just been caught.
+    Exception,
+    /// Anything else.
+    Other,
+}
+
 /// Notes whether a panic has left its task. The allocator calls this whenever a thread frees memory during a
 /// panic.
 ///
 /// Catching a panic frees its exception, while the thread still counts as panicking. If a task catches it,
 /// tokio still has the id of that task as the current one. If tokio itself catches it, that id is gone.
-pub fn note_unwinding() {
+pub fn note_unwinding(block: FreedBlock) {
     match PHASE.get() {
         Phase::InTask(id) | Phase::InInnerPanic(id) if try_id().is_none() => judge_uncaught_panic(id),
         Phase::InInnerPanic(id) if try_id() == Some(id) => judge_uncaught_panic(id),
-        Phase::InClosures if try_id().is_none() => report_closure_panic(),
-        Phase::InTask(_) | Phase::InInnerPanic(_) | Phase::InClosures => {}
+        Phase::InClosures if try_id().is_none() => report_thread_panic(),
+        Phase::InThread if block == FreedBlock::Exception && has_left_thread() => report_thread_panic(),
+        Phase::InTask(_) | Phase::InInnerPanic(_) | Phase::InClosures | Phase::InThread => {}
         Phase::Outside | Phase::InScheduler | Phase::Unwinding | Phase::Panicked => {}
         Phase::Crashing | Phase::Aborting => {}
     }
@@ -187,10 +201,17 @@ fn judge_uncaught_panic(polled: Id) {
     }
 }
 
-fn report_closure_panic() {
-    if let Ok(Some(failure)) = CLOSURE_PANIC.try_with(Cell::take)
-        && let Some(owner) = find_owner()
-    {
+/// Returns whether the closure of `thread::spawn` is no longer on the stack. The standard library calls it
+/// through a function that is never inlined. Without symbols, each panic counts as uncaught.
+fn has_left_thread() -> bool {
+    !Backtrace::force_capture().to_string().contains("__rust_begin_short_backtrace")
+}
+
+/// Fails the run with the last panic of any thread. A pool may have caught it, and resumed it on this thread.
+fn report_thread_panic() {
+    let Some(owner) = find_owner() else { return };
+    let last_panic = lock(&owner.last_panic).take();
+    if let Some(failure) = last_panic {
         _ = owner.failure.set(failure);
     }
 }
@@ -231,12 +252,15 @@ pub(super) fn install_panic_filter() {
 fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
     let text = info.payload_as_str().unwrap_or(NO_MESSAGE);
     if let Some(owner) = find_owner() {
-        note_closure_panic(owner.panic_rules, text, info);
+        note_thread_panic(&owner, text, info);
         return true;
+    }
+    if let (Phase::InTask(_) | Phase::InInnerPanic(_), Some(inspect)) = (PHASE.get(), RULES.get().inspect) {
+        inspect(text);
     }
 
     match PHASE.get() {
-        Phase::Outside | Phase::Unwinding | Phase::InClosures => false,
+        Phase::Outside | Phase::Unwinding | Phase::InClosures | Phase::InThread => false,
         Phase::InTask(id) | Phase::InInnerPanic(id) if RULES.get().arbiter == Arbiter::Allocator => {
             PHASE.set(if try_id() == Some(id) { Phase::InTask(id) } else { Phase::InInnerPanic(id) });
             // Freeing the old text may read the new one, so that must not happen under the borrow.
@@ -260,14 +284,22 @@ fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
     }
 }
 
-/// Notes the panic of a closure. Only the allocator tells whether the closure catches it.
-fn note_closure_panic(rules: PanicRules, text: &str, info: &PanicHookInfo<'_>) {
-    let failure =
-        (!rules.allows(text)).then(|| Failure::Panic { site: PanicSite::of(info), text: text.to_owned() });
-    _ = CLOSURE_PANIC.try_with(|last| last.set(failure));
-    match rules.arbiter {
-        Arbiter::Allocator => PHASE.set(Phase::InClosures),
-        Arbiter::Tokio | Arbiter::Hook => report_closure_panic(),
+/// Notes the panic of a closure or a thread. Only the allocator tells whether that catches it.
+fn note_thread_panic(owner: &Shared, text: &str, info: &PanicHookInfo<'_>) {
+    let (phase, place) = match try_id() {
+        Some(_) => (Phase::InClosures, "a blocking task"),
+        None => (Phase::InThread, "a thread"),
+    };
+    PHASE.set(phase);
+
+    let failure = (!owner.panic_rules.allows(text))
+        .then(|| Failure::Panic { site: PanicSite::of(info), text: format!("{text} (in {place})") });
+    // Freeing the earlier panic may read the new one, so that must not happen under the lock.
+    let earlier = std::mem::replace(&mut *lock(&owner.last_panic), failure);
+    drop(earlier);
+
+    if owner.panic_rules.arbiter != Arbiter::Allocator {
+        report_thread_panic();
     }
 }
 

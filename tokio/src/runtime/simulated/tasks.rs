@@ -5,7 +5,7 @@
 use std::cell::RefCell;
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
-use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::rc::Rc;
@@ -104,12 +104,12 @@ pub(super) struct Tasks {
 }
 
 impl Tasks {
-    /// Calls `poll`, during which the functions below change this table.
-    pub(super) fn record<T>(&mut self, poll: impl FnOnce() -> T) -> T {
+    /// Calls `poll`, during which the functions below change this table. Returns its result or its panic.
+    pub(super) fn record<T>(&mut self, poll: impl FnOnce() -> T) -> std::thread::Result<T> {
         CURRENT.set(std::mem::take(self));
         let result = catch_unwind(AssertUnwindSafe(poll));
         *self = CURRENT.take();
-        result.unwrap_or_else(|panic| resume_unwind(panic))
+        result
     }
 
     /// Returns the methods that have not returned, the oldest first.

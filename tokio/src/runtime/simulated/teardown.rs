@@ -10,33 +10,33 @@ use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::task::AbortHandle;
 
 use super::AllocatorHooks;
-use super::panics::{PHASE, Phase};
 use crate::lock;
 
-/// The handles of a runtime's tasks, the oldest first. Some tasks may have finished.
-pub(super) struct TaskHandles(Arc<Mutex<Vec<AbortHandle>>>);
+/// The handles of a runtime's tasks, the oldest first. Some tasks may have finished. The list is `None` once
+/// the tasks are being dropped.
+pub(super) struct TaskHandles(Arc<Mutex<Option<Vec<AbortHandle>>>>);
 
 impl TaskHandles {
     /// Collects a handle at each spawn, until the result is dropped.
     pub(super) fn collect(builder: &mut Builder, allocator: AllocatorHooks) -> TaskHandles {
-        let handles = Arc::new(Mutex::new(Vec::new()));
+        let handles = Arc::new(Mutex::new(Some(Vec::new())));
         let of_hook = Arc::downgrade(&handles);
         builder.on_task_spawn(move |task| {
             let Some(handles) = of_hook.upgrade() else { return };
             let handle = (allocator.find_new_task)();
             assert_eq!(handle.id(), task.id(), "the last aligned allocation is the new task");
 
-            if PHASE.get() == Phase::Crashing {
-                handle.abort();
+            match &mut *lock(&handles) {
+                Some(handles) => add_handle(handles, handle),
+                None => handle.abort(),
             }
-            add_handle(&mut lock(&handles), handle);
         });
         TaskHandles(handles)
     }
 
-    /// Drops all tasks without polling any, also those that their destructors spawn.
+    /// Drops all tasks without polling any, also those that their destructors or threads spawn.
     pub(super) fn drop_tasks(self, tokio: &mut LocalEventLoop) {
-        let handles = std::mem::take(&mut *lock(&self.0));
+        let handles = lock(&self.0).take().unwrap_or_default();
         tokio.tick_with(usize::MAX, || handles.iter().for_each(AbortHandle::abort));
     }
 }

@@ -1,7 +1,9 @@
-//! Runs the closures of `spawn_blocking` while all tasks wait, and notices any other thread.
+//! Connects a runtime to the threads that work for it, and notices any other thread.
+//!
+//! An async node has one thread, which runs the closures of `spawn_blocking` while all tasks wait. A host
+//! schedules its threads itself, because it sees their waits.
 
-use std::any::Any;
-use std::cell::{Cell, OnceCell};
+use std::cell::OnceCell;
 use std::panic::{Location, resume_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,7 +16,7 @@ use rumormill_node::internal::{BlockingThread, PanicSite, find_exit_handler, set
 use tokio::runtime::{Builder, Handle};
 
 use super::SocketHooks;
-use super::panics::PanicRules;
+use super::panics::{PHASE, PanicRules, Phase, ignore_panic};
 use crate::lock;
 use crate::runtime::share_files;
 
@@ -28,15 +30,13 @@ const THREADS: &str = "another thread has woken a task, which cannot be simulate
 const MAX_DESTRUCTOR_TIME: Duration = Duration::from_millis(2);
 
 thread_local! {
-    /// Set on the thread that runs `spawn_blocking`.
+    /// Set on each thread that works for a runtime, apart from that of its tasks.
     static OWNER: OnceCell<Arc<Shared>> = const { OnceCell::new() };
-    /// What [`SocketHooks::begin_closures`] has returned on that thread.
-    static SCOPE: Cell<Option<Box<dyn Any>>> = const { Cell::new(None) };
 }
 
 /// What has spawned a closure.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum ClosureOwner {
+enum ClosureOwner {
     /// `tokio::fs`.
     Files,
     /// `tokio::net`, for a name.
@@ -64,7 +64,7 @@ impl Failure {
     /// Panics at a place of its own for each failure, because hunts tell panics apart by their places.
     pub(super) fn raise(&self) -> ! {
         match self {
-            Failure::Panic { site, text } => site.forward(&format!("{text} (in a blocking task)")),
+            Failure::Panic { site, text } => site.forward(text),
             Failure::File => panic!("{FILES}"),
             Failure::Lookup => panic!("{LOOKUPS}"),
             Failure::Wake => panic!("{THREADS}"),
@@ -77,13 +77,13 @@ pub(super) struct Shared {
     is_clock_held: AtomicBool,
     /// Whether the blocking thread works through its queue. It cannot end meanwhile, except with the process.
     pub(super) is_working: AtomicBool,
-    /// Whether a closure of the last batch has synced a file.
-    pub(super) has_synced: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<Permit>>,
     pub(super) panic_rules: PanicRules,
     pub(super) sockets: Option<SocketHooks>,
     pub(super) thread: BlockingThread,
+    /// The last panic of any of its threads, unless that is allowed. It is a failure if nothing catches it.
+    pub(super) last_panic: Mutex<Option<Failure>>,
     pub(super) failure: OnceLock<Failure>,
 }
 
@@ -96,29 +96,36 @@ impl Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
             is_working: AtomicBool::new(false),
-            has_synced: AtomicBool::new(false),
             permits: Mutex::new(permits),
             panic_rules,
             sockets,
             thread: BlockingThread::default(),
+            last_panic: Mutex::new(None),
             failure: OnceLock::new(),
         }
     }
 
+    pub(super) fn note_outside_wake(&self) {
+        match &self.sockets {
+            Some(sockets) => (sockets.refuse_wake)(),
+            None => _ = self.failure.set(Failure::Wake),
+        }
+    }
+
+    /// Returns when the node has crashed.
+    pub(super) fn wait_for_end(&self) {
+        while lock(&self.permits).recv().is_ok() {}
+    }
+
     pub(super) fn wait_for_permit(self: &Arc<Self>) {
-        SCOPE.set(None);
         let permit = lock(&self.permits).recv();
-        match permit {
-            Ok(Permit::Now) => SCOPE.set(self.sockets.as_ref().map(|sockets| (sockets.begin_closures)())),
-            Ok(Permit::AfterDestructors) => self.wait_for_destructors(),
-            Err(_) => {}
+        if let Ok(Permit::AfterDestructors) = permit {
+            self.wait_for_destructors();
         }
     }
 
     /// Holds back the closures that destructors spawn, unless a destructor waits for one, as with `block_on`.
-    ///
-    /// The thread then comes back here. It must not become idle, because `hold_clock` has poisoned the lock
-    /// on which it would wait.
+    /// The thread then comes back here.
     fn wait_for_destructors(self: &Arc<Self>) {
         let runtime = Handle::current();
         while lock(&self.permits).recv_timeout(MAX_DESTRUCTOR_TIME).err() == Some(RecvTimeoutError::Timeout) {
@@ -131,14 +138,32 @@ impl Shared {
     }
 }
 
-/// Gives the runtime one blocking thread, which works only with a permit, and notices any other thread.
-pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
-    builder.max_blocking_threads(1);
+/// Spawns a blocking task that never finishes, and needs no thread.
+///
+/// This unwinds when tokio asks for the name of the thread, by when it has counted the task. tokio holds the
+/// lock of its pool then, which an idle thread must not find poisoned. So the task is spawned during another
+/// unwinding: a lock is poisoned only by one that begins while it is held.
+pub(super) fn leak_blocking_task(runtime: &Handle) {
+    struct SpawnOnDrop<'a>(&'a Handle);
 
+    impl Drop for SpawnOnDrop<'_> {
+        fn drop(&mut self) {
+            ignore_panic(|| drop(self.0.spawn_blocking(|| {})));
+        }
+    }
+
+    ignore_panic(|| {
+        let _spawn = SpawnOnDrop(runtime);
+        resume_unwind(Box::new(()));
+    });
+}
+
+/// Prepares the threads of `spawn_blocking`, and notices any thread that does not belong to the runtime.
+pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
     let owner = Arc::clone(shared);
     builder.thread_name_fn(move || {
         if !owner.is_clock_held.swap(true, Ordering::Relaxed) {
-            // `hold_clock` catches this.
+            // `leak_blocking_task` catches this.
             resume_unwind(Box::new(()));
         }
         if let Some(sockets) = &owner.sockets {
@@ -147,10 +172,30 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
         "blocking".to_owned()
     });
 
+    match &shared.sockets {
+        Some(sockets) => {
+            builder
+                .thread_keep_alive(sockets.thread_keep_alive)
+                .on_thread_start(|| PHASE.set(Phase::InClosures));
+        }
+        None => use_one_thread(builder, shared),
+    }
+
+    let owner = Arc::clone(shared);
+    let simulator = thread::current().id();
+    builder.on_work_available(move || {
+        if find_owner().is_none() && thread::current().id() != simulator {
+            owner.note_outside_wake();
+        }
+    });
+}
+
+/// Gives the runtime of an async node one blocking thread, which works only with a permit.
+fn use_one_thread(builder: &mut Builder, shared: &Arc<Shared>) {
     let owner = Arc::clone(shared);
     let enter_files = share_files();
     let exit_handler = find_exit_handler();
-    builder.on_thread_start(move || {
+    builder.max_blocking_threads(1).on_thread_start(move || {
         enter_files();
         if let Some(report_exit) = exit_handler.clone() {
             let owner = Arc::clone(&owner);
@@ -160,42 +205,35 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
                 }
             })));
         }
-        OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
+
+        adopt_thread(&owner);
         if let Ok(folder) = Path::new("/proc/thread-self").canonicalize() {
             _ = owner.thread.0.set(folder);
         }
-        if let Some(sockets) = &owner.sockets {
-            (sockets.adopt_thread)();
-        }
         owner.wait_for_permit();
-    });
-
-    let owner = Arc::clone(shared);
-    let simulator = thread::current().id();
-    builder.on_work_available(move || {
-        if thread::current().id() != simulator && find_owner().is_none() {
-            _ = owner.failure.set(Failure::Wake);
-        }
     });
 }
 
-/// Returns the runtime whose blocking thread this is.
+/// Makes the panics of the calling thread those of a runtime.
+pub(super) fn adopt_thread(owner: &Arc<Shared>) {
+    OWNER.with(|cell| _ = cell.set(Arc::clone(owner)));
+    PHASE.set(Phase::InThread);
+}
+
+/// Returns the runtime for which this thread works.
 pub(super) fn find_owner() -> Option<Arc<Shared>> {
     OWNER.try_with(|cell| cell.get().cloned()).ok()?
 }
 
 /// Fails the run if tokio itself has spawned a blocking task, for a file or a name.
-/// With simulated sockets, the functions of the C library deal with those, and the host hears of each
-/// closure.
+/// With simulated sockets, the functions of the C library deal with those, and the host hears of closures.
 pub(super) fn check_blocking_task(spawned_at: &Location<'_>) {
     let Some(runtime) = find_owner() else { return };
     match (&runtime.sockets, to_closure_owner(spawned_at)) {
-        (Some(sockets), owner) if runtime.is_working.load(Ordering::Relaxed) => {
-            runtime.has_synced.fetch_or((sockets.end_closure)(owner), Ordering::Relaxed);
-        }
+        (Some(sockets), ClosureOwner::Files | ClosureOwner::Program) => (sockets.note_closure)(),
         (None, ClosureOwner::Files) => _ = runtime.failure.set(Failure::File),
         (None, ClosureOwner::Lookups) => _ = runtime.failure.set(Failure::Lookup),
-        (Some(_), _) | (None, ClosureOwner::Program) => {}
+        (Some(_), ClosureOwner::Lookups) | (None, ClosureOwner::Program) => {}
     }
 }
 

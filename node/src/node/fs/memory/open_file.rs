@@ -171,7 +171,9 @@ impl Handle for OpenFile {
     }
 
     fn sync(&self, scope: SyncScope) -> io::Result<()> {
-        to_result(self.begin_sync(&mut self.view.lock(), scope, CallTiming::BlockingSync))
+        let mut view = self.view.lock();
+        let timing = view.sync_timing;
+        to_result(self.begin_sync(&mut view, scope, timing))
     }
 
     fn sync_in_background(self: Arc<Self>) -> BackgroundSync {

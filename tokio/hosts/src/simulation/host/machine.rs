@@ -1,46 +1,37 @@
 //! The one node of all tests. It connects the handlers of the simulator to a kernel and a runtime.
 
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::rc::Rc;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::DataLoss;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{end_process, offer_sync_timer, pin_calls, wake_tasks};
+use rumormill_node::internal::files::{offer_sync_timer, pin_calls};
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
     to_kernel_finder, with_release_observer,
 };
-use rumormill_node::internal::{
-    DetachedContext, HostFaults, PanicSite, RoleLayout, log_queue, to_host_layout,
-};
+use rumormill_node::internal::{HostFaults, RoleLayout, to_host_layout};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::{HostRuntime, Lags, SocketHooks};
+use rumormill_tokio::internal::HostRuntime;
 
-use super::closures::{begin_closures, end_closure};
 use super::ending::end_run;
 use super::exit::{Exit, RESTART_DELAY};
 use super::packet::Packet;
 use super::process::{Effect, Process};
+use super::program::Program;
 use super::run::{Config, Duty, Run};
 use crate::channel::{Record, Stage};
 use crate::role::END_OF_RUN;
 use crate::simulation::judge::causes::{FLOOD_STEPS, FLOOD_TIME};
 use crate::simulation::judge::delivery::to_event;
 use crate::simulation::judge::workload::{Request, Response, Steps, Success};
-use crate::simulation::os::current::{
-    HostScope, SharedKernel, adopt_thread, announce_thread, report_busy_task, with_kernel,
-};
 use crate::simulation::os::identity::Identity;
-use crate::simulation::os::kernel::{Inheritance, Kernel};
-use crate::simulation::os::libc_functions::allocator::ALLOCATOR_HOOKS;
-use crate::simulation::os::output;
+use crate::simulation::os::kernel::Inheritance;
 use crate::simulation::os::variables::Variables;
 use crate::simulation::session::Session;
 use crate::simulation::session::limit::{Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
-use crate::simulation::session::refusal::Refusal;
 use crate::{Error, Fault, NetworkFault, Promise};
 
 /// Time after which a host answers the final request although it has not ended its run.
@@ -48,8 +39,6 @@ const REPORT_DELAY: Span = Span::from_secs(2);
 /// Even the smallest send buffer of Linux takes so many bytes at once, and libraries rely on that for their
 /// handshakes.
 const WHOLE_WRITE_BYTES: usize = 2_048;
-/// Maximum number of events that tokio takes at a time. Its default would make each start slow.
-const MAX_EVENTS: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Timer {
@@ -75,117 +64,6 @@ pub(crate) struct Machine {
     own_packets: (Time, u64),
 }
 
-/// All that ends with the process of a host.
-struct Program {
-    kernel: SharedKernel,
-    runtime: HostRuntime,
-    process: Rc<Process>,
-    started_at: Time,
-    /// When [`Timer::Wake`] fires, on the monotonic clock.
-    deadline: Option<Time>,
-}
-
-impl Program {
-    fn boot(machine: &Machine, ctx: &mut Context<'_, Machine>) -> Program {
-        let session = Arc::clone(&machine.run.session);
-        let kernel = Kernel::new(ctx.me(), session, machine.to_inheritance(ctx.me()), ctx.rng().next_word());
-        let kernel = Arc::new(Mutex::new(kernel));
-        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me()));
-
-        let of_thread = Arc::clone(&kernel);
-        let hooks = SocketHooks {
-            enable_io: |builder| _ = builder.enable_io().max_io_events_per_tick(MAX_EVENTS),
-            has_events: Box::new(|| with_kernel(Kernel::has_events) == Some(true)),
-            report_busy_task,
-            announce_thread,
-            adopt_thread: Box::new(move || adopt_thread(&of_thread)),
-            begin_closures,
-            end_closure,
-            allocator: *ALLOCATOR_HOOKS,
-        };
-        let scope = HostScope::enter(&kernel);
-        let runtime = HostRuntime::start(hooks, process.role().allowed_panics, ctx);
-        drop(scope);
-
-        lock(&kernel).finish_boot();
-        Program { kernel, runtime, process, started_at: ctx.host_time(), deadline: None }
-    }
-
-    /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
-    fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
-        let now = ctx.monotonic_now();
-        let session = &self.process.run.session;
-        let output = log_queue(ctx)
-            .map(|log| output::Output::new(log, ctx.me(), ctx.host_time(), Arc::clone(session)));
-        lock(&self.kernel).begin_handler(now, ctx.now(), output);
-        lock(&self.kernel).files.read_faults.handler =
-            self.process.may_fail_reads().then(|| (DetachedContext::new(ctx), ctx.host_time()));
-
-        let mut spawn = Some(spawn);
-        let deliver = &mut || {
-            wake_tasks();
-            if let Some(spawn) = spawn.take() {
-                spawn(Rc::clone(&self.process));
-            }
-        };
-        let max_length =
-            if self.process.run.has_plain_order { Span::ZERO } else { self.process.find_max_lag() };
-        let mut lags = Lags { max_length, begun: Span::ZERO };
-        let scope = HostScope::enter(&self.kernel);
-        let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, &mut lags, ctx)));
-        drop(scope);
-        lock(&self.kernel).end_handler();
-
-        let run = &self.process.run;
-        run.causes.borrow_mut().note_lag(lags.begun, ctx.host_time());
-        self.process.note_failed_read(lock(&self.kernel).files.read_faults.failed_at);
-        assert!(run.session.stop.get().is_none(), "the test was refused");
-        let delay = result.unwrap_or_else(|panic| {
-            let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
-            run.session.note_host_text(text);
-            // This panic of tokio has only its text.
-            if text.starts_with("cannot call `block_in_place`") {
-                lock(&self.kernel).refuse(Refusal::BlockInPlace);
-            }
-            if self.process.may_stop() {
-                let error = Error::from_text(text.to_owned(), self.process.role().place);
-                self.process.push(Effect::Exit(error));
-                return None;
-            }
-            run.note_failure(format!("{} panicked: {text}", ctx.me()));
-            resume_unwind(panic)
-        });
-
-        if let Some(caller) = lock(&self.kernel).looping_caller.take() {
-            let text = "a loop keeps using a socket that gives or takes no data. Look for a read of 0 bytes, \
-                or an error, that does not end it";
-            PanicSite { place: caller, stack: None }.forward(text);
-        }
-
-        let deadline = delay.map(|delay| now + delay);
-        if std::mem::replace(&mut self.deadline, deadline) != deadline {
-            match delay {
-                Some(delay) => ctx.set_timer(Timer::Wake, delay),
-                None => ctx.cancel_timer(Timer::Wake),
-            }
-        }
-    }
-
-    fn kill(self) {
-        self.process.abandon_steps();
-
-        let scope = HostScope::enter(&self.kernel);
-        self.runtime.finish_closures();
-        with_kernel(Kernel::end);
-        end_process(|| {
-            self.runtime.crash(self.process);
-            with_kernel(|kernel| kernel.files.close_all());
-        });
-        drop(scope);
-        lock(&self.kernel).note_leaks();
-    }
-}
-
 impl Machine {
     fn to_inheritance(&self, me: NodeId) -> Inheritance {
         let host = self.run.sim.hosts[me.index()];
@@ -201,7 +79,7 @@ impl Machine {
 
     fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
         assert!(self.run.session.stop.get().is_none(), "the test was refused");
-        self.program = Some(Program::boot(self, ctx));
+        self.program = Some(Program::boot(&self.run, self.to_inheritance(ctx.me()), ctx));
         self.run.process_count.update(|count| count + 1);
         let uptime = ctx.host_time().since(Time::ZERO);
         self.run_tasks(ctx, |process| process.start(uptime.into()));
@@ -522,7 +400,7 @@ impl Node for Machine {
     }
 
     fn explain_silence(&self) -> Vec<String> {
-        self.program.as_ref().map(|program| program.runtime.describe_tasks()).unwrap_or_default()
+        self.program.as_ref().map(Program::describe_waits).unwrap_or_default()
     }
 
     fn is_tick(timer: &Timer) -> bool {

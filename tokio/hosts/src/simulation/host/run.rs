@@ -24,8 +24,10 @@ use crate::Sim;
 use crate::role::RoleKind;
 use crate::simulation::judge::causes::{Causes, MAX_BRIEF_LAG};
 use crate::simulation::judge::delivery::Awaited;
-use crate::simulation::os::clocks::refuse_clock_loop;
+use crate::simulation::os::clocks::end_clock_loop;
+use crate::simulation::os::current::OutsideHost;
 use crate::simulation::os::file_system::Attributes;
+use crate::simulation::os::libc_functions::monitor::start_monitor;
 use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::simulation::os::output::Muted;
 use crate::simulation::session::refusal::Hint;
@@ -149,7 +151,8 @@ pub(crate) struct Run {
 
 impl Run {
     fn new(config: &Config) -> Run {
-        report_clock_loops_with(refuse_clock_loop);
+        report_clock_loops_with(end_clock_loop);
+        start_monitor();
         route_system_calls_with(route_system_call);
 
         let session = Session::find(&config.test);
@@ -227,6 +230,8 @@ impl Run {
             && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs)
             && !has_abandoned_run()
         {
+            // Parallel runs share these locks.
+            let _outside = OutsideHost::begin();
             spare_work();
             lock(&self.session.first_failure).get_or_insert(text);
             self.has_failed.set(true);

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use rumormill_core::base::thread_pool::lock;
 
 use super::kernel::Kernel;
+use super::threads::activity::Activity;
 use crate::channel::Record;
 use crate::error::Details;
 use crate::simulation::session::limit::Limit;
@@ -20,7 +21,6 @@ thread_local! {
     static IS_IN_HOST: Cell<bool> = const { Cell::new(false) };
     static HAS_WORKED_FOR_HOST: Cell<bool> = const { Cell::new(false) };
     static KERNEL: Cell<Option<SharedKernel>> = const { Cell::new(None) };
-    static IS_THREAD_ANNOUNCED: Cell<bool> = const { Cell::new(false) };
 }
 
 /// A guard during which the thread works for a host.
@@ -28,6 +28,7 @@ pub(crate) struct HostScope(());
 
 impl HostScope {
     pub(crate) fn enter(kernel: &SharedKernel) -> HostScope {
+        Activity::count_own_edge();
         adopt_thread(kernel);
         HostScope(())
     }
@@ -37,6 +38,7 @@ impl Drop for HostScope {
     fn drop(&mut self) {
         IS_IN_HOST.set(false);
         KERNEL.set(None);
+        Activity::count_own_edge();
     }
 }
 
@@ -62,6 +64,13 @@ pub(crate) fn adopt_thread(kernel: &SharedKernel) {
     KERNEL.set(Some(Arc::clone(kernel)));
     HAS_WORKED_FOR_HOST.set(true);
     IS_IN_HOST.set(true);
+}
+
+/// Returns the kernel of the present host, for a thread that it starts.
+pub(super) fn find_kernel() -> Option<SharedKernel> {
+    let kernel = KERNEL.try_with(Cell::take).ok()??;
+    KERNEL.set(Some(Arc::clone(&kernel)));
+    Some(kernel)
 }
 
 pub(crate) fn is_in_host() -> bool {
@@ -112,13 +121,4 @@ pub(crate) fn note_error(text: &str, details: &Details) {
 /// Ends the test of the present host, whose tasks have been ready for too many polls.
 pub(crate) fn report_busy_task(count: u64, task: String) {
     with_kernel(|kernel| kernel.stop_at(Limit::Polls { count, task }));
-}
-
-/// Allows the next thread that this one starts, which is that of `spawn_blocking`.
-pub(crate) fn announce_thread() {
-    IS_THREAD_ANNOUNCED.set(true);
-}
-
-pub(crate) fn take_thread_announcement() -> bool {
-    IS_THREAD_ANNOUNCED.take()
 }

@@ -1,5 +1,5 @@
 //! The descriptors and sockets of one process, with the calls of socket(7) as safe methods. It also owns the
-//! files and variables of that process.
+//! files, threads and variables of that process.
 //!
 //! TCP itself is the stack of byte streams, which the simulator drives while the host is paused or killed.
 //! No call waits, and none knows a pointer or a task.
@@ -25,6 +25,7 @@ use rumormill_node::time::Time;
 use super::file_system::{Attributes, FileError, FileResult, FileSystem};
 use super::identity::Identity;
 use super::output::Output;
+use super::threads::table::ThreadTable;
 use super::variables::Variables;
 use crate::channel::Record;
 use crate::sim::HostPlan;
@@ -144,6 +145,7 @@ pub(crate) struct Kernel {
     wall_time: Time,
     pub(crate) rng: Stream,
     pub(crate) files: FileSystem,
+    pub(crate) threads: ThreadTable,
     pub(super) variables: Variables,
     descriptors: BTreeMap<RawFd, Descriptor>,
     sockets: BTreeMap<SocketKey, Socket>,
@@ -192,6 +194,7 @@ impl Kernel {
             wall_time: Time::ZERO,
             rng: Key::new(seed, "kernel").stream(),
             files,
+            threads: ThreadTable::new(seed),
             variables,
             descriptors: BTreeMap::new(),
             sockets: BTreeMap::new(),
@@ -218,7 +221,7 @@ impl Kernel {
         self.phase == Phase::Booting
     }
 
-    fn has_ended(&self) -> bool {
+    pub(super) fn has_ended(&self) -> bool {
         self.phase == Phase::Ended
     }
 
@@ -238,19 +241,29 @@ impl Kernel {
         self.files.now = Duration::from_secs(self.session.start_date.as_unix_seconds())
             + Duration::from_nanos(wall_time.as_nanos());
         self.output = output;
+        self.threads.begin_handler(now);
         self.empty_call_counts.clear();
     }
 
     pub(crate) fn end_handler(&mut self) {
         self.output = None;
         self.files.read_faults.end_handler();
+        self.threads.end_handler();
         self.check_file_size();
     }
 
-    /// Returns the clocks of the present handler with a new seed, for another thread.
-    pub(crate) fn draw_ambient_values(&mut self) -> AmbientValues {
-        let mut values = ambient_values_at(self.now, self.rng.next_word(), Some(self.session.start_date));
-        values.wall_time = self.wall_time;
+    /// Returns the clocks of the present handler, with the time for which its tasks have blocked.
+    pub(super) fn read_clocks(&self) -> AmbientValues {
+        let blocked_time = self.threads.blocked_time();
+        let mut values = ambient_values_at(self.now + blocked_time, 0, Some(self.session.start_date));
+        values.wall_time = self.wall_time + blocked_time;
+        values
+    }
+
+    /// Returns those clocks with a new seed, for a new thread.
+    pub(super) fn draw_ambient_values(&mut self) -> AmbientValues {
+        let mut values = self.read_clocks();
+        values.seed = self.rng.next_word();
         values
     }
 
@@ -291,6 +304,7 @@ impl Kernel {
     pub(crate) fn end(&mut self) {
         self.phase = Phase::Ended;
         self.files.detach_attributes();
+        self.threads.limit_timeouts();
     }
 
     /// Notes the sockets that are still open after all tasks have been dropped.

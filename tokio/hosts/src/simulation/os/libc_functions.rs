@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicPtr, Ordering};
 use super::current::with_kernel;
 use super::file_system::{FileResult, FileSystem};
 use super::kernel::{Errno, Kernel, is_ours};
+use super::threads::waits::await_syncs_of;
 use crate::simulation::session::refusal::Refusal;
 
 type Path = *const c_char;
@@ -106,11 +107,15 @@ macro_rules! real_function {
 }
 
 pub(crate) mod allocator;
+mod call_sites;
 mod descriptors;
+mod fair_locks;
 mod files;
+mod futexes;
 mod interfaces;
 mod listings;
 mod memory;
+pub(crate) mod monitor;
 mod paths;
 pub(crate) mod plain_thread;
 mod processes;
@@ -121,6 +126,7 @@ mod status;
 mod stdout_buffer;
 mod streams;
 pub(crate) mod system_calls;
+mod threads;
 mod variables;
 mod wake_ups;
 
@@ -208,7 +214,7 @@ fn on_host<T>(call: impl FnOnce(&mut Kernel) -> Errno<T>) -> Errno<T> {
 /// looked for real files.
 fn on_files<T>(call: impl FnOnce(&mut FileSystem) -> FileResult<T>) -> Errno<T> {
     let errno = read_errno();
-    let result = on_host(|kernel| kernel.call_files(call));
+    let result = await_syncs_of(|| on_host(|kernel| kernel.call_files(call)));
     set_errno(errno);
     result
 }

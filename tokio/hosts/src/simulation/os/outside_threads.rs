@@ -73,9 +73,10 @@ impl Watch {
         }
 
         let waker = match self.side {
-            Side::Host => {
-                with_kernel(|kernel| Waker::Host(kernel.host().name, Arc::clone(&kernel.session.sharing)))
-            }
+            Side::Host => with_kernel(|kernel| {
+                kernel.session.sharing.handoffs.expect_outside_thread();
+                Waker::Host(kernel.host().name, Arc::clone(&kernel.session.sharing))
+            }),
             Side::Outside => Some(Waker::Outside),
         };
         for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| is_woken(it)) {

@@ -9,6 +9,9 @@ pub(crate) const MAX_FILE_SIZE: ByteSize = ByteSize::MAX;
 /// Maximum number of packets that a host sends to itself at one instant.
 pub(crate) const MAX_INSTANT_PACKETS: u64 = 50_000;
 
+/// Maximum number of threads in a test program that have outlived their processes.
+pub(crate) const MAX_LEFT_OVER_THREADS: usize = 3_000;
+
 #[derive(Clone)]
 pub(crate) enum Limit {
     /// Tasks have been ready for so many polls without a break, and this one was polled last.
@@ -20,8 +23,12 @@ pub(crate) enum Limit {
     FileSize,
     /// The test program cannot open a real file that a host wants to read.
     OpenFiles,
-    /// The test program cannot start the thread of a host's `spawn_blocking`.
+    /// The test program cannot start a thread for a host.
     Threads,
+    /// Too many threads have outlived their processes. These words follow "a thread" for the last one.
+    LeftOverThreads {
+        thread: String,
+    },
 }
 
 impl Limit {
@@ -35,7 +42,11 @@ impl Limit {
             }
             Limit::FileSize => format!("has more than {MAX_FILE_SIZE} of files"),
             Limit::OpenFiles => "reads a real file, but the test program has too many open files".to_owned(),
-            Limit::Threads => "calls `spawn_blocking`, but the test program cannot start a thread".to_owned(),
+            Limit::Threads => "needs another thread, but the test program cannot start a thread".to_owned(),
+            Limit::LeftOverThreads { thread } => format!(
+                "has ended, but a thread {thread} waits forever, and {} such threads are left from earlier runs",
+                format_thousands(MAX_LEFT_OVER_THREADS as u64)
+            ),
         }
     }
 
@@ -56,6 +67,10 @@ impl Limit {
             Limit::OpenFiles => {
                 "close real files after reading them, raise `ulimit -n`, or run fewer tests at once with \
                  `--test-threads`"
+            }
+            Limit::LeftOverThreads { .. } => {
+                "a thread cannot be killed, so let it return when its channel closes or its owner is dropped. \
+                 Otherwise lower the budget, and run each test in a process of its own"
             }
             Limit::Threads => {
                 "raise `ulimit -u` or the container's limit on processes, or run fewer tests at once with \

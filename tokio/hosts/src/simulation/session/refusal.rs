@@ -5,16 +5,25 @@ use std::net::SocketAddr;
 use std::panic::Location;
 use std::path::PathBuf;
 
-use rumormill_ambient::internal::MAX_CLOCK_READINGS;
 use rumormill_core::internal::hosts::list_callers_in;
 use rumormill_core::text::{format_thousands, printable};
 
 use super::remedy::Remedy;
 use super::sharing::Finding;
 
-/// The crates with threads of their own for timers or sockets, to which libraries usually offer tokio as an
-/// alternative.
-const OTHER_RUNTIMES: [&str; 3] = ["async_io", "async_std", "futures_timer"];
+/// Number of readings of the clocks in one handler from which a task is taken to wait for them.
+pub(crate) const MAX_CLOCK_READINGS: u64 = 2_000_000;
+
+/// The crates with a thread in a static for timers or sockets, and the remedy for each.
+const OTHER_RUNTIMES: [(&str, &str); 3] = [
+    ("async_io::", "a library uses async-io in place of tokio. Turn on its feature for tokio"),
+    ("async_std::", "a library uses async-std in place of tokio. Turn on its feature for tokio"),
+    (
+        "futures_timer::",
+        "a library uses futures-timer. Replace that crate in your tests: see \
+         docs/reference/hosts.md#futures-timer",
+    ),
+];
 
 const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
 /// The advice for a call that bypasses us. It is empty if the build has the flag, and else begins a sentence.
@@ -28,14 +37,23 @@ const RUSTIX: &str = if cfg!(rustix_use_libc) {
 /// Something that ends a test without a verdict.
 #[derive(Clone)]
 pub(crate) enum Refusal {
-    Thread,
+    /// A thread that was started while a static was initialised has outlived its process.
+    StaticThread,
+    /// A host has woken a thread of another process.
+    ForeignThread,
+    /// A thread outside the hosts has woken a task or a thread of one.
+    OutsideWake,
+    WaitOnStatic,
+    /// A task waits for something that no thread of its host brings about.
+    BlockedTasks,
+    WaitInC,
+    Spin,
     Runtime,
     BlockInPlace,
     Process,
     /// The status that the host has given.
     Exit(i32),
     Signal,
-    Sleep,
     ClockLoop,
     Quanta,
     /// The function that would change it, and its path.
@@ -55,13 +73,25 @@ pub(crate) enum Refusal {
 impl Refusal {
     fn describe_deed(&self) -> String {
         match self {
-            Refusal::Thread => "starts a thread".to_owned(),
+            Refusal::StaticThread => "starts a thread that belongs to a static".to_owned(),
+            Refusal::ForeignThread => {
+                "shares a thread with another host, or with an earlier start or run, as a static does"
+                    .to_owned()
+            }
+            Refusal::OutsideWake => "is woken by a thread that was started outside it".to_owned(),
+            Refusal::WaitOnStatic => "has a thread that waits on a condition in a static".to_owned(),
+            Refusal::BlockedTasks => {
+                "blocks its runtime with a wait that none of its threads ends".to_owned()
+            }
+            Refusal::WaitInC => {
+                "waits inside the C library, as on a mutex or a condition of pthreads".to_owned()
+            }
+            Refusal::Spin => "has a thread that keeps running without a wait".to_owned(),
             Refusal::Runtime => "builds a second runtime or event loop".to_owned(),
             Refusal::BlockInPlace => "calls `block_in_place`".to_owned(),
             Refusal::Process => "starts a process".to_owned(),
             Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
             Refusal::Signal => "sends itself a signal".to_owned(),
-            Refusal::Sleep => "puts its thread to sleep".to_owned(),
             Refusal::ClockLoop => {
                 format!("reads the clock {} times while no time passes", format_thousands(MAX_CLOCK_READINGS))
             }
@@ -81,16 +111,28 @@ impl Refusal {
 
     fn describe_remedy(&self) -> String {
         let remedy = match self {
-            Refusal::Thread | Refusal::BlockInPlace => {
-                "use `tokio::spawn`, or `spawn_blocking` for work that ends by itself"
+            Refusal::StaticThread | Refusal::ForeignThread | Refusal::OutsideWake | Refusal::WaitOnStatic => {
+                "start threads and pools inside the host that uses them, as with rayon's \
+                 `ThreadPoolBuilder::build`, and keep neither them nor their queues in a static"
             }
+            Refusal::BlockedTasks => {
+                "a task or a destructor must not block until another task has run. Use `await`, or move the wait \
+                 to `spawn_blocking`"
+            }
+            Refusal::WaitInC => {
+                "configure the library to start no threads, and use it from one thread at a time"
+            }
+            Refusal::Spin => {
+                "nothing preempts a thread, so let its loop sleep, or call `thread::yield_now`. If it only \
+                 computes for long, raise the limit, as with RUMORMILL_HANDLER_LIMIT=10m"
+            }
+            Refusal::BlockInPlace => "use `spawn_blocking`",
             Refusal::Runtime => {
                 "call the async function that this runtime would run, because a host has its own"
             }
             Refusal::Process => "make that program a host",
             Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
             Refusal::Signal => "tell its tasks through a channel, or return from the `main` of the host",
-            Refusal::Sleep => "use `tokio::time::sleep`",
             Refusal::ClockLoop => {
                 "wait with `tokio::time::sleep`, because clocks stand still between two `await`s. If the work \
                  does end, let it sleep for a millisecond now and then"
@@ -129,9 +171,9 @@ impl Refusal {
             text += &format!("  in      {caller}\n");
         }
 
-        let is_in = |name: &&str| callers.iter().any(|caller| caller.contains(&format!("{name}::")));
-        let remedy = match OTHER_RUNTIMES.into_iter().find(is_in) {
-            Some(name) => format!("a library uses {name} in place of tokio. Turn on its feature for tokio"),
+        let is_caller = |path: &str| callers.iter().any(|caller| caller.contains(path));
+        let remedy = match OTHER_RUNTIMES.into_iter().find(|(path, _)| is_caller(path)) {
+            Some((_, remedy)) => remedy.to_owned(),
             None => self.describe_remedy(),
         };
         text + &format!("  cure    {remedy}\n  or      {TRACER}\n")

@@ -87,7 +87,7 @@ impl Finding {
             Finding::OutsideThread { host, function } => format!(
                 "{host} hands work to a thread that was started outside it, such as a global pool{}. That \
                  thread has the real disk, network and clock, and no fault reaches it. Unless it only logs \
-                 or computes, do its work in `spawn_blocking`",
+                 or computes, start it inside the host",
                 function.as_ref().map(|name| format!(" (see {})", printable(name))).unwrap_or_default()
             ),
             Finding::LeftoverFiles(paths) => format!(

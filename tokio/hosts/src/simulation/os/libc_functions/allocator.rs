@@ -12,12 +12,13 @@ use std::ptr::null_mut;
 use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
 
-use rumormill_tokio::internal::{AllocatorHooks, note_unwinding};
+use rumormill_tokio::internal::{AllocatorHooks, FreedBlock, note_unwinding};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::{AbortHandle, try_id};
 
 use super::RealFunction;
 use super::plain_thread::run_uncaptured;
+use crate::simulation::os::current::OutsideHost;
 
 /// The hooks, if they work in this program. The probe has a thread of its own, so it changes no run.
 pub(crate) static ALLOCATOR_HOOKS: LazyLock<Option<AllocatorHooks>> = LazyLock::new(|| {
@@ -64,7 +65,9 @@ static BEFORE_MAIN: extern "C" fn() = find_real_functions;
 unsafe extern "C" fn free_block(block: *mut c_void) {
     if std::thread::panicking() {
         HAS_LEFT_TASK.set(HAS_LEFT_TASK.get().map(|has_left| has_left || try_id().is_none()));
-        note_unwinding();
+        let _outside = OutsideHost::begin();
+        // SAFETY: the block has not been freed yet.
+        note_unwinding(unsafe { classify_block(block) });
     }
 
     // Looking up a function may call `free`, so the few calls before `find_real_functions` leak their blocks.
@@ -73,6 +76,19 @@ unsafe extern "C" fn free_block(block: *mut c_void) {
         // SAFETY: the symbol has this type, and the call is passed on as it is.
         unsafe { transmute::<*mut c_void, unsafe extern "C" fn(*mut c_void)>(real)(block) };
     }
+}
+
+/// Tells the exception of a panic from other blocks. It begins with its class, as the Itanium ABI requires.
+///
+/// # Safety
+/// The block must be null, or come from the C library's allocator, whose smallest one is longer than a class.
+unsafe fn classify_block(block: *mut c_void) -> FreedBlock {
+    const RUST_CLASS: &[u8; 8] = b"MOZ\0RUST";
+
+    // SAFETY: both have this length. The C library compares them, because the block may be uninitialised.
+    let is_exception =
+        !block.is_null() && unsafe { libc::memcmp(block, RUST_CLASS.as_ptr().cast(), RUST_CLASS.len()) } == 0;
+    if is_exception { FreedBlock::Exception } else { FreedBlock::Other }
 }
 
 unsafe extern "C" fn allocate_aligned(block: *mut *mut c_void, alignment: usize, size: usize) -> c_int {

@@ -15,6 +15,8 @@ use super::{DONE, Opaque, on_files, refuse};
 use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::file_system::{FileResult, OpenFile, RangeLock, is_file};
 use crate::simulation::os::kernel::Errno;
+use crate::simulation::os::threads::thread::find_me;
+use crate::simulation::os::threads::waits::delay_sync;
 use crate::simulation::session::refusal::Refusal;
 
 functions! {
@@ -88,6 +90,10 @@ pub(super) unsafe fn write_file(fd: c_int, parts: &[iovec], offset: Option<off_t
         bytes.extend_from_slice(unsafe { as_slice(part.iov_base.cast::<u8>(), part.iov_len) }?);
     }
 
+    if find_me().is_some() && is_file(fd) && on_files(|files| Ok(files.file(fd)?.flags))? & libc::O_DSYNC != 0
+    {
+        delay_sync();
+    }
     let written_bytes = on_files(|files| files.edit("write", fd, |file| file.write(&bytes, offset)))?;
     if written_bytes < bytes.len() {
         let path = on_files(|files| Ok(files.file(fd)?.path.clone()))?;
@@ -103,6 +109,7 @@ fn allocate(fd: c_int, mode: c_int, offset: off_t, length: off_t) -> Errno<c_int
 }
 
 fn sync(fd: c_int, call: fn(&OpenFile) -> FileResult<()>) -> Errno<c_int> {
+    delay_sync();
     on_files(|files| if is_file(fd) { call(files.file(fd)?) } else { files.sync_real(fd) }).and(DONE)
 }
 

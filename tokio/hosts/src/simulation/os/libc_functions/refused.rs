@@ -4,23 +4,19 @@ use std::ffi::{c_int, c_uint};
 use std::mem::MaybeUninit;
 use std::ptr::null_mut;
 
-use libc::{EPERM, mode_t, nfds_t, off_t, pollfd, timespec};
+use libc::{EPERM, mode_t, nfds_t, off_t, pollfd};
 use rumormill_core::internal::write_without_lock;
 
 use super::{Nullable, Opaque, Path, is_ours, on_files, refuse};
-use crate::simulation::os::current::{is_in_host, take_thread_announcement, with_kernel};
+use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::file_system::is_file;
 use crate::simulation::os::kernel::Errno;
-use crate::simulation::session::limit::Limit;
+use crate::simulation::os::threads::Scheduling;
+use crate::simulation::os::threads::lifecycle::FAILURE_STATUS;
 use crate::simulation::session::refusal::Refusal::{self, Missing, RareFileCall};
 use crate::simulation::session::stop::Stop;
 
-/// The exit status of a test program with a failed test.
-const FAILURE_STATUS: c_int = 101;
-
 functions! {
-    fn pthread_create(thread: Opaque, attributes: Opaque, start: Opaque, argument: Opaque) -> c_int,
-        if is_in_host() => start_thread(|| real::pthread_create(thread, attributes, start, argument));
     fn fork() -> c_int,
         if is_in_host() => refuse(Refusal::Process);
     fn posix_spawn(id: Opaque, path: Path, files: Opaque, flags: Opaque, args: Opaque, env: Opaque) -> c_int,
@@ -37,18 +33,16 @@ functions! {
         if is_in_host() => refuse(Refusal::Process);
     fn fexecve(fd: c_int, args: Opaque, env: Opaque) -> c_int,
         if is_in_host() => refuse(Refusal::Process);
+    // If the scheduler ends the program, no destructor of a host may run.
     fn exit(status: c_int) -> !,
-        if is_in_host() => refuse_exit(status);
+        if is_in_host() || Scheduling::is_active() =>
+            if Scheduling::is_active() { real::_exit(status) } else { refuse_exit(status) };
     fn _exit(status: c_int) -> !,
         if is_in_host() => refuse_exit(status);
     fn _Exit(status: c_int) -> !,
         if is_in_host() => refuse_exit(status);
     fn quick_exit(status: c_int) -> !,
         if is_in_host() => refuse_exit(status);
-    fn nanosleep(time: *const timespec, rest: *mut timespec) -> c_int,
-        if is_in_host() => refuse_with(0, Refusal::Sleep);
-    fn clock_nanosleep(clock: c_int, flags: c_int, time: *const timespec, rest: *mut timespec) -> c_int,
-        if is_in_host() => refuse_with(0, Refusal::Sleep);
 
     fn link(old: Path, new: Path) -> c_int,
         if is_in_host() => refuse(RareFileCall("a hard link (`link`)"));
@@ -131,19 +125,6 @@ functions! {
 /// Refuses a call whose result is not -1 then.
 fn refuse_with(result: c_int, refusal: Refusal) -> Errno<c_int> {
     refuse(refusal).or(Ok(result))
-}
-
-/// Starts the thread of `spawn_blocking`, and refuses any other.
-fn start_thread(start: impl FnOnce() -> c_int) -> Errno<c_int> {
-    if !take_thread_announcement() {
-        return refuse_with(EPERM, Refusal::Thread);
-    }
-
-    let error = start();
-    if error != 0 {
-        with_kernel(|kernel| kernel.stop_at(Limit::Threads));
-    }
-    Ok(error)
 }
 
 fn is_copy_for_host(from: c_int, to: c_int) -> bool {

@@ -1,35 +1,24 @@
-//! Watches the calls with which threads wait for each other: those on futexes, and writes to a real eventfd.
-//! It changes none of them.
+//! Watches the real calls with which hosts and other threads wait for each other: those on futexes, and writes
+//! to a real eventfd. It changes none of them.
 
 use std::ffi::{c_int, c_long};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use rumormill_ambient::internal::watch_futexes_with;
-
+use super::call_sites::read_return_addresses;
 use super::{read_errno, set_errno};
 use crate::simulation::os::current::with_kernel;
-use crate::simulation::os::outside_threads::{Watch, note_for_host, reserve_sleepers};
+use crate::simulation::os::outside_threads::{Watch, note_for_host};
+use crate::simulation::os::threads::futexes::CONTENDED_MUTEX;
 use crate::simulation::session::sharing::handoffs::{StackKey, WakeUp};
-
-/// The value of a futex on which a thread waits for a `Mutex` of std. Such waits are left out here, because
-/// they are frequent, and their stacks would only show a lock.
-const CONTENDED_MUTEX: u32 = 2;
-
-// SAFETY: the loader calls this before `main`, and it needs nothing of std's runtime.
-#[unsafe(link_section = ".init_array")]
-#[used]
-static BEFORE_MAIN: extern "C" fn() = begin_watching;
-
-extern "C" fn begin_watching() {
-    reserve_sleepers();
-    watch_futexes_with(watch_futex);
-}
 
 /// Makes a call of futex(2) with `call`, and returns its result and its `errno`.
 ///
 /// # Safety
 /// The arguments must be valid for the call.
-unsafe fn watch_futex([address, operation, value, ..]: [c_long; 6], call: &dyn Fn() -> c_long) -> c_long {
+pub(super) unsafe fn watch_futex(
+    [address, operation, value, ..]: [c_long; 6],
+    call: &dyn Fn() -> c_long,
+) -> c_long {
     let Some(watch) = Watch::begin() else { return call() };
     let futex = address as usize;
     let expected = value as u32;
@@ -39,6 +28,7 @@ unsafe fn watch_futex([address, operation, value, ..]: [c_long; 6], call: &dyn F
             watch.note_wake(futex);
             call()
         }
+        // Waits for a mutex are frequent, and their stacks would only show a lock.
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET if expected != CONTENDED_MUTEX => {
             watch.begin_wait(futex);
             let result = call();
@@ -70,7 +60,6 @@ pub(super) fn note_woken_event_loop() {
 
 fn identify_stack() -> StackKey {
     let mut key = StackKey::default();
-    // SAFETY: the array has room for so many addresses.
-    unsafe { libc::backtrace(key.as_mut_ptr().cast(), key.len() as c_int) };
+    read_return_addresses(&mut key);
     key
 }

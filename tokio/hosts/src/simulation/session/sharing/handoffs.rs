@@ -7,6 +7,8 @@
 use std::backtrace::Backtrace;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::list_callers_in;
@@ -28,6 +30,11 @@ const LOCK_WAITS: [&str; 3] = ["lock_contended", "lock_slow", "once_cell::imp::i
 /// The crates whose functions say nothing about the purpose of a wait.
 const SYNC_CRATES: [&str; 2] = ["crossbeam", "parking_lot"];
 
+/// The real time for which the hosts of a test may wait in vain for an outside thread, before their waits are
+/// taken to be for their own threads and tasks. The second holds once the two have woken each other.
+const FIRST_PATIENCE: Duration = Duration::from_millis(100);
+const PATIENCE: Duration = Duration::from_secs(3);
+
 /// The innermost return addresses of a stack.
 pub(crate) type StackKey = [usize; 24];
 
@@ -45,6 +52,9 @@ pub(crate) enum WakeUp {
 #[derive(Default)]
 pub(crate) struct Handoffs {
     stacks: Mutex<BTreeMap<(WakeUp, StackKey), Sample>>,
+    /// Whether there has been any wake-up. A thread that is woken notes its stack only when it gets a core.
+    has_wake_up: AtomicBool,
+    time_in_vain: Mutex<Duration>,
 }
 
 /// The first wake-up with a certain stack.
@@ -56,9 +66,26 @@ struct Sample {
 impl Handoffs {
     /// Notes a wake-up with the stack of the calling thread.
     pub(crate) fn note(&self, host: &'static str, wake_up: WakeUp, key: StackKey) {
+        self.expect_outside_thread();
         lock(&self.stacks)
             .entry((wake_up, key))
             .or_insert_with(|| Sample { host, stack: Backtrace::force_capture() });
+    }
+
+    /// Notes that a host may wait for an outside thread from now on.
+    pub(crate) fn expect_outside_thread(&self) {
+        self.has_wake_up.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns the real time for which a host should wait for an outside thread.
+    pub(crate) fn find_patience(&self) -> Duration {
+        let patience = if self.has_wake_up.load(Ordering::Relaxed) { PATIENCE } else { FIRST_PATIENCE };
+        patience.saturating_sub(*lock(&self.time_in_vain))
+    }
+
+    /// Notes that no outside thread has ended a wait of this length.
+    pub(crate) fn use_up_patience(&self, time: Duration) {
+        *lock(&self.time_in_vain) += time;
     }
 
     /// Returns the first wake-up that has handed over work, and forgets all.

@@ -1,0 +1,58 @@
+//! The stack of a call, and what the names on it tell. They are looked up only when needed, which is slow.
+
+use std::backtrace::Backtrace;
+use std::sync::OnceLock;
+
+use rumormill_core::internal::hosts::list_callers_in;
+
+use crate::simulation::os::current::OutsideHost;
+
+/// Parts of the names of the functions that initialise a static once. futures-timer has one of its own.
+const STATIC_INITIALISERS: [&str; 5] =
+    ["::once::", "::once_lock::", "::lazy_lock::", "once_cell::imp::", "futures_timer::"];
+
+/// The same for the functions of parking_lot that spin while a lock is taken.
+const LOCK_SPINS: [&str; 3] =
+    ["parking_lot_core::spinwait", "parking_lot_core::word_lock", "parking_lot::raw_"];
+
+pub(crate) struct CallSite {
+    stack: Backtrace,
+    names: OnceLock<Names>,
+}
+
+struct Names {
+    callers: Vec<String>,
+    initialises_static: bool,
+    spins_on_lock: bool,
+}
+
+impl CallSite {
+    pub(crate) fn capture() -> CallSite {
+        CallSite { stack: Backtrace::force_capture(), names: OnceLock::new() }
+    }
+
+    pub(super) fn callers(&self) -> &[String] {
+        &self.find_names().callers
+    }
+
+    pub(super) fn initialises_static(&self) -> bool {
+        self.find_names().initialises_static
+    }
+
+    pub(super) fn spins_on_lock(&self) -> bool {
+        self.find_names().spins_on_lock
+    }
+
+    fn find_names(&self) -> &Names {
+        let _outside = OutsideHost::begin();
+        self.names.get_or_init(|| {
+            let stack = self.stack.to_string();
+            let has_any = |names: &[&str]| names.iter().any(|name| stack.contains(name));
+            Names {
+                callers: list_callers_in(&stack),
+                initialises_static: has_any(&STATIC_INITIALISERS),
+                spins_on_lock: has_any(&LOCK_SPINS),
+            }
+        })
+    }
+}

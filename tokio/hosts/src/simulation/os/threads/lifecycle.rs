@@ -1,0 +1,200 @@
+//! The start and the end of a thread, and what becomes of it when its process ends.
+//!
+//! A thread cannot be killed. So it gets turns until it returns, and its calls have no effect meanwhile. If it
+//! keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays parked, and is counted.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use libc::pthread_t;
+use rumormill_ambient::internal::replace_clocks;
+use rumormill_core::internal::write_without_lock;
+use rumormill_core::text::format_count;
+use rumormill_node::internal::files::{self, Root};
+use rumormill_node::node::AmbientValues;
+
+use super::Scheduling;
+use super::call_site::CallSite;
+use super::table::ThreadTable;
+use super::thread::{Thread, find_me, set_me, take_me};
+use super::turns::block_tasks;
+use crate::simulation::os::current::{OutsideHost, SharedKernel, adopt_thread, find_kernel, with_kernel};
+use crate::simulation::session::limit::{Limit, MAX_LEFT_OVER_THREADS};
+use crate::simulation::session::refusal::Refusal;
+use crate::simulation::session::stop::Stop;
+
+/// The exit status of a test program with a failed test.
+pub(crate) const FAILURE_STATUS: i32 = 101;
+
+/// The threads of this program that have outlived their processes.
+static LEFT_OVER_COUNT: AtomicUsize = AtomicUsize::new(0);
+
+// These have no destructors, because the destructors of other thread-locals may still wait.
+thread_local! {
+    static IS_POOL_THREAD_ANNOUNCED: Cell<bool> = const { Cell::new(false) };
+    /// Whether the function of the thread is running. A panic after that would abort the program.
+    static IS_IN_FUNCTION: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Notes that the next thread which this one starts is for `spawn_blocking`.
+pub(crate) fn announce_pool_thread() {
+    IS_POOL_THREAD_ANNOUNCED.set(true);
+}
+
+/// What a thread takes from the one that starts it.
+pub(crate) struct NewThread {
+    pub(crate) thread: Arc<Thread>,
+    kernel: SharedKernel,
+    root: Option<Root>,
+    start_hook: Option<Arc<dyn Fn() + Send + Sync>>,
+    values: AmbientValues,
+}
+
+impl NewThread {
+    /// Returns `None` if the calling thread no longer has a host. `find_site` returns the site of the call.
+    pub(crate) fn prepare(find_site: impl FnOnce() -> Arc<CallSite>) -> Option<NewThread> {
+        let origin = if IS_POOL_THREAD_ANNOUNCED.take() { None } else { Some(find_site()) };
+        let shared = find_kernel()?;
+        with_kernel(|kernel| NewThread {
+            thread: Arc::new(Thread::new(origin, kernel.host().name, Arc::clone(&kernel.session))),
+            kernel: shared,
+            root: Root::current(),
+            start_hook: kernel.threads.start_hook.clone(),
+            values: kernel.draw_ambient_values(),
+        })
+    }
+
+    /// Makes the calling thread this one, with the files, the clocks and the random numbers of its host.
+    /// It keeps them to its end. Its thread-locals are destroyed in reverse, so its kernel goes last.
+    pub(crate) fn adopt(self, id: i32) {
+        adopt_thread(&self.kernel);
+        let _outside = OutsideHost::begin();
+        std::mem::forget(self.root.as_ref().map(files::enter));
+        if let Some(hook) = self.start_hook {
+            hook();
+        }
+
+        rumormill_ambient::internal::enter(self.values);
+        _ = self.thread.id.set(id);
+        set_me(self.thread);
+    }
+}
+
+/// Lets a thread that Linux has started get turns.
+pub(crate) fn add_thread(thread: Arc<Thread>, handle: pthread_t) {
+    with_kernel(|kernel| {
+        let has_ended = kernel.has_ended();
+        kernel.threads.add(thread, handle, has_ended);
+    });
+}
+
+/// Waits for the first turn of the calling thread, after which its function runs.
+pub(crate) fn begin_function() {
+    if let Some(turn) = find_me().and_then(|me| me.await_turn()) {
+        replace_clocks(turn.clocks);
+    }
+    IS_IN_FUNCTION.set(true);
+}
+
+pub(crate) fn end_function() {
+    IS_IN_FUNCTION.set(false);
+}
+
+/// Returns the last turn of the calling thread, whose thread-locals have been destroyed.
+pub(crate) fn end_thread() {
+    let _scheduling = Scheduling::begin();
+    let Some(me) = take_me() else { return };
+    if !me.has_process() {
+        LEFT_OVER_COUNT.fetch_sub(1, Ordering::Relaxed);
+    }
+    me.return_last_turn();
+}
+
+/// Returns whether the calling thread should panic now, and that would only end it.
+pub(super) fn may_unwind() -> bool {
+    cfg!(panic = "unwind")
+        && IS_IN_FUNCTION.get()
+        && !std::thread::panicking()
+        && with_kernel(|kernel| kernel.threads.is_unwinding()) == Some(true)
+}
+
+/// Ends the threads of the present process, whose tasks have been dropped.
+pub(crate) fn end_threads() {
+    let _scheduling = Scheduling::begin();
+    let remaining = run_to_end();
+    let is_of_static =
+        |thread: &&Arc<Thread>| thread.origin.as_ref().is_some_and(|it| it.initialises_static());
+    if let Some(thread) = remaining.iter().find(is_of_static) {
+        thread.refuse(Refusal::StaticThread);
+        return leave_parked(&remaining);
+    }
+
+    if !remaining.is_empty() {
+        with_kernel(|kernel| kernel.threads.begin_unwinding());
+        leave_parked(&run_to_end());
+    }
+}
+
+/// Gives turns until no thread can go on, and returns those that have not ended.
+fn run_to_end() -> Vec<Arc<Thread>> {
+    with_kernel(|kernel| kernel.threads.blocked_step_count = 0);
+    block_tasks(&|| false, None);
+    with_kernel(|kernel| kernel.threads.list_threads()).unwrap_or_default()
+}
+
+fn leave_parked(threads: &[Arc<Thread>]) {
+    for thread in threads {
+        thread.is_left_over.store(true, Ordering::Relaxed);
+        if LEFT_OVER_COUNT.fetch_add(1, Ordering::Relaxed) >= MAX_LEFT_OVER_THREADS {
+            let limit = Limit::LeftOverThreads { thread: describe_origin(thread) };
+            thread.session.stop.get_or_init(|| Stop::Limit { host: thread.host, limit });
+        }
+    }
+}
+
+/// Returns the words that follow "a thread".
+fn describe_origin(thread: &Thread) -> String {
+    match thread.origin.as_ref().map(|origin| origin.callers().first()) {
+        Some(Some(caller)) => format!("started in {caller}"),
+        Some(None) => "of the program".to_owned(),
+        None => "of `spawn_blocking`".to_owned(),
+    }
+}
+
+/// Returns a clause for the waiting threads of each origin.
+pub(crate) fn describe_threads(table: &ThreadTable) -> Vec<String> {
+    let mut counts = BTreeMap::new();
+    for thread in table.list_busy_threads() {
+        *counts.entry(describe_origin(&thread)).or_insert(0) += 1;
+    }
+    counts.into_iter().map(|(origin, count)| format!("{} {origin}", format_count(count, "thread"))).collect()
+}
+
+/// Refuses the test of the calling thread, which can neither go on nor unwind. A thread of a host stays where
+/// it is, and its run goes on without it. A task cannot be left behind, so it ends the test program.
+pub(crate) fn abandon(refusal: Refusal) -> ! {
+    let _scheduling = Scheduling::begin();
+    let Some(me) = find_me() else { end_test_program(refusal) };
+    let _outside = OutsideHost::begin();
+    me.session.stop.get_or_init(|| Stop::refuse_call(me.host, refusal));
+
+    me.return_last_turn();
+    loop {
+        me.await_turn();
+    }
+}
+
+/// Prints the first refusal of the present test, or else this one, and ends the test program as failed.
+pub(crate) fn end_test_program(refusal: Refusal) -> ! {
+    let _scheduling = Scheduling::begin();
+    let stop = with_kernel(|kernel| {
+        kernel.session.stop.get_or_init(|| Stop::refuse_call(kernel.host().name, refusal.clone())).clone()
+    });
+    let _outside = OutsideHost::begin();
+    let stop = stop.unwrap_or_else(|| Stop::refuse_call("a host", refusal));
+    let note = "  note    this call cannot return, so it ends all tests of the program\n";
+    write_without_lock(std::io::stderr(), &format!("{stop}{note}"));
+    std::process::exit(FAILURE_STATUS)
+}

@@ -1,0 +1,344 @@
+//! What the threads of one process wait for, and which of them is next. Nothing here waits or runs a thread.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use libc::pthread_t;
+use rumormill_node::internal::files::RunningSync;
+use rumormill_node::internal::{DetachedContext, SLOW_TASKS};
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::time::{Span, Time};
+
+use super::thread::Thread;
+
+/// Minimum length of a timeout. It is the slack of Linux's timers, and lets a loop of short sleeps take time.
+const MIN_TIMEOUT: Span = Span::from_nanos(50_000);
+
+/// Minimum time for which a slow thread waits.
+const MIN_LAG: Span = Span::from_nanos(100_000);
+
+/// Number of timeouts that a thread of an ended process gets to notice that it should stop.
+const LAST_TIMEOUTS: u32 = 16;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Wait {
+    /// It can go on.
+    Nothing,
+    /// It could go on, but is slow. Its deadline ends that.
+    Lag,
+    Sleep,
+    Futex(usize),
+    /// The same for a thread of `spawn_blocking` that has no closure.
+    Closure(usize),
+    Join(pthread_t),
+    Sync(RunningSync),
+}
+
+struct Entry {
+    thread: Arc<Thread>,
+    handle: pthread_t,
+    wait: Wait,
+    deadline: Option<Time>,
+    /// Its calls of `sched_yield` since its last wait.
+    yield_count: u64,
+    /// `None` while its process lives.
+    timeouts_left: Option<u32>,
+}
+
+/// The thread that gets the next turn.
+pub(super) struct Choice {
+    pub(super) thread: Arc<Thread>,
+    pub(super) has_timed_out: bool,
+}
+
+pub(crate) struct ThreadTable {
+    entries: Vec<Entry>,
+    rng: Stream,
+    /// What each new thread calls first. `None` while the runtime is built.
+    pub(crate) start_hook: Option<Arc<dyn Fn() + Send + Sync>>,
+    /// The time on the host's monotonic clock, with that for which its tasks have blocked in this handler.
+    pub(super) now: Time,
+    pub(super) blocked_time: Span,
+    /// The steps that blocked tasks have taken in this handler: turns, and waits for the disk or a deadline.
+    pub(super) blocked_step_count: u64,
+    pub(super) turn_count: u64,
+    task_yield_count: u64,
+    /// Whether threads do any work for the program, besides looking up names.
+    is_used_by_program: bool,
+    /// The context and the longest lag of the present handler, if it may still make a thread slow.
+    lag_offer: Option<(DetachedContext, Span)>,
+    begun_lag: Span,
+    /// The longest time that a thread takes to begin a sync in the present handler.
+    pub(crate) max_sync_delay: Span,
+    /// The futexes that nothing outside this process uses, each with whether it is a mutex.
+    pub(super) own_futexes: BTreeSet<(usize, bool)>,
+    /// The real time for which its threads have waited on statics in vain.
+    pub(super) time_on_statics: Duration,
+    /// Whether its threads were told to unwind.
+    is_unwinding: bool,
+}
+
+impl ThreadTable {
+    pub(crate) fn new(seed: u64) -> ThreadTable {
+        ThreadTable {
+            entries: Vec::new(),
+            rng: Key::new(seed, "threads").stream(),
+            start_hook: None,
+            now: Time::ZERO,
+            blocked_time: Span::ZERO,
+            blocked_step_count: 0,
+            turn_count: 0,
+            task_yield_count: 0,
+            is_used_by_program: false,
+            lag_offer: None,
+            begun_lag: Span::ZERO,
+            max_sync_delay: Span::ZERO,
+            own_futexes: BTreeSet::new(),
+            time_on_statics: Duration::ZERO,
+            is_unwinding: false,
+        }
+    }
+
+    pub(crate) fn begin_handler(&mut self, now: Time) {
+        self.now = now;
+        self.blocked_time = Span::ZERO;
+        self.blocked_step_count = 0;
+        self.begun_lag = Span::ZERO;
+    }
+
+    pub(crate) fn end_handler(&mut self) {
+        self.lag_offer = None;
+    }
+
+    /// Lets the present handler make one thread slow, for at most this time.
+    pub(crate) fn offer_lag(&mut self, context: DetachedContext, max_length: Span) {
+        self.lag_offer = Some((context, max_length));
+    }
+
+    /// Returns the time for which the last handler has made a thread slow.
+    pub(crate) fn begun_lag(&self) -> Span {
+        self.begun_lag
+    }
+
+    /// Returns the time for which the tasks have blocked in the last handler.
+    pub(crate) fn blocked_time(&self) -> Span {
+        self.blocked_time
+    }
+
+    pub(crate) fn is_used_by_program(&self) -> bool {
+        self.is_used_by_program
+    }
+
+    pub(crate) fn note_use_by_program(&mut self) {
+        self.is_used_by_program = true;
+    }
+
+    pub(super) fn add(&mut self, thread: Arc<Thread>, handle: pthread_t, has_process_ended: bool) {
+        self.is_used_by_program |= thread.origin.is_some();
+        let timeouts_left = has_process_ended.then_some(LAST_TIMEOUTS);
+        self.entries.push(Entry {
+            thread,
+            handle,
+            wait: Wait::Nothing,
+            deadline: None,
+            yield_count: 0,
+            timeouts_left,
+        });
+    }
+
+    pub(super) fn remove(&mut self, thread: &Arc<Thread>) {
+        let Some(position) = self.find_position(thread) else { return };
+        let join = Wait::Join(self.entries.remove(position).handle);
+        for entry in self.entries.iter_mut().filter(|entry| entry.wait == join) {
+            entry.wait = Wait::Nothing;
+        }
+    }
+
+    fn find_position(&self, thread: &Arc<Thread>) -> Option<usize> {
+        self.entries.iter().position(|entry| Arc::ptr_eq(&entry.thread, thread))
+    }
+
+    pub(super) fn has_thread(&self, thread: &Arc<Thread>) -> bool {
+        self.find_position(thread).is_some()
+    }
+
+    pub(super) fn has_handle(&self, handle: pthread_t) -> bool {
+        self.entries.iter().any(|entry| entry.handle == handle)
+    }
+
+    pub(super) fn has_busy_thread(&self) -> bool {
+        self.entries.iter().any(Entry::is_busy)
+    }
+
+    pub(super) fn list_threads(&self) -> Vec<Arc<Thread>> {
+        self.entries.iter().map(|entry| Arc::clone(&entry.thread)).collect()
+    }
+
+    pub(super) fn list_busy_threads(&self) -> Vec<Arc<Thread>> {
+        self.entries.iter().filter(|entry| entry.is_busy()).map(|entry| Arc::clone(&entry.thread)).collect()
+    }
+
+    /// Notes what a thread waits for when it has given back its turn.
+    pub(super) fn begin_wait(&mut self, thread: &Arc<Thread>, wait: Wait, timeout: Option<Span>) {
+        let Some(position) = self.find_position(thread) else { return };
+        let entry = &mut self.entries[position];
+        entry.wait = wait;
+        entry.deadline = timeout.map(|timeout| self.now + timeout.max(MIN_TIMEOUT));
+        if wait != Wait::Nothing {
+            entry.yield_count = 0;
+        }
+        self.is_used_by_program |= matches!(wait, Wait::Sleep | Wait::Futex(_) | Wait::Join(_));
+    }
+
+    /// Counts a call of `sched_yield` by a thread, or with `None` by a task. Returns their number so far.
+    pub(super) fn count_yield(&mut self, thread: Option<&Arc<Thread>>) -> u64 {
+        let position = thread.and_then(|thread| self.find_position(thread));
+        let count =
+            position.map_or(&mut self.task_yield_count, |position| &mut self.entries[position].yield_count);
+        *count += 1;
+        *count
+    }
+
+    /// Wakes at most so many of the threads that wait on a futex, and returns their number.
+    pub(super) fn wake(&mut self, address: usize, max_count: usize) -> usize {
+        let is_waiting =
+            |entry: &&mut Entry| [Wait::Futex(address), Wait::Closure(address)].contains(&entry.wait);
+        let mut waiters: Vec<_> = self.entries.iter_mut().filter(is_waiting).collect();
+        if waiters.len() > max_count {
+            self.rng.shuffle(&mut waiters);
+            waiters.truncate(max_count);
+        }
+
+        for waiter in &mut waiters {
+            waiter.wait = Wait::Nothing;
+        }
+        waiters.len()
+    }
+
+    pub(crate) fn has_ready_thread(&self) -> bool {
+        self.entries.iter().any(|entry| entry.is_ready(self.now))
+    }
+
+    /// Draws one of the threads that can go on. It may make others slow instead of choosing them.
+    pub(super) fn choose(&mut self) -> Option<Choice> {
+        loop {
+            let ready: Vec<_> =
+                (0..self.entries.len()).filter(|&it| self.entries[it].is_ready(self.now)).collect();
+            if ready.is_empty() {
+                return None;
+            }
+
+            let position = self.rng.pick_one(&ready);
+            if !self.try_to_slow_down(position) {
+                self.turn_count += 1;
+                return Some(self.entries[position].end_wait());
+            }
+        }
+    }
+
+    /// Makes a thread that could go on wait, if the handler takes that rare path. A real thread takes time,
+    /// so the next input may find its work undone. Returns whether it waits.
+    fn try_to_slow_down(&mut self, position: usize) -> bool {
+        let entry = &mut self.entries[position];
+        if !matches!(entry.wait, Wait::Nothing | Wait::Sync(_)) {
+            return false;
+        }
+        let Some((context, max_length)) = self.lag_offer.take_if(|_| self.rng.below(2) == 0) else {
+            return false;
+        };
+        if !context.rare_path(SLOW_TASKS) {
+            return false;
+        }
+
+        self.begun_lag = self.rng.span(MIN_LAG, max_length);
+        entry.wait = Wait::Lag;
+        entry.deadline = Some(self.now + self.begun_lag);
+        true
+    }
+
+    pub(super) fn draw_sync_delay(&mut self) -> Span {
+        self.rng.span(MIN_LAG, self.max_sync_delay)
+    }
+
+    /// Decides whether a further thread runs before the tasks do.
+    pub(super) fn draws_further_turn(&mut self) -> bool {
+        self.rng.below(2) == 0
+    }
+
+    /// Returns the earliest time at which a thread that cannot go on now has a timeout.
+    pub(crate) fn find_next_deadline(&self) -> Option<Time> {
+        self.entries.iter().filter(|entry| !entry.is_ready(self.now)).filter_map(Entry::find_deadline).min()
+    }
+
+    /// Lets all slow threads go on, and makes no further one slow in this handler.
+    pub(super) fn end_lags(&mut self) {
+        self.lag_offer = None;
+        for entry in self.entries.iter_mut().filter(|entry| entry.wait == Wait::Lag) {
+            entry.wait = Wait::Nothing;
+        }
+    }
+
+    /// Lets all threads go on that wait for a sync, and returns one of these syncs.
+    pub(super) fn end_waits_for_syncs(&mut self) -> Option<RunningSync> {
+        let mut last = None;
+        for entry in &mut self.entries {
+            if let Wait::Sync(sync) = entry.wait {
+                last = Some(sync);
+                entry.wait = Wait::Nothing;
+            }
+        }
+        last
+    }
+
+    /// Limits the further timeouts of each thread, because the process has ended.
+    pub(crate) fn limit_timeouts(&mut self) {
+        for entry in &mut self.entries {
+            entry.timeouts_left = Some(LAST_TIMEOUTS);
+        }
+    }
+
+    /// Tells the threads of an ended process to unwind at their next sleep.
+    pub(super) fn begin_unwinding(&mut self) {
+        self.is_unwinding = true;
+        self.limit_timeouts();
+    }
+
+    pub(super) fn is_unwinding(&self) -> bool {
+        self.is_unwinding
+    }
+}
+
+impl Entry {
+    /// Returns whether it does more than wait for a closure of `spawn_blocking`.
+    fn is_busy(&self) -> bool {
+        !matches!(self.wait, Wait::Closure(_))
+    }
+
+    fn find_deadline(&self) -> Option<Time> {
+        if self.timeouts_left == Some(0) { None } else { self.deadline }
+    }
+
+    fn is_woken(&self) -> bool {
+        match self.wait {
+            Wait::Nothing => true,
+            Wait::Sync(sync) => sync.has_ended(),
+            Wait::Lag | Wait::Sleep | Wait::Futex(_) | Wait::Closure(_) | Wait::Join(_) => false,
+        }
+    }
+
+    fn is_ready(&self, now: Time) -> bool {
+        self.is_woken() || self.find_deadline().is_some_and(|deadline| deadline <= now)
+    }
+
+    fn end_wait(&mut self) -> Choice {
+        let has_timed_out = !self.is_woken() && self.wait != Wait::Lag;
+        if has_timed_out && let Some(count) = &mut self.timeouts_left {
+            *count -= 1;
+        }
+
+        self.wait = Wait::Nothing;
+        self.deadline = None;
+        Choice { thread: Arc::clone(&self.thread), has_timed_out }
+    }
+}

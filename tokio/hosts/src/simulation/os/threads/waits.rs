@@ -1,0 +1,131 @@
+//! The waits that need no futex: sleeps, yields, joins and syncs. A thread gives back its turn in them, and a
+//! task hands out turns.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use libc::pthread_t;
+use rumormill_ambient::internal::replace_clocks;
+use rumormill_node::internal::files::RunningSync;
+use rumormill_node::time::Span;
+
+use super::Scheduling;
+use super::call_site::CallSite;
+use super::futexes::expect_shared_lock;
+use super::lifecycle::{end_test_program, may_unwind};
+use super::table::Wait;
+use super::thread::{Thread, find_me};
+use super::turns::{Unblocked, block_tasks, give_turn};
+use crate::simulation::os::current::{OutsideHost, with_kernel};
+use crate::simulation::os::kernel::Errno;
+use crate::simulation::session::refusal::Refusal;
+
+/// Number of calls of `sched_yield` without another wait that take [`YIELD_TIME`], so that a spin loop ends.
+const YIELDS_PER_SLEEP: u64 = 64;
+const YIELD_TIME: Duration = Duration::from_millis(1);
+
+/// How the wait of a thread has ended.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum WaitEnd {
+    Woken,
+    TimedOut,
+}
+
+/// Gives back the turn of the calling thread, and waits for the next. A released thread returns at once.
+pub(super) fn park(me: &Arc<Thread>, wait: Wait, timeout: Option<Span>) -> WaitEnd {
+    with_kernel(|kernel| kernel.threads.begin_wait(me, wait, timeout));
+    me.return_turn();
+
+    let Some(turn) = me.await_turn() else { return WaitEnd::Woken };
+    replace_clocks(turn.clocks);
+    if turn.has_timed_out { WaitEnd::TimedOut } else { WaitEnd::Woken }
+}
+
+/// Sleeps in virtual time.
+///
+/// # Errors
+/// If the thread has outlived its process. The standard library then panics, which is the only way to end it.
+pub(crate) fn sleep(length: Duration) -> Errno<()> {
+    let _scheduling = Scheduling::begin();
+    match find_me() {
+        Some(_) if may_unwind() => return Err(libc::EINVAL),
+        Some(me) if me.is_released() => {
+            let _outside = OutsideHost::begin();
+            std::thread::sleep(length);
+        }
+        Some(me) => _ = park(&me, Wait::Sleep, Some(length.into())),
+        None if block_tasks(&|| false, Some(length.into())) == Unblocked::Never => {
+            end_test_program(Refusal::BlockedTasks)
+        }
+        None => {}
+    }
+    Ok(())
+}
+
+/// Lets other threads of the host run. `find_site` returns the site of the call.
+pub(crate) fn yield_turn(find_site: impl FnOnce() -> Arc<CallSite>) {
+    let _scheduling = Scheduling::begin();
+    let me = find_me();
+    if with_kernel(|kernel| kernel.threads.has_busy_thread()) != Some(true) {
+        return;
+    }
+
+    // Parallel runs contend for the locks of parking_lot's table by chance, which must not change a run.
+    if find_site().spins_on_lock() {
+        return expect_shared_lock();
+    }
+
+    let count = with_kernel(|kernel| kernel.threads.count_yield(me.as_ref())).unwrap_or(0);
+    match me {
+        _ if count.is_multiple_of(YIELDS_PER_SLEEP) => _ = sleep(YIELD_TIME),
+        // A pool may yield dozens of times before it sleeps, and each turn costs two switches of threads.
+        Some(me) if count.is_power_of_two() => _ = park(&me, Wait::Nothing, None),
+        Some(_) => {}
+        None => _ = give_turn(),
+    }
+}
+
+/// Waits until the thread with this handle has had its last turn, if it belongs to the present host.
+///
+/// # Errors
+/// If a task or a destructor would wait forever. The standard library then panics.
+pub(crate) fn join(handle: pthread_t) -> Errno<()> {
+    let _scheduling = Scheduling::begin();
+    let has_ended = || with_kernel(|kernel| kernel.threads.has_handle(handle)) != Some(true);
+    match find_me() {
+        Some(me) if !has_ended() => _ = park(&me, Wait::Join(handle), None),
+        Some(_) => {}
+        None if block_tasks(&has_ended, None) == Unblocked::Done => {}
+        None if std::thread::panicking() => end_test_program(Refusal::BlockedTasks),
+        None => {
+            with_kernel(|kernel| kernel.refuse(Refusal::BlockedTasks));
+            return Err(libc::EDEADLK);
+        }
+    }
+    Ok(())
+}
+
+/// Lets some time pass before a thread syncs. The simulated disk is so fast that a search would otherwise
+/// rarely find what tasks expose meanwhile.
+pub(crate) fn delay_sync() {
+    let Some(me) = find_me() else { return };
+    let _scheduling = Scheduling::begin();
+    let delay = with_kernel(|kernel| (!kernel.has_ended()).then(|| kernel.threads.draw_sync_delay()));
+    if let Some(delay) = delay.flatten() {
+        park(&me, Wait::Lag, Some(delay));
+    }
+}
+
+/// Makes a call on files. If a thread syncs in it, only that thread waits for the disk, and the tasks go on.
+pub(crate) fn await_syncs_of<T>(call: impl FnOnce() -> T) -> T {
+    let Some(me) = find_me() else { return call() };
+    let _scheduling = Scheduling::begin();
+
+    let (result, sync) = RunningSync::begin_within(call);
+    if let Some(sync) = sync
+        && with_kernel(|kernel| kernel.has_ended()) == Some(false)
+    {
+        park(&me, Wait::Sync(sync), None);
+    }
+    result
+}
