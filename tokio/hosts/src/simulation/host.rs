@@ -9,6 +9,7 @@ pub(crate) mod machine;
 mod packet;
 mod process;
 mod program;
+mod remedy_trial;
 pub(crate) mod run;
 mod runtime_hooks;
 pub(crate) mod script_tasks;

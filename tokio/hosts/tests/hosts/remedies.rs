@@ -7,6 +7,7 @@ use rumormill_hosts::internal::limit_shrinking;
 use rumormill_hosts::{Fault, NetworkFault, OrUnknown as _, Result, Sim};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
 
 use crate::doubts::add_gated_client;
 use crate::store::{Bug, add_store};
@@ -97,13 +98,30 @@ fn an_error_of_the_network_is_told_to_be_unknown_but_a_defect_is_not() {
 }
 
 #[test]
-fn a_lost_wake_up_is_not_told_to_be_unknown_if_a_step_waits_that_began_after_the_faults() {
-    let test = new_test("never-woken", |sim| {
-        sim.without_faults([NetworkFault::Partition, NetworkFault::Flaky, NetworkFault::Slow]);
-        add_gated_client(sim, false, false);
+fn a_lost_wake_up_is_not_told_to_be_unknown() {
+    assert_advises("never-woken", "deadline has elapsed", &[], |sim| add_gated_client(sim, false, false));
+}
+
+#[test]
+fn a_reply_that_does_not_come_in_time_is_told_to_be_unknown() {
+    assert_advises("late-reply", "deadline has elapsed", &["`.or_unknown()`"], |sim| {
+        sim.host("db", echo);
+        sim.clients("app", 1, async |_| Ok(())).step("ask", async |(), _| {
+            let call = async { ask(&mut TcpStream::connect("db:7").await?).await };
+            tokio::time::timeout(SECOND, call).await?.or_unknown()
+        });
     });
-    // Shrinking may leave only steps that were under way during a fault, which excuses their errors.
-    let message = check(limit_shrinking(test, 0), 30).unwrap();
-    assert_says(Some(&message), &["deadline has elapsed"]);
-    assert!(!CALLS.iter().any(|call| message.contains(call)), "{message}");
+}
+
+#[test]
+fn a_client_that_deadlocks_after_an_error_is_not_told_to_time_out() {
+    assert_advises("kept-permit", "does not return", &[], |sim| {
+        sim.without_faults([NetworkFault::LostReset]).host("db", echo);
+        sim.clients("app", 1, async |_| Ok(Semaphore::new(1))).step("ask", async |permits, _| {
+            permits.acquire().await?.forget();
+            ask(&mut TcpStream::connect("db:7").await.or_unknown()?).await.or_unknown()?;
+            permits.add_permits(1);
+            Ok(())
+        });
+    });
 }

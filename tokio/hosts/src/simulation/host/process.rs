@@ -12,11 +12,12 @@ use rumormill_node::NodeId;
 use rumormill_node::internal::files::{count_calls, may_stop};
 use rumormill_node::node::Call;
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::{HostRuntime, MAX_LAG};
+use rumormill_tokio::internal::HostRuntime;
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
 use super::admission::Concurrency;
 use super::packet::Packet;
+use super::remedy_trial::{Tried, try_or_unknown, try_timeout};
 use super::run::Run;
 use crate::role::{Action, RoleKind, RolePlan, State};
 use crate::simulation::judge::causes::MAX_BRIEF_LAG;
@@ -212,8 +213,8 @@ impl Process {
         work: impl Future<Output = Result<T>>,
     ) -> Result<T> {
         let began = self.run.now.get();
-        let work =
-            async { work.await.map_err(|error| self.try_remedy(self.allow_read_error(error, began), began)) };
+        let work = async { work.await.map_err(|error| self.allow_read_error(error, began)) };
+        let work = self.try_remedy(place, began, work);
         let Some(time) = self.role().timeout else { return work.await };
         tokio::time::timeout(time, work).await.unwrap_or_else(|_| {
             let text = format!("cancelled after {}", format_span(time.into()));
@@ -229,15 +230,31 @@ impl Process {
         error
     }
 
-    /// Treats the error of a closure as `or_unknown` would, if this run tries that call. An error that
-    /// follows a reply stays as it is, because it may be about a wrong answer.
-    fn try_remedy(&self, mut error: Error, began: Time) -> Error {
-        if self.run.remedy == Some(Remedy::OrUnknown) && !error.is_unknown {
-            let has_waited = self.run.now.get().since(began.max(self.received_at.get())) > MAX_LAG;
-            error.is_unknown = has_waited || with_kernel(|kernel| kernel.has_ended_connection) == Some(true);
-            self.needs_new_client.set(error.is_unknown && self.role().kind == RoleKind::Clients);
+    /// Runs a closure that begins at this time, as if its test had the call that this run tries, if any.
+    async fn try_remedy<T>(
+        &self,
+        place: &'static Location<'static>,
+        began: Time,
+        work: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        // The boxes keep these rare futures out of that of each step.
+        let tried = match self.run.remedy {
+            Some(Remedy::OrUnknown) => {
+                let find_silence = || self.run.now.get().since(began.max(self.received_at.get()));
+                Box::pin(try_or_unknown(work, find_silence)).await
+            }
+            Some(Remedy::Timeout) if self.role().timeout.is_none() => {
+                Box::pin(try_timeout(work, place)).await
+            }
+            Some(Remedy::Timeout | Remedy::Reconnect | Remedy::Restart) | None => return work.await,
+        };
+        match tried {
+            Tried::Unchanged(result) => result,
+            Tried::Excused(error) => {
+                self.needs_new_client.set(self.role().kind == RoleKind::Clients);
+                Err(error)
+            }
         }
-        error
     }
 
     /// Runs a step or a check once.

@@ -6,7 +6,6 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use rumormill_ambient::internal::{report_clock_loops_with, route_system_calls_with};
 use rumormill_core::base::thread_pool::lock;
@@ -35,9 +34,6 @@ use crate::simulation::session::remedy::Remedy;
 use crate::simulation::session::step_counts::StepCounts;
 use crate::simulation::session::stop::Stop;
 use crate::simulation::session::{Outline, Session};
-
-/// The timeout with which a run tries [`Remedy::Timeout`].
-const TRIED_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The settings of the protocol in a scenario.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -256,15 +252,13 @@ impl Run {
     }
 }
 
-/// Changes all roles as the call would. A client whose step is cancelled may also need a new connection.
+/// Changes all roles as the call would. The other calls are tried on each closure.
 fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
     for role in &mut sim.roles {
-        role.reconnects |=
-            role.kind == RoleKind::Clients && matches!(remedy, Remedy::Reconnect | Remedy::Timeout);
         match remedy {
-            Remedy::Timeout => _ = role.timeout.get_or_insert(TRIED_TIMEOUT),
+            Remedy::Reconnect => role.reconnects |= role.kind == RoleKind::Clients,
             Remedy::Restart => role.restarts |= role.kind == RoleKind::Hosts,
-            Remedy::OrUnknown | Remedy::Reconnect => {}
+            Remedy::OrUnknown | Remedy::Timeout => {}
         }
     }
 }

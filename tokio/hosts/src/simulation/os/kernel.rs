@@ -20,7 +20,7 @@ use rumormill_node::internal::files::count_calls;
 use rumormill_node::internal::streams::{HeldSegment, Segment, SharedStack};
 use rumormill_node::node::AmbientValues;
 use rumormill_node::rng::{Key, Stream};
-use rumormill_node::time::Time;
+use rumormill_node::time::{Span, Time};
 
 use super::file_system::{Attributes, FileError, FileResult, FileSystem};
 use super::identity::Identity;
@@ -165,8 +165,9 @@ pub(crate) struct Kernel {
     empty_call_counts: BTreeMap<SocketKey, u64>,
     /// The function that has made too many of those calls.
     pub(crate) looping_caller: Option<String>,
-    /// Whether a call has reported the end or the error of a connection.
-    pub(crate) has_ended_connection: bool,
+    /// When a call has last reported the end or the error of a connection.
+    connection_ended_at: Option<Time>,
+    pub(crate) socket_call_count: u64,
 }
 
 /// Returns whether a descriptor is in the range that hosts have used so far.
@@ -209,7 +210,8 @@ impl Kernel {
             refusal_count: 0,
             empty_call_counts: BTreeMap::new(),
             looping_caller: None,
-            has_ended_connection: false,
+            connection_ended_at: None,
+            socket_call_count: 0,
         }
     }
 
@@ -293,6 +295,11 @@ impl Kernel {
         self.records.push((count_calls(), record));
     }
 
+    /// Returns how long ago a call has last reported the end or the error of a connection, if one has.
+    pub(crate) fn find_time_since_connection_end(&self) -> Option<Span> {
+        self.connection_ended_at.map(|at| self.now.since(at))
+    }
+
     fn count_empty_call(&mut self, key: SocketKey) {
         let count = self.empty_call_counts.entry(key).or_insert(0);
         *count += 1;
@@ -346,6 +353,7 @@ impl Kernel {
     }
 
     fn find_socket(&mut self, fd: RawFd) -> Errno<SocketKey> {
+        self.socket_call_count += 1;
         match self.find_descriptor(fd)? {
             Descriptor::Socket(key) => Ok(key),
             Descriptor::Poll | Descriptor::Wakeup => Err(ENOTSOCK),

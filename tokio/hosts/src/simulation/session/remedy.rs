@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Remedy {
-    /// It is tried only for errors that follow the end of a connection, or a wait without data.
     OrUnknown,
     Reconnect,
     Timeout,

@@ -93,7 +93,7 @@ impl Kernel {
     pub(super) fn take_tcp_error(&mut self, key: SocketKey) -> Option<i32> {
         let connection = self.connection_of(key);
         let error = connection.find_pending_error(self.watch_tcp(key))?;
-        self.has_ended_connection = true;
+        self.connection_ended_at = Some(self.now);
         self.socket_mut(key).state = State::Connected(Connection { has_reported_error: true, ..connection });
         Some(error)
     }
@@ -315,7 +315,9 @@ impl Kernel {
         let result = call.poll_read(&self.sockets[&key].watch.waker, &mut data);
         drop(stack);
 
-        self.has_ended_connection |= matches!(result, Poll::Ready(Ok(0)));
+        if matches!(result, Poll::Ready(Ok(0))) {
+            self.connection_ended_at = Some(self.now);
+        }
         data.truncate(match result {
             Poll::Ready(Ok(length)) => length,
             Poll::Ready(Err(_)) => self.take_error(key).map_or(Ok(0), Err)?,
