@@ -33,6 +33,7 @@ use order::Order;
 pub use panics::{FreedBlock, is_aborting, note_unwinding};
 use panics::{
     PHASE, PanicRules, Phase, end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics,
+    take_resumed_panic,
 };
 use tasks::{Method, Tasks};
 use teardown::TaskHandles;
@@ -368,7 +369,10 @@ impl Simulated {
             })
         });
 
-        // A task that joins a thread may panic only because that thread has.
+        // A task may panic only because a thread has, which it has joined, or whose panic it has resumed.
+        if take_resumed_panic() {
+            self.shared.fail_with_last_panic();
+        }
         if let Some(failure) = self.shared.failure.get() {
             failure.raise();
         }
@@ -412,23 +416,30 @@ impl Simulated {
         wait.set(None);
     }
 
-    /// Drops the node, then its methods in the order of their starts, and then all other tasks. A real crash
-    /// runs no destructor, so their panics are ignored.
+    /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.
+    ///
+    /// An async node goes first, then its methods from the oldest on, and then the other tasks. A host begins with
+    /// its newest task instead, because a destructor may join a thread whose channel later tasks keep open.
     pub(crate) fn crash(self, node: impl Sized) {
         let Simulated { handles, permits, mut tokio, tasks, shared, .. } = self;
         let phase = PHASE.replace(Phase::Crashing);
         _ = permits.send(Permit::AfterDestructors);
 
-        let context = tokio.enter();
-        ignore_panic(|| drop(node));
-        for method in tasks.into_methods() {
-            ignore_panic(|| method.cancel());
-        }
-        drop(context);
-
+        let methods = tasks.into_methods();
+        let cancel = |method: Rc<Method>| ignore_panic(|| method.cancel());
         if let Some(handles) = handles {
-            ignore_panic(|| handles.drop_tasks(&mut tokio));
+            handles.drop_tasks(&mut tokio);
+            let context = tokio.enter();
+            methods.rev().for_each(cancel);
+            ignore_panic(|| drop(node));
+            drop(context);
+            handles.drop_tasks(&mut tokio);
+        } else {
+            let _context = tokio.enter();
+            ignore_panic(|| drop(node));
+            methods.for_each(cancel);
         }
+
         drop(permits);
         // A host ends its threads itself, and a closure there may never return.
         if shared.sockets.is_some() {

@@ -160,7 +160,7 @@ fn a_panic_that_tokio_swallows_is_seen() {
 }
 
 #[test]
-fn an_ended_host_drops_its_main_and_then_its_tasks_in_the_order_of_their_spawns() {
+fn an_ended_host_drops_its_newest_task_first_and_its_main_last() {
     let dropped = Arc::new(Mutex::new(Vec::new()));
     let log = Arc::clone(&dropped);
     let new_guard = move |number| {
@@ -185,7 +185,10 @@ fn an_ended_host_drops_its_main_and_then_its_tasks_in_the_order_of_their_spawns(
         Ok(())
     });
     let dropped = dropped.lock().unwrap();
-    assert!(dropped.len() >= 20 && dropped.chunks(10).all(|it| it.iter().copied().eq(0..10)), "{dropped:?}");
+    assert!(
+        dropped.len() >= 20 && dropped.chunks(10).all(|it| it.iter().copied().eq((0..10).rev())),
+        "{dropped:?}"
+    );
 }
 
 /// Says farewell on a connection that it has, on a new one, and by UDP.

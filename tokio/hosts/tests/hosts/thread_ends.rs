@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, mpsc};
 use std::thread::{self, JoinHandle};
 
-use rumormill_hosts::internal::{check, digest_runs};
+use rumormill_hosts::internal::{check, digest_runs, run_calmly};
 use rumormill_hosts::{Budget, Fault, Test};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
@@ -107,6 +107,63 @@ fn a_killed_thread_changes_no_file_and_its_owner_need_not_wait_for_it() {
         }
         Ok(())
     });
+}
+
+/// Returns the problem of a run with one host, which the end of that run kills.
+fn end_host<S: 'static>(start: fn() -> S) -> Option<String> {
+    run_calmly(Test::new("ended", move |sim| {
+        sim.host("db", async move || Ok(start())).eventually(async |_| Ok(()));
+    }))
+}
+
+#[test]
+fn workers_end_although_a_task_keeps_their_channels_open() {
+    struct Worker(Option<(mpsc::Sender<()>, JoinHandle<usize>)>);
+
+    impl Drop for Worker {
+        fn drop(&mut self) {
+            let (jobs, thread) = self.0.take().unwrap();
+            drop(jobs);
+            thread.join().unwrap();
+        }
+    }
+
+    fn start_worker() -> Worker {
+        let (jobs, queue) = mpsc::channel();
+        let of_task = jobs.clone();
+        tokio::spawn(async move { (std::future::pending::<()>().await, of_task) });
+        Worker(Some((jobs, thread::spawn(move || queue.iter().count()))))
+    }
+
+    assert_eq!(end_host(|| [start_worker(), start_worker()]), None);
+}
+
+#[test]
+fn a_thread_that_cannot_unwind_stays_behind() {
+    struct AbortOnDrop;
+
+    impl Drop for AbortOnDrop {
+        fn drop(&mut self) {
+            std::process::abort();
+        }
+    }
+
+    let loops: [fn(); 3] = [
+        || loop {
+            thread::yield_now();
+        },
+        || loop {
+            fs::File::create("log").and_then(|log| log.sync_all()).unwrap();
+        },
+        || {
+            let _guard = AbortOnDrop;
+            loop {
+                thread::sleep(SECOND);
+            }
+        },
+    ];
+    let test = Test::new("behind", move |sim| _ = sim.host("db", async move || Ok(loops.map(thread::spawn))));
+    test.assert_script(async |_| Ok(()));
 }
 
 #[test]

@@ -95,7 +95,7 @@ fn threads_that_wait_on_a_static_are_refused() {
     };
     assert_says(
         run_on_host(code).as_deref(),
-        &["REFUSED  app has a thread that waits on a condition in a static"],
+        &["REFUSED  app waits for long on a lock or a condition in a static"],
     );
 }
 

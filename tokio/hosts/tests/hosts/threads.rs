@@ -216,9 +216,25 @@ fn the_panic_of_a_thread_fails_unless_it_is_caught_or_allowed() {
         std::panic::resume_unwind(thread::spawn(catch).join().unwrap())
     });
     let joined = run_on_host(async || thread::spawn(|| panic!("the cause")).join().unwrap());
-    for problem in [resumed, joined] {
+    let resumed_in_task = run_calmly(Test::new("resumed", |sim| {
+        let main = async || {
+            let panic = on_thread(|| catch_unwind(|| panic!("the cause")).unwrap_err()).await;
+            Ok(tokio::spawn(async move { std::panic::resume_unwind(panic) }))
+        };
+        sim.host("db", main).allow_panics(&["another"]).eventually(async |_| Ok(()));
+    }));
+    for problem in [resumed, joined, resumed_in_task] {
         assert_says(problem.as_deref(), &["the cause", "threads.rs"]);
     }
+}
+
+#[test]
+fn a_thread_that_joins_itself_panics() {
+    let problem = find_problem(&[], || {
+        let (sender, own_handle) = mpsc::channel::<thread::JoinHandle<()>>();
+        sender.send(thread::spawn(move || _ = own_handle.recv().unwrap().join())).unwrap();
+    });
+    assert_says(problem.as_deref(), &["failed to join thread"]);
 }
 
 #[test]

@@ -53,6 +53,8 @@ impl PanicRules {
     pub(super) const DEFAULT: PanicRules =
         PanicRules { allowed: &[], arbiter: Arbiter::Tokio, inspect: None };
 
+    /// Returns the rules for a node with these allowed panics. The allocator decides if it can, because only it
+    /// is exact. Otherwise tokio does, unless its shutdown would also follow a panic that is allowed.
     pub(super) fn new(allowed: &'static [&'static str], sockets: Option<&SocketHooks>) -> PanicRules {
         let arbiter = match (sockets.and_then(|sockets| sockets.allocator), allowed) {
             (Some(_), _) => Arbiter::Allocator,
@@ -124,6 +126,8 @@ thread_local! {
     static LAST_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
     /// The panics of the present batch of tasks, about which tokio decides.
     static UNDECIDED: RefCell<Vec<TaskPanic>> = const { RefCell::new(Vec::new()) };
+    /// Whether a task has ended with a panic that no hook has seen on this thread.
+    static HAS_RESUMED_PANIC: Cell<bool> = const { Cell::new(false) };
     static PANIC_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
@@ -187,11 +191,12 @@ pub fn note_unwinding(block: FreedBlock) {
 }
 
 /// Fails the poll of this task, unless the last panic is allowed. Without a text, the task has resumed the
-/// panic of a closure, which only a list can have allowed.
+/// panic of a thread, about which [`take_resumed_panic`] lets the runtime decide.
 fn judge_uncaught_panic(polled: Id) {
     let rules = RULES.get();
-    let is_allowed = LAST_TEXT
-        .with_borrow(|text| text.as_ref().map_or(!rules.allowed.is_empty(), |text| rules.allows(text)));
+    let is_allowed = LAST_TEXT.with_borrow(|text| text.as_ref().map(|text| rules.allows(text)));
+    HAS_RESUMED_PANIC.set(HAS_RESUMED_PANIC.get() || is_allowed.is_none());
+    let is_allowed = is_allowed.unwrap_or(!rules.allowed.is_empty());
 
     if is_allowed || rules.arbiter != Arbiter::Allocator {
         PHASE.set(Phase::InTask(polled));
@@ -207,12 +212,14 @@ fn has_left_thread() -> bool {
     !Backtrace::force_capture().to_string().contains("__rust_begin_short_backtrace")
 }
 
-/// Fails the run with the last panic of any thread. A pool may have caught it, and resumed it on this thread.
+/// Returns whether a task has ended with a resumed panic since the last call.
+pub(super) fn take_resumed_panic() -> bool {
+    HAS_RESUMED_PANIC.take()
+}
+
 fn report_thread_panic() {
-    let Some(owner) = find_owner() else { return };
-    let last_panic = lock(&owner.last_panic).take();
-    if let Some(failure) = last_panic {
-        _ = owner.failure.set(failure);
+    if let Some(owner) = find_owner() {
+        owner.fail_with_last_panic();
     }
 }
 

@@ -113,7 +113,7 @@ impl Tasks {
     }
 
     /// Returns the methods that have not returned, the oldest first.
-    pub(super) fn into_methods(self) -> impl Iterator<Item = Rc<Method>> {
+    pub(super) fn into_methods(self) -> impl DoubleEndedIterator<Item = Rc<Method>> {
         let methods = self.by_id.into_iter().filter_map(|(id, task)| Some((id, task.method?)));
         methods.collect::<BTreeMap<_, _>>().into_values()
     }

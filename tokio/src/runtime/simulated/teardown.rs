@@ -10,6 +10,7 @@ use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::task::AbortHandle;
 
 use super::AllocatorHooks;
+use super::panics::ignore_panic;
 use crate::lock;
 
 /// The handles of a runtime's tasks, the oldest first. Some tasks may have finished. The list is `None` once
@@ -34,10 +35,12 @@ impl TaskHandles {
         TaskHandles(handles)
     }
 
-    /// Drops all tasks without polling any, also those that their destructors or threads spawn.
-    pub(super) fn drop_tasks(self, tokio: &mut LocalEventLoop) {
+    /// Drops all tasks without polling any, the newest first, also those that their destructors or threads spawn.
+    pub(super) fn drop_tasks(&self, tokio: &mut LocalEventLoop) {
         let handles = lock(&self.0).take().unwrap_or_default();
-        tokio.tick_with(usize::MAX, || handles.iter().for_each(AbortHandle::abort));
+        ignore_panic(|| {
+            _ = tokio.tick_with(usize::MAX, || handles.iter().rev().for_each(AbortHandle::abort))
+        });
     }
 }
 

@@ -105,6 +105,14 @@ impl Shared {
         }
     }
 
+    /// Fails the run with the last panic of any thread. A pool may have caught it, and resumed it elsewhere.
+    pub(super) fn fail_with_last_panic(&self) {
+        let last_panic = lock(&self.last_panic).take();
+        if let Some(failure) = last_panic {
+            _ = self.failure.set(failure);
+        }
+    }
+
     pub(super) fn note_outside_wake(&self) {
         match &self.sockets {
             Some(sockets) => (sockets.refuse_wake)(),

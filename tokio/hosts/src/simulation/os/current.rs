@@ -28,7 +28,7 @@ pub(crate) struct HostScope(());
 
 impl HostScope {
     pub(crate) fn enter(kernel: &SharedKernel) -> HostScope {
-        Activity::count_own_edge();
+        Activity::note_switch();
         adopt_thread(kernel);
         HostScope(())
     }
@@ -38,7 +38,7 @@ impl Drop for HostScope {
     fn drop(&mut self) {
         IS_IN_HOST.set(false);
         KERNEL.set(None);
-        Activity::count_own_edge();
+        Activity::note_switch();
     }
 }
 

@@ -4,6 +4,8 @@ use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::{Forgivable, count_forgiven};
 use rumormill_core::run::{Summary, of};
 use rumormill_core::scenario::Scenario;
+use rumormill_core::sim::deviations::Deviation;
+use rumormill_core::sim::fault::FaultKind;
 use rumormill_core::workload::Verdict;
 
 use super::scenarios::with_remedy;
@@ -17,8 +19,8 @@ pub(super) fn advise(session: &Session, scenario: &Scenario) {
     lock(&session.last_remedy).take();
     let verdict = of::<Machine>().run_for(scenario, &[]).verdict;
     let Some(remedy) = lock(&session.last_remedy).take() else { return };
-    // Without a fault, nothing that a closure waits for was lost, so a timeout would only hide a deadlock.
-    if verdict != Verdict::Fail || (remedy == Remedy::Timeout && !has_faults(scenario)) {
+    // If nothing that a closure waits for can have been lost, a timeout would only hide a deadlock.
+    if verdict != Verdict::Fail || (remedy == Remedy::Timeout && !may_lose_packets(scenario)) {
         return;
     }
 
@@ -31,8 +33,18 @@ pub(super) fn advise(session: &Session, scenario: &Scenario) {
     *lock(&session.hints) = hints;
 }
 
-fn has_faults(scenario: &Scenario) -> bool {
-    !scenario.faults.is_empty() || !scenario.deviations.is_empty() || scenario.nemesis.is_some()
+/// Returns whether a run has a fault after which a peer may never hear of a request, or of a reset.
+fn may_lose_packets(scenario: &Scenario) -> bool {
+    use FaultKind::{ClockStep, FullDisk, Kill, Pause, Reset, Skew, Split};
+
+    let is_harmless = |kind: &FaultKind| {
+        matches!(kind, Pause(_) | Kill(_) | Skew(_) | ClockStep(_) | FullDisk(_) | Reset(_) | Split(_))
+    };
+    let is_loss =
+        |it: &Deviation| matches!(it, Deviation::Lose(_) | Deviation::Crash(_) | Deviation::Wipe(_));
+    scenario.nemesis.is_some()
+        || !scenario.faults.iter().all(|fault| is_harmless(&fault.fault))
+        || scenario.deviations.iter().any(is_loss)
 }
 
 /// Returns whether a run has reached its end without a problem or a warning. A shrunk run often has no step

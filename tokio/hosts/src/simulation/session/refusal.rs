@@ -73,13 +73,13 @@ pub(crate) enum Refusal {
 impl Refusal {
     fn describe_deed(&self) -> String {
         match self {
-            Refusal::StaticThread => "starts a thread that belongs to a static".to_owned(),
+            Refusal::StaticThread => "starts a thread that belongs to a static or a `OnceLock`".to_owned(),
             Refusal::ForeignThread => {
                 "shares a thread with another host, or with an earlier start or run, as a static does"
                     .to_owned()
             }
             Refusal::OutsideWake => "is woken by a thread that was started outside it".to_owned(),
-            Refusal::WaitOnStatic => "has a thread that waits on a condition in a static".to_owned(),
+            Refusal::WaitOnStatic => "waits for long on a lock or a condition in a static".to_owned(),
             Refusal::BlockedTasks => {
                 "blocks its runtime with a wait that none of its threads ends".to_owned()
             }
@@ -113,7 +113,7 @@ impl Refusal {
         let remedy = match self {
             Refusal::StaticThread | Refusal::ForeignThread | Refusal::OutsideWake | Refusal::WaitOnStatic => {
                 "start threads and pools inside the host that uses them, as with rayon's \
-                 `ThreadPoolBuilder::build`, and keep neither them nor their queues in a static"
+                 `ThreadPoolBuilder::build`, and keep neither them nor their queues and locks in a static"
             }
             Refusal::BlockedTasks => {
                 "a task or a destructor must not block until another task has run. Use `await`, or move the wait \

@@ -11,7 +11,8 @@ use std::time::Duration;
 use libc::timespec;
 use rumormill_ambient::internal::watch_futexes_with;
 
-use super::threads::{is_scheduled, read_timeout};
+use super::call_sites::find_call_site;
+use super::threads::{WAIT_DEPTH, is_scheduled, read_timeout};
 use super::wake_ups::watch_futex;
 use super::{read_errno, set_errno};
 use crate::simulation::os::kernel::Errno;
@@ -51,9 +52,9 @@ unsafe fn route_futex(arguments: [c_long; 6], call: &dyn Fn() -> c_long) -> c_lo
         libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
             // SAFETY: the word is read only while a thread waits on it.
             let read = || unsafe { read_word(address) };
-            let own_count = futexes::wake(address as usize, value as u32 as usize, &read);
+            let woken_count = futexes::wake(address as usize, value as u32 as usize, &read);
             let count = call_for_real();
-            if count < 0 { count } else { count + own_count as c_long }
+            if count < 0 { count } else { count + woken_count as c_long }
         }
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET if is_of_host => {
             // SAFETY: the arguments are valid.
@@ -85,6 +86,7 @@ unsafe fn wait([address, operation, value, time, ..]: [c_long; 6]) -> Errno<()> 
         address: address as usize,
         expected: value as u32,
         is_in_static: statics.contains(&(address as usize)),
+        find_site: || find_call_site(WAIT_DEPTH),
         // SAFETY: the futex outlives this wait.
         read: &|| unsafe { read_word(address) },
         // SAFETY: likewise.

@@ -12,7 +12,7 @@ use std::time::Duration;
 use rumormill_node::time::Span;
 
 use super::threads::is_scheduled;
-use crate::simulation::os::threads::activity::Period;
+use crate::simulation::os::threads::activity::RunningHandler;
 use crate::simulation::os::threads::lifecycle::{abandon, end_test_program};
 use crate::simulation::session::refusal::Refusal;
 
@@ -64,20 +64,20 @@ fn monitor(limit: Duration) {
     let mut observations = BTreeMap::new();
     loop {
         std::thread::sleep(POLL_INTERVAL);
-        let periods = Period::list_running();
-        observations = periods.iter().filter_map(|period| observe(period, &observations, limit)).collect();
+        let handlers = RunningHandler::list_all();
+        observations = handlers.iter().filter_map(|handler| observe(handler, &observations, limit)).collect();
     }
 }
 
-/// Looks at the thread that runs in a period, and acts if it is stuck. Returns what is known about it now.
+/// Looks at the thread that runs in a handler, and acts if it is stuck. Returns what is known about it now.
 fn observe(
-    period: &Period,
+    handler: &RunningHandler,
     earlier: &BTreeMap<TurnKey, Observation>,
     limit: Duration,
 ) -> Option<(TurnKey, Observation)> {
-    let (thread, turn_count) = period.activity.find_turn();
-    let id = thread.as_ref().map_or(period.activity.thread_id, |thread| thread.id.get().copied())?;
-    let key = (id, period.edge_count, turn_count);
+    let (thread, turn_count) = handler.activity.find_turn();
+    let id = thread.as_ref().map_or(handler.activity.thread_id, |thread| thread.id.get().copied())?;
+    let key = (id, handler.switch_count, turn_count);
     let (is_asleep, cpu_time) = read_state(id)?;
 
     let new = Observation {
@@ -96,8 +96,8 @@ fn observe(
     seen.last_cpu_time = cpu_time;
 
     // The watchdog ends a task that spins, and a closure may compute for a long time.
-    let is_own_thread = thread.is_some_and(|thread| thread.origin.is_some());
-    let is_spinning = is_own_thread && cpu_time.saturating_sub(seen.first_cpu_time) >= limit;
+    let is_of_program = thread.is_some_and(|thread| thread.origin.is_some());
+    let is_spinning = is_of_program && cpu_time.saturating_sub(seen.first_cpu_time) >= limit;
     if seen.asleep >= limit || is_spinning || seen.since_signal.is_some() {
         seen.since_signal = Some(interrupt(id, is_spinning, seen.since_signal, limit));
     }
@@ -123,8 +123,9 @@ fn interrupt(id: i32, is_spinning: bool, since_signal: Option<Duration>, limit: 
         None => IS_SPINNING.store(is_spinning, Ordering::SeqCst),
     }
 
-    // SAFETY: the handler has the right type. It returns only after using atomics and plain thread-locals.
-    // Otherwise it may wait forever for a lock of the code that it interrupts, and the program ends above.
+    // SAFETY: the handler has the right type. If it returns, it has only used atomics and plain thread-locals.
+    // Otherwise it allocates and reads the stack, which signal-safety(7) does not allow. But the interrupted code
+    // never runs again, so at worst the handler waits for a lock of that code, and the program ends above.
     unsafe {
         libc::signal(SIGNAL, handle_signal as extern "C" fn(c_int) as libc::sighandler_t);
         libc::syscall(libc::SYS_tgkill, libc::getpid(), id, SIGNAL);

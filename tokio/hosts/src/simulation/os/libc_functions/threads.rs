@@ -18,9 +18,9 @@ use crate::simulation::os::threads::lifecycle::{self, NewThread};
 use crate::simulation::os::threads::{Scheduling, waits};
 use crate::simulation::session::limit::Limit;
 
-/// The numbers of frames that tell two sites apart: of the start of a thread, and of a yield.
+/// The numbers of frames that tell two sites apart: of the start of a thread, and of a wait or a yield.
 const START_DEPTH: usize = 64;
-const YIELD_DEPTH: usize = 16;
+pub(super) const WAIT_DEPTH: usize = 32;
 
 /// The function of a thread. `pthread_exit` unwinds it.
 type Function = unsafe extern "C-unwind" fn(Opaque) -> Opaque;
@@ -33,9 +33,12 @@ functions! {
         if is_scheduled() => Errno::Ok(join(handle, result));
     fn sched_yield() -> c_int,
         if is_scheduled() => {
-            waits::yield_turn(|| find_call_site(YIELD_DEPTH));
+            waits::yield_turn(|| find_call_site(WAIT_DEPTH));
             Errno::Ok(real::sched_yield())
         };
+
+    fn abort() -> !,
+        if is_scheduled() && lifecycle::has_lost_process() => lifecycle::stay_behind();
 
     // No signal interrupts a sleep, so none has a rest.
     fn nanosleep(time: *const timespec, rest: *mut timespec) -> c_int,
@@ -143,11 +146,11 @@ fn begin_thread(Start { thread, function, argument }: Start) -> (Function, Opaqu
     };
     thread.adopt(id);
 
-    let outside = OutsideHost::begin();
-    rule_out_fair_unlocking();
-    drop(outside);
-
     lifecycle::begin_function();
+
+    // This takes locks of parking_lot, so other runs must see it as a part of a handler.
+    let _outside = OutsideHost::begin();
+    rule_out_fair_unlocking();
     (function, argument)
 }
 

@@ -1,7 +1,7 @@
-//! Whether each thread of the simulator is running the code of a host now, in a form that other threads can
-//! read. Parallel runs need that to tell their own locks from shared ones, and so does the monitor.
+//! Whether each thread of the simulator is running a handler of a host now, in a form that other threads can
+//! read. Parallel runs need that to wait for the locks that they share, and so does the monitor.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use rumormill_core::base::thread_pool::lock;
@@ -11,34 +11,39 @@ use super::thread::{Thread, find_me};
 static ALL: Mutex<Vec<Weak<Activity>>> = Mutex::new(Vec::new());
 
 thread_local! {
-    static OWN: Arc<Activity> = Activity::register();
+    static CURRENT: Arc<Activity> = Activity::register();
 }
 
 /// What one thread of the simulator is doing, together with the threads to which it gives turns.
 pub(crate) struct Activity {
     /// The id that Linux gives it. `None` without `/proc`.
     pub(crate) thread_id: Option<i32>,
-    /// The number of times that the code of a host has begun or stopped running. It is odd while that runs.
-    edge_count: AtomicU64,
+    /// The number of times that it has entered or left a host. It is odd while it is in one.
+    switch_count: AtomicU64,
     /// The thread that has the turn, and the number of turns so far.
     turn: Mutex<(Option<Arc<Thread>>, u64)>,
+    /// The number of the threads of all its hosts that are in a sync, during which they may hold any lock.
+    pub(super) syncing_count: AtomicUsize,
 }
 
-/// A time in which the code of a host runs without a break, apart from turns.
-pub(crate) struct Period {
+/// A handler of a host that is under way. An [`OutsideWait`] counts as its end.
+pub(crate) struct RunningHandler {
     pub(crate) activity: Arc<Activity>,
-    pub(crate) edge_count: u64,
+    pub(crate) switch_count: u64,
 }
 
-/// A guard during which a host waits for something outside it, and so counts as not running.
-pub(super) struct Break(Option<Arc<Activity>>);
+/// A guard during which a host waits for something outside it, so that no other waits for its handler.
+pub(super) struct OutsideWait(Option<Arc<Activity>>);
 
 impl Activity {
     fn register() -> Arc<Activity> {
         let folder = std::fs::read_link("/proc/thread-self").ok();
-        let thread_id = folder.and_then(|folder| folder.file_name()?.to_str()?.parse().ok());
-        let activity =
-            Arc::new(Activity { thread_id, edge_count: AtomicU64::new(0), turn: Mutex::default() });
+        let activity = Arc::new(Activity {
+            thread_id: folder.and_then(|folder| folder.file_name()?.to_str()?.parse().ok()),
+            switch_count: AtomicU64::new(0),
+            turn: Mutex::default(),
+            syncing_count: AtomicUsize::new(0),
+        });
 
         let mut all = lock(&ALL);
         all.retain(|other| other.strong_count() > 0);
@@ -47,17 +52,22 @@ impl Activity {
     }
 
     /// Returns that of the calling thread, or of the one from which it gets its turns.
-    pub(super) fn find_own() -> Option<Arc<Activity>> {
-        find_me().map(|me| me.activity.clone()).unwrap_or_else(|| OWN.try_with(Arc::clone).ok())
+    pub(super) fn find_current() -> Option<Arc<Activity>> {
+        find_me().map_or_else(|| CURRENT.try_with(Arc::clone).ok(), |me| me.activity.clone())
     }
 
-    /// Notes that the calling thread begins or stops running the code of a host.
-    pub(crate) fn count_own_edge() {
-        _ = OWN.try_with(|own| own.count_edge());
+    /// Returns whether any host of the present run has a thread that is in a sync.
+    pub(super) fn has_thread_in_sync() -> bool {
+        Activity::find_current().is_some_and(|activity| activity.syncing_count.load(Ordering::Relaxed) > 0)
     }
 
-    fn count_edge(&self) {
-        self.edge_count.fetch_add(1, Ordering::SeqCst);
+    /// Notes that the calling thread enters or leaves a host.
+    pub(crate) fn note_switch() {
+        _ = CURRENT.try_with(|activity| activity.count_switch());
+    }
+
+    fn count_switch(&self) {
+        self.switch_count.fetch_add(1, Ordering::SeqCst);
     }
 
     /// Notes the thread that gets the turn, or `None` for the tasks.
@@ -72,34 +82,34 @@ impl Activity {
     }
 }
 
-impl Period {
-    /// Returns the periods that are under way in this program.
-    pub(crate) fn list_running() -> Vec<Period> {
-        let mut periods = Vec::new();
+impl RunningHandler {
+    /// Returns those of all runs in this program.
+    pub(crate) fn list_all() -> Vec<RunningHandler> {
+        let mut handlers = Vec::new();
         for activity in lock(&ALL).iter().filter_map(Weak::upgrade) {
-            let edge_count = activity.edge_count.load(Ordering::SeqCst);
-            if edge_count % 2 == 1 {
-                periods.push(Period { activity, edge_count });
+            let switch_count = activity.switch_count.load(Ordering::SeqCst);
+            if switch_count % 2 == 1 {
+                handlers.push(RunningHandler { activity, switch_count });
             }
         }
-        periods
+        handlers
     }
 
     pub(super) fn has_ended(&self) -> bool {
-        self.activity.edge_count.load(Ordering::SeqCst) != self.edge_count
+        self.activity.switch_count.load(Ordering::SeqCst) != self.switch_count
     }
 }
 
-impl Break {
-    pub(super) fn begin() -> Break {
-        Break(Activity::find_own().inspect(|own| own.count_edge()))
+impl OutsideWait {
+    pub(super) fn begin() -> OutsideWait {
+        OutsideWait(Activity::find_current().inspect(|activity| activity.count_switch()))
     }
 }
 
-impl Drop for Break {
+impl Drop for OutsideWait {
     fn drop(&mut self) {
-        if let Some(own) = &self.0 {
-            own.count_edge();
+        if let Some(activity) = &self.0 {
+            activity.count_switch();
         }
     }
 }

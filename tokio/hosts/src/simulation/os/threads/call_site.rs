@@ -11,9 +11,16 @@ use crate::simulation::os::current::OutsideHost;
 const STATIC_INITIALISERS: [&str; 5] =
     ["::once::", "::once_lock::", "::lazy_lock::", "once_cell::imp::", "futures_timer::"];
 
-/// The same for the functions of parking_lot that spin while a lock is taken.
-const LOCK_SPINS: [&str; 3] =
-    ["parking_lot_core::spinwait", "parking_lot_core::word_lock", "parking_lot::raw_"];
+/// The same for the functions in which a thread spins or waits while a lock is taken, or a cell is initialised.
+const LOCK_WAITS: [&str; 7] = [
+    "_contended",
+    "::once::",
+    "once_cell::imp::",
+    "parking_lot::raw_",
+    "parking_lot_core::spinwait",
+    "parking_lot_core::word_lock",
+    "dashmap::lock::",
+];
 
 pub(crate) struct CallSite {
     stack: Backtrace,
@@ -23,7 +30,7 @@ pub(crate) struct CallSite {
 struct Names {
     callers: Vec<String>,
     initialises_static: bool,
-    spins_on_lock: bool,
+    waits_for_lock: bool,
 }
 
 impl CallSite {
@@ -39,8 +46,8 @@ impl CallSite {
         self.find_names().initialises_static
     }
 
-    pub(super) fn spins_on_lock(&self) -> bool {
-        self.find_names().spins_on_lock
+    pub(super) fn waits_for_lock(&self) -> bool {
+        self.find_names().waits_for_lock
     }
 
     fn find_names(&self) -> &Names {
@@ -51,7 +58,7 @@ impl CallSite {
             Names {
                 callers: list_callers_in(&stack),
                 initialises_static: has_any(&STATIC_INITIALISERS),
-                spins_on_lock: has_any(&LOCK_SPINS),
+                waits_for_lock: has_any(&LOCK_WAITS),
             }
         })
     }

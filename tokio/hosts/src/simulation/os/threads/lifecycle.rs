@@ -7,6 +7,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use libc::pthread_t;
 use rumormill_ambient::internal::replace_clocks;
@@ -179,10 +180,28 @@ pub(crate) fn abandon(refusal: Refusal) -> ! {
     let Some(me) = find_me() else { end_test_program(refusal) };
     let _outside = OutsideHost::begin();
     me.session.stop.get_or_init(|| Stop::refuse_call(me.host, refusal));
+    park_forever(&me)
+}
 
+/// Returns whether the calling thread belongs to a process that has ended.
+pub(crate) fn has_lost_process() -> bool {
+    find_me().is_some() && with_kernel(|kernel| kernel.has_ended()) == Some(true)
+}
+
+/// Leaves the calling thread behind, in place of an abort. A killed process would not have got that far, and we
+/// may have caused the panic, or poisoned a lock.
+pub(crate) fn stay_behind() -> ! {
+    let _scheduling = Scheduling::begin();
+    let me = find_me().expect("a thread of a host is calling");
+    leave_parked(std::slice::from_ref(&me));
+    park_forever(&me)
+}
+
+fn park_forever(me: &Thread) -> ! {
+    let _outside = OutsideHost::begin();
     me.return_last_turn();
     loop {
-        me.await_turn();
+        std::thread::sleep(Duration::MAX);
     }
 }
 

@@ -1,6 +1,5 @@
 //! What the threads of one process wait for, and which of them is next. Nothing here waits or runs a thread.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -71,9 +70,7 @@ pub(crate) struct ThreadTable {
     begun_lag: Span,
     /// The longest time that a thread takes to begin a sync in the present handler.
     pub(crate) max_sync_delay: Span,
-    /// The futexes that nothing outside this process uses, each with whether it is a mutex.
-    pub(super) own_futexes: BTreeSet<(usize, bool)>,
-    /// The real time for which its threads have waited on statics in vain.
+    /// The real time for which its threads have waited for signals in statics.
     pub(super) time_on_statics: Duration,
     /// Whether its threads were told to unwind.
     is_unwinding: bool,
@@ -94,7 +91,6 @@ impl ThreadTable {
             lag_offer: None,
             begun_lag: Span::ZERO,
             max_sync_delay: Span::ZERO,
-            own_futexes: BTreeSet::new(),
             time_on_statics: Duration::ZERO,
             is_unwinding: false,
         }
@@ -163,8 +159,8 @@ impl ThreadTable {
         self.find_position(thread).is_some()
     }
 
-    pub(super) fn has_handle(&self, handle: pthread_t) -> bool {
-        self.entries.iter().any(|entry| entry.handle == handle)
+    pub(super) fn find_thread(&self, handle: pthread_t) -> Option<Arc<Thread>> {
+        self.entries.iter().find(|entry| entry.handle == handle).map(|entry| Arc::clone(&entry.thread))
     }
 
     pub(super) fn has_busy_thread(&self) -> bool {
@@ -188,7 +184,7 @@ impl ThreadTable {
         if wait != Wait::Nothing {
             entry.yield_count = 0;
         }
-        self.is_used_by_program |= matches!(wait, Wait::Sleep | Wait::Futex(_) | Wait::Join(_));
+        self.is_used_by_program |= !matches!(wait, Wait::Nothing | Wait::Closure(_));
     }
 
     /// Counts a call of `sched_yield` by a thread, or with `None` by a task. Returns their number so far.
@@ -298,7 +294,7 @@ impl ThreadTable {
         }
     }
 
-    /// Tells the threads of an ended process to unwind at their next sleep.
+    /// Tells the threads of an ended process to unwind after their next sleep.
     pub(super) fn begin_unwinding(&mut self) {
         self.is_unwinding = true;
         self.limit_timeouts();

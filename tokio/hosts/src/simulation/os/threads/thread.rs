@@ -41,6 +41,13 @@ pub(super) struct Turn {
     pub(super) has_timed_out: bool,
 }
 
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum TurnEnd {
+    Waits,
+    /// It has ended, or was released.
+    NeedsNoTurns,
+}
+
 #[derive(Clone, Copy)]
 enum Gate {
     Closed,
@@ -74,7 +81,7 @@ impl Thread {
             origin,
             host,
             session,
-            activity: Activity::find_own(),
+            activity: Activity::find_current(),
             id: OnceLock::new(),
             is_left_over: AtomicBool::new(false),
             gate: Mutex::new(if has_released_parent { Gate::Released } else { Gate::Closed }),
@@ -82,20 +89,20 @@ impl Thread {
         }
     }
 
-    /// Gives it a turn, and waits for the end of that. Returns whether it can have another one.
-    pub(super) fn run(self: &Arc<Self>, turn: Turn) -> bool {
+    /// Gives it a turn, and waits for the end of that.
+    pub(super) fn run(self: &Arc<Self>, turn: Turn) -> TurnEnd {
         let _outside = OutsideHost::begin();
         self.activity.as_ref().inspect(|activity| activity.note_turn(Some(self)));
         self.move_gate(Gate::Open(turn));
 
         let gate = self.wait_while(|gate| matches!(gate, Gate::Open(_)));
         self.activity.as_ref().inspect(|activity| activity.note_turn(None));
-        matches!(gate, Gate::Closed)
+        if matches!(gate, Gate::Closed) { TurnEnd::Waits } else { TurnEnd::NeedsNoTurns }
     }
 
     /// Waits for its next turn. Returns `None` if it was released.
     pub(super) fn await_turn(&self) -> Option<Turn> {
-        match self.wait_while(|gate| matches!(gate, Gate::Closed | Gate::Ended)) {
+        match self.wait_while(|gate| matches!(gate, Gate::Closed)) {
             Gate::Open(turn) => Some(turn),
             Gate::Closed | Gate::Released | Gate::Ended => None,
         }

@@ -10,16 +10,17 @@ use rumormill_tokio::internal::HostRuntime;
 
 use super::Scheduling;
 use super::table::Choice;
-use super::thread::Turn;
+use super::thread::{Turn, TurnEnd};
 use crate::simulation::os::current::with_kernel;
 use crate::simulation::os::kernel::Kernel;
+use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal;
 
 /// Maximum time for which the tasks of one handler may block. After that, one probably waits for another.
 const MAX_BLOCKED_TIME: Span = Span::from_secs(10);
 
-/// Maximum number of turns and waits while the tasks of one handler block.
-const MAX_BLOCKED_STEPS: u64 = 50_000;
+/// Maximum number of turns and waits while the tasks of one handler block. As many more may still end the wait.
+const MAX_BLOCKED_STEPS: u64 = 200_000;
 
 /// How the wait of a blocked task has ended.
 #[derive(Clone, Copy, PartialEq)]
@@ -57,7 +58,7 @@ pub(super) fn give_turn() -> bool {
 fn run_choice(Choice { thread, has_timed_out }: Choice) {
     let _scheduling = Scheduling::begin();
     let Some(clocks) = with_kernel(|kernel| kernel.read_clocks()) else { return };
-    if !thread.run(Turn { clocks, has_timed_out }) {
+    if thread.run(Turn { clocks, has_timed_out }) == TurnEnd::NeedsNoTurns {
         with_kernel(|kernel| kernel.threads.remove(&thread));
     }
 }
@@ -85,12 +86,14 @@ pub(super) fn block_tasks(is_done: &dyn Fn() -> bool, timeout: Option<Span>) -> 
 
 /// Returns the next step while the tasks block until this deadline, or `None` if nothing can happen.
 fn take_step(kernel: &mut Kernel, deadline: Option<Time>) -> Option<Step> {
-    let threads = &mut kernel.threads;
-    threads.blocked_step_count += 1;
-    if threads.blocked_step_count > MAX_BLOCKED_STEPS {
+    kernel.threads.blocked_step_count += 1;
+    if kernel.threads.blocked_step_count == MAX_BLOCKED_STEPS {
+        kernel.stop_at(Limit::Polls { count: MAX_BLOCKED_STEPS, task: "a task that blocks".to_owned() });
+    } else if kernel.threads.blocked_step_count > 2 * MAX_BLOCKED_STEPS {
         return None;
     }
 
+    let threads = &mut kernel.threads;
     threads.end_lags();
     if let Some(choice) = threads.choose() {
         return Some(Step::Turn(choice));

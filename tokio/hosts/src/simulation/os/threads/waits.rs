@@ -2,6 +2,7 @@
 //! task hands out turns.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use libc::pthread_t;
@@ -11,7 +12,6 @@ use rumormill_node::time::Span;
 
 use super::Scheduling;
 use super::call_site::CallSite;
-use super::futexes::expect_shared_lock;
 use super::lifecycle::{end_test_program, may_unwind};
 use super::table::Wait;
 use super::thread::{Thread, find_me};
@@ -48,7 +48,6 @@ pub(super) fn park(me: &Arc<Thread>, wait: Wait, timeout: Option<Span>) -> WaitE
 pub(crate) fn sleep(length: Duration) -> Errno<()> {
     let _scheduling = Scheduling::begin();
     match find_me() {
-        Some(_) if may_unwind() => return Err(libc::EINVAL),
         Some(me) if me.is_released() => {
             let _outside = OutsideHost::begin();
             std::thread::sleep(length);
@@ -59,7 +58,7 @@ pub(crate) fn sleep(length: Duration) -> Errno<()> {
         }
         None => {}
     }
-    Ok(())
+    if may_unwind() { Err(libc::EINVAL) } else { Ok(()) }
 }
 
 /// Lets other threads of the host run. `find_site` returns the site of the call.
@@ -70,11 +69,14 @@ pub(crate) fn yield_turn(find_site: impl FnOnce() -> Arc<CallSite>) {
         return;
     }
 
-    // Parallel runs contend for the locks of parking_lot's table by chance, which must not change a run.
-    if find_site().spins_on_lock() {
-        return expect_shared_lock();
+    // Parallel runs contend for shared locks by chance, which must not change a run.
+    if !find_site().waits_for_lock() {
+        count_yield(me);
     }
+}
 
+/// Gives up the turn at some of the yields of a thread, or with `None` hands out one for a task.
+fn count_yield(me: Option<Arc<Thread>>) {
     let count = with_kernel(|kernel| kernel.threads.count_yield(me.as_ref())).unwrap_or(0);
     match me {
         _ if count.is_multiple_of(YIELDS_PER_SLEEP) => _ = sleep(YIELD_TIME),
@@ -91,10 +93,15 @@ pub(crate) fn yield_turn(find_site: impl FnOnce() -> Arc<CallSite>) {
 /// If a task or a destructor would wait forever. The standard library then panics.
 pub(crate) fn join(handle: pthread_t) -> Errno<()> {
     let _scheduling = Scheduling::begin();
-    let has_ended = || with_kernel(|kernel| kernel.threads.has_handle(handle)) != Some(true);
+    let find_thread = || with_kernel(|kernel| kernel.threads.find_thread(handle)).flatten();
+    let has_ended = || find_thread().is_none();
     match find_me() {
-        Some(me) if !has_ended() => _ = park(&me, Wait::Join(handle), None),
-        Some(_) => {}
+        Some(me) => {
+            // The C library rejects the join of a thread with itself.
+            if find_thread().is_some_and(|thread| !Arc::ptr_eq(&thread, &me)) {
+                park(&me, Wait::Join(handle), None);
+            }
+        }
         None if block_tasks(&has_ended, None) == Unblocked::Done => {}
         None if std::thread::panicking() => end_test_program(Refusal::BlockedTasks),
         None => {
@@ -111,8 +118,10 @@ pub(crate) fn delay_sync() {
     let Some(me) = find_me() else { return };
     let _scheduling = Scheduling::begin();
     let delay = with_kernel(|kernel| (!kernel.has_ended()).then(|| kernel.threads.draw_sync_delay()));
-    if let Some(delay) = delay.flatten() {
-        park(&me, Wait::Lag, Some(delay));
+    match delay.flatten() {
+        Some(delay) => park_in_sync(&me, Wait::Lag, Some(delay)),
+        // The syncs of an ended process take no time, but a loop of them must still end.
+        None => count_yield(Some(me)),
     }
 }
 
@@ -125,7 +134,14 @@ pub(crate) fn await_syncs_of<T>(call: impl FnOnce() -> T) -> T {
     if let Some(sync) = sync
         && with_kernel(|kernel| kernel.has_ended()) == Some(false)
     {
-        park(&me, Wait::Sync(sync), None);
+        park_in_sync(&me, Wait::Sync(sync), None);
     }
     result
+}
+
+fn park_in_sync(me: &Arc<Thread>, wait: Wait, timeout: Option<Span>) {
+    let count = me.activity.as_ref().map(|activity| &activity.syncing_count);
+    count.map(|count| count.fetch_add(1, Ordering::Relaxed));
+    park(me, wait, timeout);
+    count.map(|count| count.fetch_sub(1, Ordering::Relaxed));
 }

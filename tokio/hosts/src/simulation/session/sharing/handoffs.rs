@@ -30,10 +30,19 @@ const LOCK_WAITS: [&str; 3] = ["lock_contended", "lock_slow", "once_cell::imp::i
 /// The crates whose functions say nothing about the purpose of a wait.
 const SYNC_CRATES: [&str; 2] = ["crossbeam", "parking_lot"];
 
-/// The real time for which the hosts of a test may wait in vain for an outside thread, before their waits are
-/// taken to be for their own threads and tasks. The second holds once the two have woken each other.
-const FIRST_PATIENCE: Duration = Duration::from_millis(100);
-const PATIENCE: Duration = Duration::from_secs(3);
+/// The real time for which the hosts of a test may wait in vain for an outside thread, for each kind of wait.
+/// Later waits are taken to be for their own threads and tasks.
+const MAX_TIME_IN_VAIN: Duration = Duration::from_millis(100);
+/// The same for signals, once a host and an outside thread have woken each other.
+const MAX_TIME_IN_VAIN_AFTER_WAKE_UP: Duration = Duration::from_secs(3);
+
+/// What a thread waits for on a futex.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum WaitKind {
+    Lock,
+    /// Work or a result, as on a channel or a condition variable.
+    Signal,
+}
 
 /// The innermost return addresses of a stack.
 pub(crate) type StackKey = [usize; 24];
@@ -54,7 +63,8 @@ pub(crate) struct Handoffs {
     stacks: Mutex<BTreeMap<(WakeUp, StackKey), Sample>>,
     /// Whether there has been any wake-up. A thread that is woken notes its stack only when it gets a core.
     has_wake_up: AtomicBool,
-    time_in_vain: Mutex<Duration>,
+    /// One for each [`WaitKind`].
+    times_in_vain: Mutex<[Duration; 2]>,
 }
 
 /// The first wake-up with a certain stack.
@@ -77,15 +87,16 @@ impl Handoffs {
         self.has_wake_up.store(true, Ordering::Relaxed);
     }
 
-    /// Returns the real time for which a host should wait for an outside thread.
-    pub(crate) fn find_patience(&self) -> Duration {
-        let patience = if self.has_wake_up.load(Ordering::Relaxed) { PATIENCE } else { FIRST_PATIENCE };
-        patience.saturating_sub(*lock(&self.time_in_vain))
+    /// Returns the real time for which a host should still wait for an outside thread.
+    pub(crate) fn find_time_left(&self, kind: WaitKind) -> Duration {
+        let is_expected = kind == WaitKind::Signal && self.has_wake_up.load(Ordering::Relaxed);
+        let limit = if is_expected { MAX_TIME_IN_VAIN_AFTER_WAKE_UP } else { MAX_TIME_IN_VAIN };
+        limit.saturating_sub(lock(&self.times_in_vain)[kind as usize])
     }
 
     /// Notes that no outside thread has ended a wait of this length.
-    pub(crate) fn use_up_patience(&self, time: Duration) {
-        *lock(&self.time_in_vain) += time;
+    pub(crate) fn note_wait_in_vain(&self, kind: WaitKind, time: Duration) {
+        lock(&self.times_in_vain)[kind as usize] += time;
     }
 
     /// Returns the first wake-up that has handed over work, and forgets all.
