@@ -5,6 +5,7 @@ mod calls;
 mod failures;
 mod files;
 mod guide;
+mod leaders;
 mod real_sockets;
 mod reports;
 mod roles;
