@@ -54,6 +54,9 @@ pub fn enter(values: AmbientValues) {
     let mut seed = values.seed;
     prepared.real_keys = prepared.hash_keys.replace([next_word(&mut seed), next_word(&mut seed)]);
     PREPARED.set(Some(prepared));
+    for _ in 0..thread_rngs::SKIPPED_WORDS {
+        next_word(&mut seed);
+    }
 
     clock_loops::begin_handler();
     SOURCE.set(Source::Virtual(values_with_seed(values, seed)));
