@@ -111,6 +111,10 @@ impl FileDisk {
     /// Queues the calls of the handler that has just ended.
     pub fn queue_calls(&mut self) {
         let calls = &mut self.view.lock().calls;
+        if calls.is_empty() {
+            return;
+        }
+
         self.change_count += calls.iter().filter(|call| call.timing() == CallTiming::Change).count() as u64;
         self.queued.extend(calls.drain(..));
     }
