@@ -83,6 +83,9 @@ pub struct Case {
     pub forgiven: Forgiven,
     /// The walk that it repeats, if that fails.
     pub failing_walk: Option<FailingWalk>,
+    /// The summary of its run, if drawing the case has already made that run.
+    #[cfg_attr(not(feature = "proptest"), expect(dead_code, reason = "only property tests need it"))]
+    pub(crate) summary: Option<Summary>,
     /// Its outage without an end, if the scenario does not claim to survive that.
     pub unclaimed_outage: Option<LastingOutage>,
 }
@@ -98,6 +101,7 @@ impl Case {
             walk_fault_count: 0,
             forgiven: Forgiven::default(),
             failing_walk: None,
+            summary: None,
             unclaimed_outage: None,
         }
     }
@@ -177,7 +181,7 @@ impl Plan {
     fn draw_walks(&self, turn: Turn) -> Option<Case> {
         let variant = self.draw_variant(turn.seed);
         let walks = self.scenarios.to_walks(&variant, turn.in_cycle)?;
-        let ChosenWalk { scenario, walk_count, fault_count, forgiven, failing } =
+        let ChosenWalk { scenario, walk_count, fault_count, forgiven, failing, summary } =
             walks.search(self.protocol)?;
         Some(Case {
             drawn_count: scenario.faults.len() - variant.faults.len(),
@@ -185,6 +189,7 @@ impl Plan {
             walk_fault_count: fault_count,
             forgiven,
             failing_walk: failing,
+            summary,
             ..Case::new(Strategy::Walks, scenario)
         })
     }

@@ -17,6 +17,7 @@ use crate::base::abandonment::{has_abandoned_run, spare_work};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
+use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
@@ -206,6 +207,8 @@ pub struct ChosenWalk {
     pub forgiven: Forgiven,
     /// `None` unless a whole run of it has failed.
     pub failing: Option<FailingWalk>,
+    /// The summary of that run.
+    pub(super) summary: Option<Summary>,
 }
 
 impl Walks {
@@ -315,7 +318,15 @@ impl Walks {
                         let forgiven = best.count_all_forgiven();
                         let failing =
                             FailingWalk::new(&walks, recipe, walk.count_faults(), &scenario, &summary);
-                        return Some(ChosenWalk { scenario, walk_count, fault_count, forgiven, failing });
+                        let summary = Some(summary);
+                        return Some(ChosenWalk {
+                            scenario,
+                            walk_count,
+                            fault_count,
+                            forgiven,
+                            failing,
+                            summary,
+                        });
                     }
                     event_count += summary.counters.events;
                     (summary.verdict, count_forgiven(&summary))
@@ -333,6 +344,7 @@ impl Walks {
             fault_count,
             forgiven: best.forgiven_in_others,
             failing: None,
+            summary: None,
         })
     }
 
