@@ -229,7 +229,7 @@ fn conclude_without_faults(
 }
 
 fn new_search(session: &Session) -> HostSearch {
-    let usual = scenarios::to_plan(session).usual;
+    let usual = scenarios::to_usual(session);
     HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_faultless)
 }
 

@@ -301,19 +301,27 @@ fn to_plain(session: &Session, mut json: Value) -> Scenario {
     to_scenario(&json)
 }
 
+fn list_paces(idle_cost: IdleCost) -> &'static [u64] {
+    match idle_cost {
+        IdleCost::Low => &PACES,
+        IdleCost::High => &COSTLY_PACES,
+    }
+}
+
+/// Returns the run with faults at the first pace.
+pub(super) fn to_usual(session: &Session) -> Scenario {
+    to_scenario(&to_paced(session, list_paces(session.idle_cost())[0]))
+}
+
 /// Returns what the search draws from.
 pub(super) fn to_plan(session: &Session) -> Scenarios {
     let idle_cost = session.idle_cost();
-    let paces = match idle_cost {
-        IdleCost::Low => &PACES[..],
-        IdleCost::High => &COSTLY_PACES,
-    };
     let plain_count = match idle_cost {
         IdleCost::Low => PLAIN_RUNS,
         IdleCost::High => COSTLY_PLAIN_RUNS,
     };
     let mut variants = Vec::new();
-    for interval in paces {
+    for interval in list_paces(idle_cost) {
         let json = to_paced(session, *interval);
         variants.push(to_scenario(&json));
         variants.extend(std::iter::repeat_n(to_plain(session, json), plain_count));
