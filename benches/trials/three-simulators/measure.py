@@ -6,6 +6,7 @@ The programs take turns on one core. Each gets a bug and a seed as its arguments
 
 import argparse
 import os
+import resource
 import signal
 import statistics
 import subprocess
@@ -19,8 +20,9 @@ COST_REPETITIONS = 3
 
 def run(command: list[str], limit_seconds: int) -> tuple[int, float]:
     """Returns the exit code and the CPU seconds of a program, which is killed at the limit."""
-    limited = ["taskset", "-c", "0", "prlimit", f"--cpu={limit_seconds}", *command]
-    child = subprocess.Popen(limited, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    # A command such as `prlimit` would add its own start to the time, which matters for the shortest searches.
+    child = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    resource.prlimit(child.pid, resource.RLIMIT_CPU, (limit_seconds, limit_seconds))
     _, status, usage = os.wait4(child.pid, 0)
     return os.waitstatus_to_exitcode(status), usage.ru_utime + usage.ru_stime
 
@@ -64,6 +66,7 @@ def main() -> None:
     parser.add_argument("--costs", action="store_true", help="measure a round trip and an idle second instead")
     arguments = parser.parse_args()
 
+    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
     if arguments.costs:
         measure_costs(arguments.programs, arguments.limit)
         return
