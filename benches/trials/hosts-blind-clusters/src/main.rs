@@ -69,6 +69,6 @@ fn main() -> ExitCode {
         println!("found no failure");
         return ExitCode::SUCCESS;
     };
-    println!("found a failure: {}", problem.to_string().replace('\n', " "));
+    println!("found a failure: {}", problem.replace('\n', " "));
     ExitCode::FAILURE
 }

@@ -45,6 +45,13 @@ struct State {
     value: Option<u64>,
 }
 
+/// The sender of a request. That of a server is not forwarded again.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+enum Origin {
+    Client,
+    Server,
+}
+
 #[derive(Serialize, Deserialize)]
 enum Message {
     /// `copied_view` is the last view in which the server, as its primary, has given the backup its state.
@@ -55,7 +62,7 @@ enum Message {
     View(View),
     Request {
         written: Option<u64>,
-        is_forwarded: bool,
+        origin: Origin,
     },
     Copy(State),
     Done(Option<u64>),
@@ -120,7 +127,8 @@ async fn coordinate(bug: Bug) -> Result {
         last_copied.update(|last| last.max(copied_view));
 
         let View { number, primary, backup } = view.get();
-        let spare = 3 - primary - backup;
+        let spare =
+            (0..SERVERS.len()).find(|other| ![primary, backup].contains(other)).expect("there are three");
         let is_alive = |server: usize| heard_at[server].get().elapsed() < MAX_SILENCE;
         let may_promote = last_copied.get() == number || bug == Bug::EarlyPromotion;
         if !is_alive(primary) && is_alive(backup) && may_promote {
@@ -139,14 +147,14 @@ struct Server {
     view: Cell<View>,
     state: Cell<State>,
     copied_view: Cell<u64>,
-    /// Requests take turns.
+    /// A request holds this lock until its reply, so a server handles one at a time.
     links: Mutex<[Link; 3]>,
 }
 
 impl Server {
     async fn answer(&self, message: Message) -> Message {
         match message {
-            Message::Request { written, is_forwarded } => self.execute(written, is_forwarded).await,
+            Message::Request { written, origin } => self.execute(written, origin).await,
             Message::Copy(state) => {
                 let own = self.state.get();
                 if state.view < self.view.get().number.max(own.view) {
@@ -161,12 +169,13 @@ impl Server {
         }
     }
 
-    async fn execute(&self, written: Option<u64>, is_forwarded: bool) -> Message {
+    /// Forwards a request, or executes it as the primary. A read needs the backup, too, to confirm the view.
+    async fn execute(&self, written: Option<u64>, origin: Origin) -> Message {
         let Ok(mut links) = timeout(CALL_TIMEOUT, self.links.lock()).await else { return Message::Refused };
         let View { number, primary, backup } = self.view.get();
         let own = self.state.get();
-        if primary != self.me && !is_forwarded {
-            let request = Message::Request { written, is_forwarded: true };
+        if primary != self.me && origin == Origin::Client {
+            let request = Message::Request { written, origin: Origin::Server };
             return links[primary]
                 .call(SERVERS[primary], request, CALL_TIMEOUT)
                 .await
@@ -198,7 +207,8 @@ impl Server {
             if let Ok(Message::View(view)) = link.call("coordinator:80", heartbeat, CALL_TIMEOUT).await {
                 self.view.set(view);
                 if view.primary == self.me && self.copied_view.get() < view.number {
-                    self.execute(None, true).await;
+                    // A read gives the new backup the state.
+                    self.execute(None, Origin::Server).await;
                 }
             }
             sleep(HEARTBEAT_INTERVAL).await;
@@ -214,7 +224,7 @@ struct Client {
 
 impl Client {
     async fn execute(&mut self, written: Option<u64>) -> Result<Option<u64>> {
-        let request = Message::Request { written, is_forwarded: false };
+        let request = Message::Request { written, origin: Origin::Client };
         if let Ok(Message::Done(value)) =
             self.link.call(SERVERS[self.server], request, 2 * CALL_TIMEOUT).await
         {

@@ -13,8 +13,9 @@ fn parse_bug<B: serde::de::DeserializeOwned>(name: &str) -> B {
 }
 
 fn main() -> ExitCode {
-    let arguments: Vec<_> = std::env::args().collect();
-    let test = match arguments[1].split_once('/') {
+    let arguments: Vec<_> = std::env::args().skip(1).collect();
+    let [system_and_bug, seed] = &arguments[..] else { panic!("usage: host-primary SYSTEM/BUG SEED") };
+    let test = match system_and_bug.split_once('/') {
         Some(("backup", name)) => {
             let bug = parse_bug(name);
             Test::new("backup", move |sim| backup::describe(sim, bug))
@@ -26,7 +27,7 @@ fn main() -> ExitCode {
         _ => panic!("the systems are `backup` and `paxos`"),
     };
 
-    let test = test.seed(arguments[2].parse().expect("a seed"));
+    let test = test.seed(seed.parse().expect("a seed"));
     let Some(problem) = internal::find_problem(test, Budget::Cases(u32::MAX)) else {
         return ExitCode::SUCCESS;
     };

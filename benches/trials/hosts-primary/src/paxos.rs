@@ -32,6 +32,7 @@ pub enum Bug {
 /// A round, and the node that leads it.
 type Ballot = (u64, usize);
 
+/// The replicated register. Of two states, that with the higher ballot is newer, and then the higher version.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct State {
     ballot: Ballot,
@@ -84,8 +85,9 @@ struct Node {
     disk: Rc<Cell<Disk>>,
     heard_at: [Instant; 3],
     highest_round: u64,
-    /// The ballot that this process has begun last, and whether another node has promised it.
+    /// The ballot that this process has begun last.
     ballot: Option<Ballot>,
+    /// Whether another node has promised that ballot. The two are a majority.
     is_elected: bool,
     /// The requests that wait for their versions, each with its result.
     waiting: BTreeMap<u64, (Request, Option<u64>)>,

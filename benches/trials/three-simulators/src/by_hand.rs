@@ -45,6 +45,7 @@ impl Judge {
         self.clock
     }
 
+    /// Ends a call that has written or read this value, and judges its register.
     fn end(&mut self, key: u64, value: u64, began: u64) {
         self.clock += 1;
         let spans = &mut self.spans[key as usize];
@@ -95,13 +96,15 @@ pub fn draw_fault(random: &mut Random) -> (Duration, Fault) {
         ),
         3 => {
             let sides = random.below(1 << HOST_COUNT);
-            Fault::Partition(list_pairs().filter(|(a, b)| (sides >> a ^ sides >> b) & 1 == 1).collect())
+            let side_of = |host: usize| (sides >> host) & 1;
+            Fault::Partition(list_pairs().filter(|&(a, b)| side_of(a) != side_of(b)).collect())
         }
         _ => Fault::Restart(node),
     };
     (Duration::from_millis(100 + random.below(900)), fault)
 }
 
+/// Returns each pair of hosts once.
 pub fn list_pairs() -> impl Iterator<Item = (usize, usize)> {
     (0..HOST_COUNT).flat_map(|a| (0..a).map(move |b| (a, b)))
 }

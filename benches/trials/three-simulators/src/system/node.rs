@@ -188,6 +188,7 @@ impl Locked<'_> {
         }
     }
 
+    /// Handles a peer's reply, which is its term and whether it agrees. `call` is from `find_next_call`.
     fn take_reply(&mut self, peer: usize, call: &[u64], reply: &[u64]) {
         self.learn_term(reply[0]);
         let is_current = call[1] == self.disk.term;
