@@ -10,7 +10,7 @@ const CAPTURED: &str = "captured-by-its-parent";
 
 /// Runs the body of the calling test in a process of its own, and shows its output only if it fails.
 ///
-/// A harness with a single thread does not tell a test its name, so then the body runs in this process.
+/// If the harness runs a test on its main thread, the test does not know its name, and its body runs here.
 pub fn capture_notes(body: impl FnOnce()) {
     let thread = std::thread::current();
     let name = thread.name().unwrap();
