@@ -42,7 +42,14 @@ fn a_hang_at_a_usual_limit_is_found_in_the_first_case() {
 #[test]
 fn a_pass_names_the_load_that_it_has_reached() {
     let note = report(new_test("unreached", |sim| add_limited_client(sim, 1_000)), 1);
-    assert_says(Some(&note), &["passed", "a host had at most 60"]);
+    assert_says(Some(&note), &["passed"]);
+    assert!(count_open_steps(&note) >= 600, "{note}");
+}
+
+/// Returns the number of open steps that the note of a pass names.
+fn count_open_steps(note: &str) -> u32 {
+    let rest = note.split_once("a host had at most ").map_or("", |(_, rest)| rest);
+    rest.split(' ').next().and_then(|number| number.parse().ok()).unwrap_or(0)
 }
 
 /// Adds a client whose requests wait in one queue, and are served even if their step was cancelled.
@@ -66,34 +73,44 @@ fn add_queue(sim: &mut Sim, service_time: Duration) -> Role<'_, mpsc::UnboundedS
 
 #[test]
 fn hosts_get_the_time_to_work_off_a_crowd() {
-    assert_passes_without_warning(&report(new_test("backlog", |sim| _ = add_queue(sim, 3 * SECOND)), 1));
+    let waiting = new_test("backlog", |sim| _ = add_queue(sim, 3 * SECOND));
+    let cancelled = new_test("cancelled-backlog", |sim| _ = add_queue(sim, SECOND / 2).timeout(20 * SECOND));
+    for note in [report(waiting, 1), report(cancelled, 1)] {
+        assert_passes_without_warning(&note);
+        assert!(count_open_steps(&note) >= 600, "{note}");
+    }
+}
 
-    let test = new_test("cancelled-backlog", |sim| _ = add_queue(sim, SECOND / 2).timeout(20 * SECOND));
-    assert_passes_without_warning(&report(test, 1));
+/// Adds a client with a register that loses each write beyond this number of open ones.
+fn add_crowded_register(sim: &mut Sim, limit: u32) {
+    sim.clients("app", 1, async |_| Ok(Rc::new((Cell::new(None), Cell::new(0)))))
+        .concurrent()
+        .step("set", async move |state, step| {
+            let (cell, open) = &**state;
+            let value = step.register("k").begin_write();
+            let is_lost = open.replace(open.get() + 1) >= limit;
+            sleep(Duration::from_millis(step.random_below(20))).await;
+            cell.set(if is_lost { None } else { Some(value) });
+            sleep(SECOND / 100).await;
+            open.update(|count| count - 1);
+            Ok(())
+        })
+        .step("get", async |state, step| {
+            sleep(Duration::from_millis(step.random_below(20))).await;
+            step.register("k").record_read(state.0.get());
+            sleep(SECOND / 100).await;
+            Ok(())
+        });
 }
 
 #[test]
 fn the_registers_of_a_crowd_are_judged() {
-    let test = new_test("crowded-register", |sim| {
-        sim.clients("app", 1, async |_| Ok(Rc::new(Cell::new(None))))
-            .concurrent()
-            .step("set", async |cell, step| {
-                let value = step.register("k").begin_write();
-                sleep(Duration::from_millis(step.random_below(20))).await;
-                cell.set(Some(value));
-                sleep(SECOND / 100).await;
-                Ok(())
-            })
-            .step("get", async |cell, step| {
-                sleep(Duration::from_millis(step.random_below(20))).await;
-                step.register("k").record_read(cell.get());
-                sleep(SECOND / 100).await;
-                Ok(())
-            });
-    });
-    let note = report(test, 1);
+    let note = report(new_test("crowded-register", |sim| add_crowded_register(sim, 1_000)), 1);
     assert_passes_without_warning(&note);
     assert!(!note.contains("verdict"), "{note}");
+
+    let broken = Test::new("lossy-register", |sim| add_crowded_register(sim, 32));
+    assert_says(find_problem(broken, Budget::Cases(6)).as_deref(), &["\"k\""]);
 }
 
 #[test]

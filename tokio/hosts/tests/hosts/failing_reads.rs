@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::io::{self, Read as _};
 use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill_hosts::{Fault, Sim};
 
@@ -30,8 +31,11 @@ fn add_reader(sim: &mut Sim, load: fn() -> io::Result<Vec<u8>>) {
 
 #[test]
 fn a_step_may_return_the_error_of_a_read() {
-    let test = new_test("careful-reads", |sim| add_reader(sim, || std::fs::read("data")));
-    assert_passes_without_warning(&report(test, 2));
+    static HAS_FAILED: AtomicBool = AtomicBool::new(false);
+
+    let load = || std::fs::read("data").inspect_err(|_| HAS_FAILED.store(true, Ordering::Relaxed));
+    assert_passes_without_warning(&report(new_test("careful-reads", move |sim| add_reader(sim, load)), 12));
+    assert!(HAS_FAILED.load(Ordering::Relaxed));
 }
 
 #[test]

@@ -70,7 +70,8 @@ impl JudgedCase {
         // The scripts add the faults that they fire to the scenario.
         let mut scenario = drawn.scenario;
         let listed_count = scenario.faults.len();
-        let mut summary = drawn.summary.unwrap_or_else(|| run_scripts(protocol, &mut scenario, drawn.scripts));
+        let mut summary =
+            drawn.summary.unwrap_or_else(|| run_scripts(protocol, &mut scenario, drawn.scripts));
         let fired_count = scenario.faults.len() - listed_count;
         let mut addition = drawn.strategy.to_addition(drawn.drawn_count + fired_count);
 
