@@ -51,7 +51,7 @@ profile:
 serve:
     cargo run --release -- serve gossip
 
-# measure a page of docs/ again; `cargo xtask page --help` lists the names
+# measure a page of xtask/results/ again; `cargo xtask page --help` lists the names
 page NAME:
     cargo xtask page {{NAME}}
 

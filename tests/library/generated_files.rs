@@ -13,6 +13,6 @@ fn the_schema_matches_the_registry() {
 #[test]
 fn the_glossary_matches_the_registry() {
     let now = rumormill::protocol::glossary::glossary(&all());
-    expect_file![root().join("docs/reference/glossary.md")].assert_eq(&now);
+    expect_file![root().join("src/registry/glossary.md")].assert_eq(&now);
     assert!(!now.contains("|  |\n"), "everything has its sentence: {now}");
 }

@@ -26,7 +26,7 @@ use suite::{SUITES, Suite};
 
 pub(crate) type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-const PAGE: &str = "docs/measurements/defects.md";
+const PAGE: &str = "xtask/results/defects.md";
 
 /// A measurement that is made for each row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

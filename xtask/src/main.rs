@@ -12,7 +12,7 @@ use xtask::{defects, fuzz, root, search};
 /// Tasks of rumormill's maintainers.
 #[derive(Parser)]
 enum Task {
-    /// Measure again, and write a page of docs/ or its section. Exits with 1 if a figure misses its goal.
+    /// Measure again, and write a page of xtask/results/ or its section. Exits with 1 if a figure misses its goal.
     Page {
         page: Page,
         /// Write nothing, and fail if the committed page differs.
@@ -22,7 +22,7 @@ enum Task {
         #[arg(long, conflicts_with = "check")]
         tiny: bool,
     },
-    /// Install real servers, search for their published failures, and write docs/measurements/defects.md
+    /// Install real servers, search for their published failures, and write xtask/results/defects.md
     /// (needs Debian 12).
     Defects {
         /// Measure only these rows.
@@ -75,11 +75,11 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         Task::Page { page, check, .. } => {
             let generated = page.generate(Scale::Full);
             for (name, text) in generated.files {
-                let path = root().join("docs").join(name);
+                let path = root().join(name);
                 if !check {
                     std::fs::write(path, text)?;
                 } else if std::fs::read_to_string(path)? != text {
-                    return Err(format!("docs/{name} is outdated: run this command without --check").into());
+                    return Err(format!("{name} is outdated: run this command without --check").into());
                 }
             }
 

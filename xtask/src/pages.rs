@@ -13,8 +13,8 @@ pub(crate) mod section;
 pub mod seeded_runs;
 mod shrinking;
 
-/// The page within `docs/` on which four generators have a section each.
-const PUBLISHED_FIGURES: &str = "measurements/published-figures.md";
+/// The page on which four generators have a section each.
+const PUBLISHED_FIGURES: &str = "xtask/results/published-figures.md";
 
 /// A generated page, or a generated section of one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -70,7 +70,7 @@ impl Scale {
 
 /// The result of a generator.
 pub struct Generated {
-    /// The path of each file within `docs/`, and its text.
+    /// The path of each file in the repository, and its text.
     pub files: Vec<(&'static str, String)>,
     /// The number of figures that miss a goal which they must meet.
     pub missed_goals: usize,
@@ -106,6 +106,6 @@ impl Page {
 
 /// Returns the text of a page whose tables are generated and whose prose is not.
 fn committed(file: &str) -> String {
-    let path = crate::root().join("docs").join(file);
+    let path = crate::root().join(file);
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }

@@ -147,7 +147,7 @@ pub(super) static ROWS: [Row; 16] = [
         failing: version("6.2.6", "PATH=$SERVERS/redis-server-6.2.6/bin:$PATH"),
         control: Some(version("7.0.4", "PATH=$SERVERS/redis-server-7.0.4/bin:$PATH")),
         problems: LOST,
-        knowledge: "I/O threads, and eight clients. `kinds` has no kills ([why](#a-read-of-data-that-is-not-durable))",
+        knowledge: "I/O threads, and eight clients. `kinds` has no kills ([why](../../docs/measurements/defects.md#a-read-of-data-that-is-not-durable))",
     },
     Row {
         title: "etcd's defragmentation reuses an orphaned file",

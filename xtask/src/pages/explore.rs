@@ -18,7 +18,7 @@ const PAGE: &str = include_str!("explore/page.md");
 pub(super) fn generate(scale: Scale) -> Generated {
     let (safeguards, not_found) = against_random(&subjects::without_safeguards(), scale);
     let page = PAGE.replace("{protocols}", &of_protocols(scale)).replace("{safeguards}", &safeguards);
-    Generated::new("measurements/explore.md", page.replace("{not found}", &not_found.join("\n")))
+    Generated::new("xtask/results/explore.md", page.replace("{not found}", &not_found.join("\n")))
 }
 
 /// Returns a table of the number of deviations that each protocol survives.

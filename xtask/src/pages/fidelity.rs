@@ -379,6 +379,6 @@ pub(super) fn generate(scale: Scale) -> Generated {
     }
 
     write_points_without_goals(scale, &mut page);
-    let page = section::replace(&committed("measurements/fidelity.md"), "fidelity", &page);
-    Generated { missed_goals: missed as usize, ..Generated::new("measurements/fidelity.md", page) }
+    let page = section::replace(&committed("xtask/results/fidelity.md"), "fidelity", &page);
+    Generated { missed_goals: missed as usize, ..Generated::new("xtask/results/fidelity.md", page) }
 }

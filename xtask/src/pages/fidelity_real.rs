@@ -234,6 +234,6 @@ pub(super) fn generate(scale: Scale) -> Generated {
          nodes arrives 2 to 4 ms later, and later still on a busy machine."
     );
 
-    let page = section::replace(&committed("measurements/fidelity.md"), "fidelity-real", &page);
-    Generated { missed_goals: missed as usize, ..Generated::new("measurements/fidelity.md", page) }
+    let page = section::replace(&committed("xtask/results/fidelity.md"), "fidelity-real", &page);
+    Generated { missed_goals: missed as usize, ..Generated::new("xtask/results/fidelity.md", page) }
 }

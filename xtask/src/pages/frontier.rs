@@ -1,4 +1,4 @@
-//! Messages per operation against latency, for four broadcast protocols: docs/measurements/broadcast.csv, and
+//! Messages per operation against latency, for four broadcast protocols: xtask/results/broadcast.csv, and
 //! its table and plot.
 
 use rayon::prelude::*;
@@ -31,9 +31,9 @@ pub(super) fn generate(scale: Scale) -> Generated {
     let csv = records::to_csv(&measured);
     let rounded = records::from_csv(&experiments, &csv);
     let files = vec![
-        ("measurements/broadcast.md", table::fill(&committed("measurements/broadcast.md"), &rounded)),
-        ("measurements/broadcast.csv", csv),
-        ("images/broadcast.svg", plot::svg(&rounded)),
+        ("xtask/results/broadcast.md", table::fill(&committed("xtask/results/broadcast.md"), &rounded)),
+        ("xtask/results/broadcast.csv", csv),
+        ("docs/images/broadcast.svg", plot::svg(&rounded)),
     ];
     Generated { files, missed_goals }
 }

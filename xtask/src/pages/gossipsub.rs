@@ -10,7 +10,7 @@ use experiments::{Comparison, WAKU_SIZES, ethereum, simsub, vac, waku, whitebloc
 const INTRODUCTION: &str = "\
 ## GossipSub
 
-The figures under \"here\" are simulated with [`gossipsub`](../guides/gossipsub.md): the mean over the seeds, with the standard
+The figures under \"here\" are simulated with [`gossipsub`](../../docs/guides/gossipsub.md): the mean over the seeds, with the standard
 deviation between them. Each seed has its own graph. The tolerances were set before the measurement. A *copy* is a message
 that carries a value. `xtask/src/pages/gossipsub/experiments.rs` has the scenarios.
 ";

@@ -1,5 +1,5 @@
 //! How much `shrink` simulates for 30 failures, and how small they become: the table of
-//! docs/measurements/after-a-failure.md#shrinking.
+//! xtask/results/shrinking.md.
 
 use std::fmt::Write as _;
 
@@ -54,7 +54,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
 
     let total = |count: fn(&Row) -> u64| grouped(rows.iter().map(count).sum());
     _ = writeln!(table, "| **total** | | | | | {} | {} |", total(|row| row.runs), total(|row| row.events));
-    Generated::from_section("measurements/after-a-failure.md", "shrinking", &table)
+    Generated::from_section("xtask/results/shrinking.md", "shrinking", &table)
 }
 
 /// Makes the runs that `shrink --jobs 1` makes.

@@ -1,4 +1,4 @@
-//! docs/measurements/broadcast.csv has every experiment, and the table and the plot of its page agree with
+//! xtask/results/broadcast.csv has every experiment, and the table and the plot of its page agree with
 //! it.
 //!
 //! A few of its runs are repeated, those of one line exactly. `cargo xtask page frontier` repeats them all.
@@ -8,8 +8,8 @@ use xtask::pages::frontier::cells::{Network, SIZES};
 use xtask::pages::frontier::records::{Experiment, Record, from_csv, number, to_csv};
 use xtask::pages::frontier::{measure, plot, table};
 
-const PAGE: &str = include_str!("../../../docs/measurements/broadcast.md");
-const CSV: &str = include_str!("../../../docs/measurements/broadcast.csv");
+const PAGE: &str = include_str!("../../results/broadcast.md");
+const CSV: &str = include_str!("../../results/broadcast.csv");
 
 fn committed_records() -> Vec<Record> {
     from_csv(&Experiment::all(&SIZES), CSV)

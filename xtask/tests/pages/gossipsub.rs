@@ -1,5 +1,5 @@
 //! GossipSub in whole clusters: results that can be calculated, and the published figures of
-//! `docs/measurements/published-figures.md` with fewer seeds.
+//! `xtask/results/published-figures.md` with fewer seeds.
 
 use serde_json::{Value, json};
 use xtask::pages::Scale;

@@ -14,7 +14,7 @@ use xtask::pages::Page;
 
 /// Returns what `cargo xtask page {generator}` has written into the page of published figures.
 fn find_published_section(generator: &str) -> &'static str {
-    let page = include_str!("../../../docs/measurements/published-figures.md");
+    let page = include_str!("../../results/published-figures.md");
     let (_, rest) = page.split_once(&format!("<!-- made by `cargo xtask page {generator}` -->")).unwrap();
     let (section, _) = rest.split_once("<!-- end -->").unwrap();
     section

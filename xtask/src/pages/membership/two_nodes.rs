@@ -1,4 +1,4 @@
-//! The scenario behind "The φ accrual detector" in docs/measurements/published-figures.md.
+//! The scenario behind "The φ accrual detector" in xtask/results/published-figures.md.
 //! A test repeats it with fewer runs.
 
 use rumormill::rng::Key;

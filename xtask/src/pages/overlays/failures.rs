@@ -1,4 +1,4 @@
-//! The scenario behind "After many nodes have failed at once" in docs/measurements/published-figures.md.
+//! The scenario behind "After many nodes have failed at once" in xtask/results/published-figures.md.
 //! A test repeats it with fewer nodes.
 
 use std::fmt::Write as _;
