@@ -534,11 +534,6 @@ pub mod run {
 #[doc = include_str!("../docs/guides/rust-tests.md")]
 struct RustTests;
 
-/// Compiles and runs the code example of `docs/guides/disks.md`.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/guides/disks.md")]
-struct Disks;
-
 /// Compiles and runs the code example of `docs/guides/crdts.md`.
 #[cfg(doctest)]
 #[doc = include_str!("../docs/guides/crdts.md")]

@@ -13,6 +13,7 @@ const PAGES: [(&str, &str); 3] = [("README.md", ""), ("src/lib.rs", "//! "), ("c
 const RUNS_EXAMPLE: &str = "RUNS_EXAMPLE";
 
 mod example;
+mod fixed;
 
 /// Returns the first block of a page that begins with `fence`, without its fences.
 fn find_block<'a>(page: &'a str, fence: &str, prefix: &str) -> &'a str {
@@ -36,18 +37,23 @@ fn the_pages_show_the_example() {
     assert!(read("node/src/lib.rs").contains(&add_prefix(test, "//! ")), "the node's page has another test");
 }
 
+/// Runs one of these tests again, in a copy of this program that runs the example.
+/// The example takes its seed from the environment, and saves its failure in the working directory.
+fn run_example(test: &str, variables: &[(&str, &str)]) -> CommandOutput {
+    let workspace = Workspace::new();
+    let mut command = fixed_command(std::env::current_exe().unwrap());
+    command.args(["--exact", &format!("front_pages::{test}"), "--nocapture"]);
+    command.current_dir(workspace.path(".")).env(RUNS_EXAMPLE, "1").env("PROPTEST_RNG_SEED", "1");
+    CommandOutput::new(command.envs(variables.iter().copied()).output().unwrap())
+}
+
 #[test]
 fn the_pages_show_its_failure() {
     if std::env::var_os(RUNS_EXAMPLE).is_some() {
         return example::replicas_converge();
     }
 
-    // The example takes its seed from the environment, and saves its failure in the working directory.
-    let workspace = Workspace::new();
-    let mut command = fixed_command(std::env::current_exe().unwrap());
-    command.args(["--exact", "front_pages::the_pages_show_its_failure", "--nocapture"]);
-    command.current_dir(workspace.path(".")).env(RUNS_EXAMPLE, "1").env("PROPTEST_RNG_SEED", "1");
-    let message = CommandOutput::new(command.output().unwrap()).stderr;
+    let message = run_example("the_pages_show_its_failure", &[]).stderr;
     let (start, end) = message.find("FAIL  ").zip(message.find("\n  events ")).expect(&message);
 
     for (path, prefix) in PAGES {
@@ -56,4 +62,15 @@ fn the_pages_show_its_failure() {
         let updated = page.replacen(find_block(&page, "```text", prefix), &failure, 1);
         expect_file![root().join(path)].assert_eq(&updated);
     }
+}
+
+#[test]
+fn the_fix_passes_without_a_warning() {
+    if std::env::var_os(RUNS_EXAMPLE).is_some() {
+        return fixed::replicas_converge();
+    }
+
+    let output = run_example("the_fix_passes_without_a_warning", &[("PROPTEST_CASES", "5")]);
+    assert!(output.code == 0 && output.stderr.contains("passed 5 cases"), "{output:?}");
+    assert!(!output.stderr.contains("warning"), "{output:?}");
 }

@@ -1,4 +1,4 @@
-//! The shards in the guide to CI.
+//! The shards in the guide to hunts.
 
 use support::manual::Session;
 use support::skip_without;
@@ -6,8 +6,8 @@ use support::skip_without;
 use super::find_listing;
 
 #[test]
-fn the_shards_of_the_guide_to_ci_are_merged() {
-    const PAGE: &str = "docs/guides/ci.md";
+fn the_shards_of_the_guide_are_merged() {
+    const PAGE: &str = "docs/guides/hunting.md";
     if skip_without(&["bash"]) {
         return;
     }

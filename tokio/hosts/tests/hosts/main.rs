@@ -46,6 +46,7 @@ mod thread_ends;
 mod thread_races;
 mod thread_refusals;
 mod threads;
+mod tutorial;
 mod wipes;
 
 use std::io::Write as _;

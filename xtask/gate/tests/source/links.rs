@@ -83,7 +83,7 @@ fn the_index_links_to_every_page() {
 /// All files that the pages name exist.
 #[test]
 fn files_named_in_the_pages_exist() {
-    for page in ["ARCHITECTURE.md", "README.md", "docs/changing.md", "docs/guides/your-own-node.md"] {
+    for page in ["ARCHITECTURE.md", "README.md", "docs/changing.md", "docs/tutorials/rust.md"] {
         let text = std::fs::read_to_string(root().join(page)).unwrap();
         let quoted = text.split('`').skip(1).step_by(2);
         let paths = quoted.filter(|it| {

@@ -1,0 +1,55 @@
+//! The README's node with its fix: every five seconds, it sends all its elements to all peers again.
+//! Only `start` and `on_timer` have changed. In your own crate, write `#[test]` in place of `pub(super)`.
+
+use rumormill::prelude::*;
+use rumormill::strategy::{Budget, storms};
+use rumormill::workload::g_set::{GSet, Request, Response};
+
+#[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
+enum Message {
+    Share { element: Value },
+}
+
+struct Replica(ValueSet);
+
+impl Node for Replica {
+    type Workload = GSet; // clients add elements, and every node must get all of them
+    type Config = ();
+    type Message = Message;
+    type Timer = ();
+    type Durable = ();
+
+    fn start(_: &(), _: (), ctx: &mut Context<'_, Self>) -> Self {
+        ctx.set_timer((), Span::from_secs(5));
+        Replica(ValueSet::default())
+    }
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        let Request::Add { element } = request else {
+            return ctx.reply(call, Response::ReadOk { value: self.0.list() });
+        };
+        for peer in ctx.peers() {
+            ctx.send(peer, Message::Share { element: element.clone() });
+        }
+        self.0.insert(element);
+        ctx.reply(call, Response::AddOk);
+    }
+    fn on_message(&mut self, _: NodeId, Message::Share { element }: Message, _: &mut Context<'_, Self>) {
+        self.0.insert(element);
+    }
+    fn on_timer(&mut self, _: (), ctx: &mut Context<'_, Self>) {
+        for peer in ctx.peers() {
+            for element in self.0.iter() {
+                ctx.send(peer, Message::Share { element: element.clone() });
+            }
+        }
+        ctx.set_timer((), Span::from_secs(5));
+    }
+}
+
+pub(super) fn replicas_converge() {
+    let scenario = r#"{
+        "name": "set", "nodes": 5, "protocol": { "replica": {} },
+        "workload": { "g-set": {} }, "nemesis": { "kinds": ["partition"] }
+    }"#;
+    storms::<Replica>(scenario).assert_pass_within(Budget::Cases(100));
+}
