@@ -24,7 +24,7 @@ pages! {
     concepts: runs, virtual_time;
     guides: any_language, checks, choosing, clients, experiments, explore, failures, fanout_exercises,
         gossipsub, histories, hunting, installing, known_failures, logs, lost_nodes, membership, networks,
-        rare_paths, running_a_node, scenarios, seeing, teaching, troubleshooting, web_applications;
+        rare_paths, running_a_node, scenarios, seeing, troubleshooting, web_applications;
     measurements: broadcast;
     reference: commands, fanout, formats, scenarios, system_file;
     tutorials: maelstrom, service;

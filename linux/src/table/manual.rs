@@ -1,4 +1,4 @@
-//! Checks the manual's list of system calls against the table. `UPDATE_EXPECT=1` writes it.
+//! Checks the list in `system-calls.md` against the table. `UPDATE_EXPECT=1` writes it.
 
 use std::collections::BTreeMap;
 
@@ -67,8 +67,6 @@ fn the_manual_lists_each_trapped_call() {
 
     let lines: String =
         names_by_text.iter().map(|(text, names)| format!("| {} | {text} |\n", names.join(", "))).collect();
-    let (introduction, _) =
-        include_str!("../../../docs/reference/system-calls.md").split_once(HEADING).unwrap();
-    expect_test::expect_file!["../../../docs/reference/system-calls.md"]
-        .assert_eq(&format!("{introduction}{HEADING}{lines}"));
+    let (introduction, _) = include_str!("system-calls.md").split_once(HEADING).unwrap();
+    expect_test::expect_file!["system-calls.md"].assert_eq(&format!("{introduction}{HEADING}{lines}"));
 }

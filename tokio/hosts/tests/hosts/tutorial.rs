@@ -1,6 +1,7 @@
 //! Follows docs/tutorials/tokio.md from its failure to its regression test.
 //! Its crate is compiled as modules here, so that it needs no build of its own.
 
+use std::path::Path;
 use std::process::Output;
 
 use crate::{assert_says, create_real_folder, is_in_own_process, run_in_own_process};
@@ -42,29 +43,32 @@ fn the_test_fails_passes_after_the_fix_and_catches_the_bug_again() {
     }
 
     let folder = create_real_folder("tutorial");
-    let run = |version, seed| {
-        let variables = [
-            ("FOLDER", folder.to_str().expect("the path is text")),
-            ("VERSION", version),
-            ("PROPTEST_RNG_SEED", seed),
-            ("PROPTEST_CASES", "5"),
-        ];
-        run_in_own_process(
-            "tutorial::the_test_fails_passes_after_the_fix_and_catches_the_bug_again",
-            &variables,
-        )
-    };
+    let failure = run_version(&folder, "before", 1);
+    let report = ["FAIL  app", "HELLO", "timed out", "host-failures/replies-match/"];
+    assert_says(Some(&read_messages(&failure)), &report);
 
-    let failure = read_messages(&run("before", "1"));
-    assert_says(Some(&failure), &["FAIL  app", "HELLO", "timed out", "host-failures/replies-match/"]);
-
-    let pass = run("after", "1");
+    let pass = run_version(&folder, "after", 1);
     assert_says(Some(&read_messages(&pass)), &["it retested 1 saved failure"]);
     assert!(pass.status.success(), "{pass:?}");
 
-    // With another seed, only the saved failure can give the same diagram.
-    let repeated = read_messages(&run("before", "2"));
-    assert_eq!(find_report(&repeated), find_report(&failure));
+    // A search with this other seed would save a second file.
+    let regression = run_version(&folder, "before", 2);
+    assert_says(Some(&read_messages(&regression)), &report);
+    let saved = folder.join("host-failures/replies-match").read_dir().expect("a failure is saved");
+    assert_eq!(saved.count(), 1);
+}
+
+/// Runs the test of the page in a process of its own, `"before"` or `"after"` the fix.
+fn run_version(folder: &Path, version: &str, seed: u64) -> Output {
+    // A search that fails ends early, so only the pass needs a small budget.
+    let case_count = if version == "after" { "1" } else { "50" };
+    let variables = [
+        ("FOLDER", folder.to_str().expect("the path is text")),
+        ("VERSION", version),
+        ("PROPTEST_RNG_SEED", &seed.to_string()),
+        ("PROPTEST_CASES", case_count),
+    ];
+    run_in_own_process("tutorial::the_test_fails_passes_after_the_fix_and_catches_the_bug_again", &variables)
 }
 
 fn run_test_of_the_page() {
@@ -79,10 +83,4 @@ fn run_test_of_the_page() {
 
 fn read_messages(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
-}
-
-/// Returns the sentence and the diagram of a failure.
-fn find_report(messages: &str) -> &str {
-    let (_, rest) = messages.split_once("FAIL  ").expect(messages);
-    rest.split_once("\n  events ").expect(messages).0
 }

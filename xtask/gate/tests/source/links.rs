@@ -11,7 +11,8 @@ fn list_pages(folder: &str) -> Vec<String> {
 
 fn all_pages() -> Vec<String> {
     let others = ["ARCHITECTURE", "CHANGELOG", "CONTRIBUTING", "README", "SECURITY", "tests/released/README"];
-    let pages = ["docs", "contrib", "examples", "xtask/results"].into_iter().flat_map(list_pages);
+    let pages =
+        ["docs", "contrib", "examples", "linux/src", "src", "xtask/results"].into_iter().flat_map(list_pages);
     pages.chain(others.map(|name| format!("{name}.md"))).collect()
 }
 
