@@ -12,7 +12,8 @@ use xtask::{defects, fuzz, root, search};
 /// Tasks of rumormill's maintainers.
 #[derive(Parser)]
 enum Task {
-    /// Measure again, and write a page of xtask/results/ or its section. Exits with 1 if a figure misses its goal.
+    /// Measure again, and write a page of xtask/results/ or its section.
+    /// Exits with 1 if a figure misses its goal.
     Page {
         page: Page,
         /// Write nothing, and fail if the committed page differs.
