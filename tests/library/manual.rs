@@ -2,7 +2,7 @@
 //!
 //! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
 
-use support::manual::{Block, Comparison, Kind, Session, manual_pages, parse_blocks, read};
+use support::manual::{Block, Comparison, Kind, Session, list_pages, manual_pages, parse_blocks, read};
 use support::{find_usage_error, skip_without};
 
 /// The commands that may be marked as not run, outside the pages of measurements.
@@ -11,7 +11,8 @@ const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
 fn all_pages() -> Vec<String> {
     let others =
         ["ARCHITECTURE", "CHANGELOG", "CONTRIBUTING", "SECURITY", "contrib/README", "examples/README"];
-    manual_pages().into_iter().chain(others.map(|name| format!("{name}.md"))).collect()
+    let pages = [manual_pages(), list_pages("xtask/results")].concat();
+    pages.into_iter().chain(others.map(|name| format!("{name}.md"))).collect()
 }
 
 #[test]

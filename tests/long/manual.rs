@@ -25,7 +25,6 @@ pages! {
     guides: any_language, checks, choosing, clients, experiments, explore, failures, fanout_exercises,
         gossipsub, histories, hunting, installing, known_failures, logs, lost_nodes, membership, networks,
         rare_paths, running_a_node, scenarios, seeing, troubleshooting, web_applications;
-    measurements: broadcast;
     reference: commands, fanout, formats, scenarios, system_file;
     tutorials: maelstrom, service;
 }
