@@ -7,7 +7,12 @@
 use rumormill_node::node::Ambient;
 
 #[cfg_attr(
-    all(target_os = "linux", target_env = "gnu", target_arch = "x86_64", not(target_feature = "crt-static")),
+    all(
+        target_os = "linux",
+        target_env = "gnu",
+        any(target_arch = "x86_64", target_arch = "aarch64"),
+        not(target_feature = "crt-static")
+    ),
     path = "linux/scope.rs"
 )]
 mod scope;
@@ -16,7 +21,7 @@ mod scope;
 #[cfg(all(
     target_os = "linux",
     target_env = "gnu",
-    target_arch = "x86_64",
+    any(target_arch = "x86_64", target_arch = "aarch64"),
     not(target_feature = "crt-static")
 ))]
 #[doc(hidden)]
@@ -36,5 +41,6 @@ pub mod internal {
 /// | `SystemTime` | `ctx.now()`, counted from the scenario's `start_date`, or else from 1 January 2026 |
 /// | `getrandom`, the thread's generator of `rand`, the order of std's `HashMap` | drawn from the seed |
 ///
-/// It works on x86-64 Linux with a dynamically linked glibc. Elsewhere it prints a warning, and does nothing.
+/// It works on Linux for x86-64 and 64-bit ARM, with a dynamically linked glibc. Elsewhere it prints a
+/// warning, and does nothing.
 pub const VIRTUAL: Ambient = Ambient::new(scope::enter, scope::leave);

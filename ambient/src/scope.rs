@@ -8,8 +8,8 @@ pub(crate) fn enter(_: AmbientValues) {
     static WARNING: Once = Once::new();
     WARNING.call_once(|| {
         eprintln!(
-            "warning: rumormill-ambient needs x86-64 Linux with a dynamically linked glibc, so nodes see the real \
-             clock and real random numbers"
+            "warning: rumormill-ambient needs Linux on x86-64 or 64-bit ARM with a dynamically linked glibc, \
+             so nodes see the real clock and real random numbers"
         );
     });
 }

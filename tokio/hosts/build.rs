@@ -26,10 +26,12 @@ fn main() {
         println!("cargo::rustc-env=HOSTS_UNOPTIMISED=1");
     }
 
-    if target != ["linux", "gnu", "x86_64", "64"] || is_static {
+    if !matches!(target.each_ref().map(String::as_str), ["linux", "gnu", "x86_64" | "aarch64", "64"])
+        || is_static
+    {
         println!(
-            "cargo::rustc-env=MISSING=x86-64 Linux with a dynamically linked glibc. Run the test in a \
-             container, or skip it here with `#[cfg(...)]`"
+            "cargo::rustc-env=MISSING=Linux on x86-64 or 64-bit ARM, with a dynamically linked glibc. \
+             Run the test in a container, or skip it here with `#[cfg(...)]`"
         );
     } else if std::env::var_os("CARGO_CFG_TOKIO_UNSTABLE").is_none() {
         let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();

@@ -200,7 +200,7 @@ unsafe extern "C" fn getrandom(buffer: *mut u8, length: usize, flags: c_uint) ->
 }
 
 // Version 0.2 of the crate `getrandom` calls this function, and so does std to wait on a futex.
-// SAFETY: on x86-64, variadic integers are passed like fixed ones, and the kernel ignores surplus arguments.
+// SAFETY: on Linux, both processors pass variadic integers like fixed ones. The kernel ignores surplus ones.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn syscall(
     number: c_long,
@@ -267,22 +267,12 @@ unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Optio
 ///
 /// # Safety
 /// The arguments must be valid for the call.
-unsafe fn call_kernel(number: c_long, [a, b, c, d, e, f]: [c_long; 6]) -> c_long {
+unsafe fn call_kernel(number: c_long, arguments: [c_long; 6]) -> c_long {
     /// The results that are negated error numbers.
     const ERRORS: std::ops::Range<c_long> = -4095..0;
 
-    let result;
-    // SAFETY: these are the registers of a system call on x86-64 Linux.
-    unsafe {
-        std::arch::asm!(
-            "syscall",
-            inlateout("rax") number => result,
-            in("rdi") a, in("rsi") b, in("rdx") c, in("r10") d, in("r8") e, in("r9") f,
-            lateout("rcx") _, lateout("r11") _,
-            options(nostack),
-        );
-    }
-
+    // SAFETY: the caller promises that.
+    let result = unsafe { enter_kernel(number, arguments) };
     if !ERRORS.contains(&result) {
         return result;
     }
@@ -290,6 +280,34 @@ unsafe fn call_kernel(number: c_long, [a, b, c, d, e, f]: [c_long; 6]) -> c_long
     // SAFETY: the C library returns the place of this thread's `errno`.
     unsafe { *libc::__errno_location() = -result as c_int };
     -1
+}
+
+/// Makes a system call, and returns what the kernel returns.
+///
+/// # Safety
+/// The arguments must be valid for the call.
+unsafe fn enter_kernel(number: c_long, [a, b, c, d, e, f]: [c_long; 6]) -> c_long {
+    let result;
+    // SAFETY: these are the registers that syscall(2) lists for each processor.
+    unsafe {
+        #[cfg(target_arch = "x86_64")]
+        std::arch::asm!(
+            "syscall",
+            inlateout("rax") number => result,
+            in("rdi") a, in("rsi") b, in("rdx") c, in("r10") d, in("r8") e, in("r9") f,
+            lateout("rcx") _, lateout("r11") _,
+            options(nostack),
+        );
+        #[cfg(target_arch = "aarch64")]
+        std::arch::asm!(
+            "svc 0",
+            in("x8") number,
+            inlateout("x0") a => result,
+            in("x1") b, in("x2") c, in("x3") d, in("x4") e, in("x5") f,
+            options(nostack),
+        );
+    }
+    result
 }
 
 #[cfg(test)]

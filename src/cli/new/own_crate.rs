@@ -40,7 +40,7 @@ pub(super) enum Example {
     Tokio,
     /// A store on one node, with a log, checksums and a snapshot in files (workload g-set).
     Files,
-    /// A server and its client on plain `tokio::net`, with a test on simulated hosts (x86-64 Linux).
+    /// A server and its client on plain `tokio::net`, with a test on simulated hosts (Linux).
     Hosts,
 }
 

@@ -4,8 +4,9 @@
 //! faults happen. If a run fails, the test shrinks it, draws it, and saves it for its next start.
 //! A test can also be a [`Script`], which makes one run with requests and faults of its own choice.
 //!
-//! Tests need x86-64 Linux with glibc, and `--cfg tokio_unstable`. Elsewhere they compile, and fail with that
-//! advice. Use this crate only as a dev-dependency, because it replaces functions of the C library.
+//! Tests need Linux with glibc on x86-64 or 64-bit ARM, and `--cfg tokio_unstable`. Elsewhere they compile,
+//! and fail with that advice. Use this crate only as a dev-dependency, because it replaces functions of the C
+//! library.
 //!
 //! # Example
 //!

@@ -93,7 +93,7 @@ impl Test {
     ///   whole run.
     /// - If the test proves nothing, because too few steps have succeeded or the budget is 0.
     /// - If a host does what cannot be simulated, or if two runs with one seed differ.
-    /// - If the build is not for x86-64 Linux with glibc, or lacks `--cfg tokio_unstable`.
+    /// - If the build is not for Linux with glibc on x86-64 or 64-bit ARM, or lacks `--cfg tokio_unstable`.
     #[track_caller]
     pub fn assert_pass_within(self, budget: Budget) {
         #[cfg(not(can_simulate))]
@@ -133,7 +133,7 @@ impl Test {
     /// - If the script or a host panics or fails, or if the script exceeds its
     ///   [time limit](Script::set_time_limit). The message has the diagram and the files of the whole run.
     /// - If a host does what cannot be simulated.
-    /// - If the build is not for x86-64 Linux with glibc, or lacks `--cfg tokio_unstable`.
+    /// - If the build is not for Linux with glibc on x86-64 or 64-bit ARM, or lacks `--cfg tokio_unstable`.
     #[track_caller]
     pub fn assert_script(self, script: impl AsyncFn(Script) -> Result + Send + Sync + 'static) {
         #[cfg(not(can_simulate))]

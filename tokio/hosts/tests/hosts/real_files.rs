@@ -42,7 +42,7 @@ fn to_c(path: &Path) -> CString {
 type Change = fn(&Path) -> io::Result<()>;
 
 #[expect(unsafe_code, reason = "it calls the C library")]
-const CHANGES: [Change; 14] = [
+const CHANGES: [Change; 15] = [
     |path| fs::write(path, "new"),
     |path| File::options().append(true).open(path).map(drop),
     |path| fs::remove_file(path),
@@ -64,7 +64,19 @@ const CHANGES: [Change; 14] = [
     },
     |path| {
         // SAFETY: the path is a string of C.
-        unsafe { libc::syscall(libc::SYS_unlink, to_c(path).as_ptr()) };
+        unsafe { libc::syscall(libc::SYS_unlinkat, libc::AT_FDCWD, to_c(path).as_ptr(), 0) };
+        Ok(())
+    },
+    // Only x86-64 has `unlink`. ARM has `renameat`, although the crate libc lacks its number.
+    |path| {
+        let path = to_c(path);
+        // SAFETY: the path is a string of C.
+        unsafe {
+            #[cfg(target_arch = "x86_64")]
+            libc::syscall(libc::SYS_unlink, path.as_ptr());
+            #[cfg(target_arch = "aarch64")]
+            libc::syscall(38, libc::AT_FDCWD, path.as_ptr(), libc::AT_FDCWD, path.as_ptr());
+        }
         Ok(())
     },
     |path| {

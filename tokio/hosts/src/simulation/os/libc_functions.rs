@@ -41,8 +41,8 @@ macro_rules! convert_result {
 /// Defines functions, each with the condition under which it is simulated, and its result in that case.
 /// Several names in brackets share one definition. The module `real` then has those of the C library.
 ///
-/// An argument after `;` is variadic. On x86-64 such an integer is passed like a fixed one, and one that the
-/// caller has left out is only a register with an arbitrary value.
+/// An argument after `;` is variadic. Linux passes such an integer like a fixed one, on x86-64 and on 64-bit
+/// ARM. One that the caller has left out is only a register with an arbitrary value.
 macro_rules! functions {
     ($(fn $names:tt $arguments:tt -> $result:tt, if $is_simulated:expr => $body:expr;)*) => {
         $(replacement!($names $arguments -> $result, $is_simulated, $body);)*
@@ -163,7 +163,9 @@ impl RealFunction {
     /// An older `dlsym` returns the first version of a function, and a few of those behave differently. For
     /// example, the first `realpath` allocates no buffer.
     fn look_up(&self) -> *mut c_void {
+        // glibc for ARM begins with version 2.17, so only `quick_exit` has two versions there.
         let versions = match self.name.to_bytes() {
+            b"quick_exit" if cfg!(target_arch = "aarch64") => Some((c"GLIBC_2.17", c"GLIBC_2.24")),
             b"posix_spawn" | b"posix_spawnp" => Some((c"GLIBC_2.2.5", c"GLIBC_2.15")),
             b"realpath" => Some((c"GLIBC_2.2.5", c"GLIBC_2.3")),
             b"nftw" | b"nftw64" => Some((c"GLIBC_2.2.5", c"GLIBC_2.3.3")),

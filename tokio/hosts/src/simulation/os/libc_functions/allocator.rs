@@ -39,14 +39,31 @@ thread_local! {
     static LAST_ALIGNED: Cell<*mut c_void> = const { Cell::new(null_mut()) };
 }
 
+#[cfg(target_arch = "x86_64")]
+macro_rules! jump_to {
+    ($target:literal) => {
+        concat!("jmp ", $target)
+    };
+}
+
+#[cfg(target_arch = "aarch64")]
+macro_rules! jump_to {
+    ($target:literal) => {
+        concat!("b ", $target)
+    };
+}
+
 // Rust has no stable attribute for a weak symbol.
 std::arch::global_asm!(
     ".pushsection .text",
+    ".balign 4",
     ".weak free, posix_memalign",
     ".type free, @function",
     ".type posix_memalign, @function",
-    "free: jmp {free}",
-    "posix_memalign: jmp {align}",
+    "free:",
+    jump_to!("{free}"),
+    "posix_memalign:",
+    jump_to!("{align}"),
     ".popsection",
     free = sym free_block,
     align = sym allocate_aligned,

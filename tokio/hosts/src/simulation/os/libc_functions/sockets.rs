@@ -118,8 +118,8 @@ unsafe fn write_events(poll: c_int, buffer: *mut epoll_event, max_count: c_int) 
 
     let events = on_host(|kernel| Ok(kernel.take_events(poll, max_count as usize)))?;
     assert!(events.len() <= max_count as usize, "the kernel keeps further events");
-    // SAFETY: the buffer has room for `max_count` events, whose type needs no alignment.
-    unsafe { buffer.copy_from_nonoverlapping(events.as_ptr(), events.len()) };
+    // SAFETY: the buffer has room for `max_count` events. Linux accepts an unaligned one, so we copy bytes.
+    unsafe { buffer.cast::<u8>().copy_from_nonoverlapping(events.as_ptr().cast(), size_of_val(&*events)) };
     Ok(events.len())
 }
 

@@ -232,7 +232,7 @@ fn to_stat(status: &Status) -> libc::stat {
     stat.st_uid = user;
     stat.st_gid = group;
     stat.st_size = status.length as i64;
-    stat.st_blksize = BLOCK_BYTES.into();
+    stat.st_blksize = BLOCK_BYTES as libc::blksize_t;
     stat.st_blocks = status.length.next_multiple_of(BLOCK_BYTES.into()) as i64 / 512;
     [stat.st_atime, stat.st_mtime, stat.st_ctime] = [seconds; 3];
     [stat.st_atime_nsec, stat.st_mtime_nsec, stat.st_ctime_nsec] = [nanos; 3];

@@ -15,7 +15,7 @@ use crate::simulation::os::current::is_in_host;
 use crate::simulation::os::file_system::is_file;
 use crate::simulation::os::kernel::Errno;
 
-/// The offset of `_fileno` in glibc's `FILE`, which is part of its binary interface on x86-64.
+/// The offset of `_fileno` in glibc's `FILE`, which is part of its binary interface on 64-bit Linux.
 const DESCRIPTOR_OFFSET: usize = 112;
 
 /// The part of a template that is replaced.
