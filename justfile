@@ -27,6 +27,10 @@ long *NAMES:
 thorough *NAMES:
     .ci/run thorough -- {{NAMES}}
 
+# the tests of hosts, async nodes and the core for ARM, under qemu-user, or some: just arm tokio sockets
+arm *ARGUMENTS:
+    .ci/arm {{ARGUMENTS}}
+
 # update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
     export UPDATE_EXPECT=1; cargo test -p gate; cargo test --lib; cargo test --profile long --test it --test library -- --include-ignored; cargo test --profile long --test long -- --skip examples::; git diff --stat

@@ -42,6 +42,18 @@ jobs:
       - run: cargo run --locked -- run scenarios/quickstart.json
       - run: cargo test --locked --no-fail-fast
 
+  # Hosts, async nodes and rumormill-ambient on ARM. The job `test` runs the tests of the core there.
+  arm:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 40
+    env:
+      PROPTEST_RNG_SEED: "1"
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: cargo test --locked --no-fail-fast
+        working-directory: tokio
+
   # These jobs type-check everything, also the long suites, for the other platforms and with the oldest supported Rust.
   compile:
     strategy:

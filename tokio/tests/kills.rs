@@ -1,8 +1,10 @@
 //! A real node that is killed right after a sync has its data.
 //! The test starts its own program again as that node.
 
+mod emulator;
+
 use std::io::{self, BufRead as _, BufReader, Read as _};
-use std::process::{self, Command};
+use std::process;
 
 use rumormill_node::Members;
 use rumormill_node::data_folder::DataFolder;
@@ -89,7 +91,7 @@ fn a_synced_write_survives_a_kill() {
         ["serve start", "serve request", "serve message", "drive start", "drive request", "drive message"]
     {
         let folder = tempfile::tempdir().unwrap();
-        let mut command = Command::new(std::env::current_exe().unwrap());
+        let mut command = emulator::new_own_command();
         command.arg("--nocapture").env("KILLED_NODE", case).current_dir(&folder);
         command.stdin(process::Stdio::piped()).stdout(process::Stdio::null()).stderr(process::Stdio::piped());
 

@@ -2,7 +2,6 @@
 
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::Poll;
 
@@ -13,6 +12,7 @@ use rumormill_tokio::prelude::*;
 use tokio::sync::oneshot;
 use tokio::task::{spawn_blocking, yield_now};
 
+use crate::emulator::{new_own_command, skip_under_emulator};
 use crate::script::{
     Message, ONE_REQUEST, assert_says, begin, catch_failure, report, run, sleep_ms, three_nodes,
 };
@@ -163,7 +163,7 @@ fn an_abort_inside_tokio_does_not_hide_a_panic() {
     }
 
     let folder = tempfile::tempdir().unwrap();
-    let mut test = Command::new(std::env::current_exe().unwrap());
+    let mut test = new_own_command();
     test.args(["an_abort_inside", "--nocapture"]).env("ABORT_INSIDE", "1").current_dir(&folder);
     assert_planted(&String::from_utf8_lossy(&test.output().unwrap().stderr));
 }
@@ -187,7 +187,7 @@ fn a_task_that_never_yields_is_reported() {
         report(async |_| while std::hint::black_box(true) {});
     }
 
-    let mut test = Command::new(std::env::current_exe().unwrap());
+    let mut test = new_own_command();
     test.env("RUMORMILL_HANDLER_LIMIT", "1s");
     let output = test.args(["never_yields", "--nocapture"]).env("NEVER_YIELD", "1").output().unwrap();
     assert!(!output.status.success());
@@ -197,6 +197,10 @@ fn a_task_that_never_yields_is_reported() {
 /// The watchdog ends the process, so this test starts itself again.
 #[test]
 fn a_blocking_closure_that_waits_for_a_task_is_named() {
+    if skip_under_emulator("/proc shows the system calls of the emulator") {
+        return;
+    }
+
     if std::env::var_os("WAIT_FOR_TASK").is_some() {
         report(async |_| {
             let (sender, receiver) = oneshot::channel();
@@ -207,7 +211,7 @@ fn a_blocking_closure_that_waits_for_a_task_is_named() {
     }
 
     let folder = tempfile::tempdir().unwrap();
-    let mut test = Command::new(std::env::current_exe().unwrap());
+    let mut test = new_own_command();
     test.env("RUMORMILL_HANDLER_LIMIT", "300ms").env("WAIT_FOR_TASK", "1").current_dir(&folder);
     let output = test.args(["waits_for_a_task", "--nocapture"]).output().unwrap();
     assert_says(&String::from_utf8_lossy(&output.stderr), &["FAIL", "for a closure of `spawn_blocking`"]);

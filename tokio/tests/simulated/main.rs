@@ -2,6 +2,8 @@
 #![cfg(tokio_unstable)]
 
 mod calls;
+#[path = "../emulator/mod.rs"]
+mod emulator;
 mod failures;
 mod files;
 mod guide;

@@ -11,6 +11,7 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
+use crate::emulator::new_own_command;
 use crate::store::{Bug, add_store};
 use crate::{SECOND, assert_says, check, echo, new_test, skip_without};
 
@@ -68,7 +69,7 @@ fn runs_print_nothing() {
     let name = "causes::the_whole_run_has_each_packet_and_each_line_with_its_host";
     let folder = format!("{}/quiet", env!("CARGO_TARGET_TMPDIR"));
     std::fs::create_dir_all(&folder).unwrap();
-    let mut command = Command::new(std::env::current_exe().unwrap());
+    let mut command = new_own_command();
     let output = command.args([name, "--nocapture"]).current_dir(folder).output().unwrap();
 
     // Only the test's own thread has called the closure aloud.
@@ -336,7 +337,7 @@ fn a_hang_while_a_failure_is_shrunk_reports_and_saves_both() {
         return;
     }
 
-    let mut command = Command::new(std::env::current_exe().unwrap());
+    let mut command = new_own_command();
     command.args(["--exact", NAME]).envs([("OWN_PROCESS", "1"), ("RUMORMILL_HANDLER_LIMIT", "1s")]);
     let message = String::from_utf8(command.output().unwrap().stderr).unwrap();
     assert_says(

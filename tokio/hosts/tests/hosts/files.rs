@@ -19,7 +19,7 @@ use crate::sabotage::{assert_finds, assert_passes};
 use crate::store::{Bug, add_clients};
 
 #[derive(Clone, Copy, PartialEq)]
-enum Sync {
+pub(crate) enum Sync {
     BeforeReply,
     AfterReply,
     Never,
@@ -54,7 +54,7 @@ async fn answer(mut stream: TcpStream, sync: Sync) -> Result {
     }
 }
 
-fn add_tcp_store(sim: &mut Sim, sync: Sync) {
+pub(crate) fn add_tcp_store(sim: &mut Sim, sync: Sync) {
     let server = sim.host::<()>("db", async move || {
         let listener = TcpListener::bind("0.0.0.0:80").await?;
         loop {
@@ -73,7 +73,7 @@ fn a_reply_on_a_connection_must_follow_the_sync() {
 }
 
 /// Adds a server that counts its requests, and a client that must never see a count twice.
-fn add_udp_counter(sim: &mut Sim, sync: Sync) {
+pub(crate) fn add_udp_counter(sim: &mut Sim, sync: Sync) {
     let server = sim.host::<()>("db", async move || {
         let socket = UdpSocket::bind("0.0.0.0:80").await?;
         loop {

@@ -10,6 +10,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::task::{spawn_blocking, yield_now};
 
+use crate::emulator::new_own_command;
 use crate::sockets::{ANY_PORT, connect_pair};
 use crate::{SECOND, assert_says, check, echo, new_test, run_on_host};
 
@@ -22,9 +23,11 @@ fn is_in_own_process(test: &str, setup: &str) -> bool {
         return true;
     }
 
-    let script = format!("{setup} && exec \"$0\" --test-threads 1 --exact limits::{test}");
-    let program = std::env::current_exe().expect("a test has a path");
-    let output = Command::new("sh").args(["-c", &script]).arg(program).env("OWN_PROCESS", "1").output();
+    let script = format!("{setup} && exec \"$@\" --test-threads 1 --exact limits::{test}");
+    let own = new_own_command();
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &script, "sh"]).arg(own.get_program()).args(own.get_args());
+    let output = shell.env("OWN_PROCESS", "1").output();
     assert_says(str::from_utf8(&output.expect("a shell exists").stdout).ok(), &["ok. 1 passed"]);
     false
 }

@@ -9,8 +9,11 @@ mod closed_connections;
 mod costs;
 mod crowds;
 mod delivery;
+mod digests;
 mod disk_errors;
 mod doubts;
+#[path = "../../../tests/emulator/mod.rs"]
+mod emulator;
 mod errors;
 mod excuses;
 mod failing_reads;
@@ -110,7 +113,7 @@ fn is_in_own_process() -> bool {
 
 /// Runs the test with this full name in a further process, which has these variables.
 fn run_in_own_process(name: &str, variables: &[(&str, &str)]) -> Output {
-    let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
+    let mut command = emulator::new_own_command();
     command.args(["--exact", name, "--nocapture"]).env("OWN_PROCESS", "1").envs(variables.iter().copied());
     command.output().expect("the program can start itself")
 }

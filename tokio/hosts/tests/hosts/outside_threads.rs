@@ -8,9 +8,19 @@ use std::time::Duration;
 use rumormill_hosts::internal::{check, check_script};
 use rumormill_hosts::{Budget, Test};
 
+use crate::emulator::skip_under_emulator;
 use crate::{assert_says, new_test};
 
 const WARNING: &str = "warning: script hands work to a thread that was started outside it";
+
+/// The reason why [`await_call`] would never return under an emulator.
+const FOREIGN_CALLS: &str = "/proc shows the system calls of the emulator";
+
+/// The system call that the C library makes for `epoll_wait`.
+#[cfg(target_arch = "x86_64")]
+const EPOLL_CALL: libc::c_long = libc::SYS_epoll_wait;
+#[cfg(target_arch = "aarch64")]
+const EPOLL_CALL: libc::c_long = libc::SYS_epoll_pwait;
 
 /// Runs some code in a script, and returns the notes of its pass.
 fn run(name: &str, code: impl Fn() + Send + Sync + 'static) -> String {
@@ -63,6 +73,10 @@ fn spin_until(flag: &AtomicBool) {
 
 #[test]
 fn a_search_names_the_pool_for_which_a_host_waits() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
     let (jobs, queue) = mpsc::channel::<mpsc::Sender<()>>();
     await_sleep(&spawn(move || {
         for done in queue {
@@ -84,6 +98,10 @@ fn a_search_names_the_pool_for_which_a_host_waits() {
 
 #[test]
 fn a_thread_that_a_host_only_wakes_is_named() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
     let shared = Arc::new((Mutex::new(false), Condvar::new(), AtomicBool::new(false)));
     let of_worker = Arc::clone(&shared);
     await_sleep(&spawn(move || {
@@ -103,6 +121,10 @@ fn a_thread_that_a_host_only_wakes_is_named() {
 
 #[test]
 fn a_thread_that_polls_for_work_is_named_when_it_wakes_a_host() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
     let (jobs, queue) = mpsc::channel::<(String, mpsc::Sender<()>)>();
     thread::spawn(move || {
         let (host, done) = loop {
@@ -125,15 +147,23 @@ fn a_thread_that_polls_for_work_is_named_when_it_wakes_a_host() {
 
 #[test]
 fn a_runtime_outside_the_hosts_is_named() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().unwrap();
     let handle = runtime.handle().clone();
-    await_call(&spawn(move || runtime.block_on(std::future::pending())), libc::SYS_epoll_wait);
+    await_call(&spawn(move || runtime.block_on(std::future::pending())), EPOLL_CALL);
 
     assert_says(Some(&run("runtime", move || drop(handle.spawn(async {})))), &[WARNING]);
 }
 
 #[test]
 fn a_contended_lock_is_not_named() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
     static LOCK: RwLock<()> = RwLock::new(());
     static HOST: Mutex<String> = Mutex::new(String::new());
     static HOST_HAS_LOCK: AtomicBool = AtomicBool::new(false);

@@ -13,6 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::sync::Notify;
 
+use crate::emulator::new_own_command;
 use crate::{SECOND, assert_says, run_on_host};
 
 #[track_caller]
@@ -61,7 +62,7 @@ fn a_host_cannot_end_the_test_program_with_success() {
     }
 
     for function in ["exit", "_exit", "_Exit", "quick_exit"] {
-        let mut child = Command::new(std::env::current_exe().unwrap());
+        let mut child = new_own_command();
         let output = child.arg(NAME).env("EXIT_FUNCTION", function).output().unwrap();
         assert_eq!(output.status.code(), Some(101), "{function}");
         assert_says(str::from_utf8(&output.stderr).ok(), &["REFUSED  app", "`exit(0)`", NAME]);

@@ -10,6 +10,7 @@ use tokio::io::unix::AsyncFd;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket, lookup_host};
 
+use crate::emulator::skip_under_emulator;
 use crate::sabotage::{assert_finds, assert_passes};
 use crate::{SECOND, echo, run_on_host};
 
@@ -105,6 +106,10 @@ fn a_bound_socket_connects_again_during_time_wait() {
 
 #[test]
 fn options_that_linux_rejects_are_rejected() {
+    if skip_under_emulator("the emulator cannot read SO_COOKIE of a real socket") {
+        return;
+    }
+
     assert_like_linux(async || {
         let (client, server) = connect_pair().await?;
         let socket = SockRef::from(&client);

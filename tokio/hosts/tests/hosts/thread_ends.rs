@@ -10,6 +10,7 @@ use rumormill_hosts::{Budget, Fault, Test};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
+use crate::emulator::skip_under_emulator;
 use crate::{SECOND, assert_says, is_in_own_process, new_test, run_in_own_process};
 
 /// A store whose destructor stops its thread, and waits for it.
@@ -68,6 +69,10 @@ fn is_alone(test: &str) -> bool {
 
 #[test]
 fn kills_leave_neither_threads_nor_memory() {
+    if skip_under_emulator("the emulator keeps memory for each thread that has ended") {
+        return;
+    }
+
     if is_alone("kills_leave_neither_threads_nor_memory") {
         let test = Test::new("leaks", |sim| {
             sim.host("db", async || Ok(start_threads()))

@@ -18,7 +18,7 @@ use crate::threads::on_thread;
 
 /// When a store lets a client know of a value.
 #[derive(Clone, Copy, PartialEq)]
-enum Moment {
+pub(crate) enum Moment {
     /// It has only handed the value to its thread.
     Queued,
     BeforeSync,
@@ -49,7 +49,7 @@ async fn serve(call: impl AsyncFn(u64) -> Result<u64> + Clone + 'static) -> Resu
 }
 
 /// Adds a store whose thread owns the log. Readers see what that thread has applied.
-fn add_log_thread(sim: &mut Sim, moment: Moment, faults: &[Fault]) {
+pub(crate) fn add_log_thread(sim: &mut Sim, moment: Moment, faults: &[Fault]) {
     let main = async move || {
         let (mut log, last) = open_log()?;
         let shown = Arc::new(AtomicU64::new(last));
@@ -96,7 +96,7 @@ fn a_task_must_not_answer_before_its_thread_has_done_the_work() {
 }
 
 /// Adds a store that appends and syncs in one closure.
-fn add_closure_store(sim: &mut Sim, moment: Moment) {
+pub(crate) fn add_closure_store(sim: &mut Sim, moment: Moment) {
     let main = async move || {
         let (log, last) = open_log()?;
         let state = Arc::new((Mutex::new(log), AtomicU64::new(last)));
