@@ -34,7 +34,7 @@ functions! {
     fn sched_yield() -> c_int,
         if is_scheduled() => {
             waits::yield_turn(|| find_call_site(WAIT_DEPTH));
-            Errno::Ok(real::sched_yield())
+            DONE
         };
 
     fn abort() -> !,

@@ -62,15 +62,20 @@ pub(crate) fn sleep(length: Duration) -> Errno<()> {
 }
 
 /// Lets other threads of the host run. `find_site` returns the site of the call.
+///
+/// It gives up the real processor only if the caller may be waiting for a thread that takes no turns with it.
+/// On a busy machine that costs a time slice, and an idle thread of rayon yields 32 times before it sleeps.
 pub(crate) fn yield_turn(find_site: impl FnOnce() -> Arc<CallSite>) {
     let _scheduling = Scheduling::begin();
     let me = find_me();
     if with_kernel(|kernel| kernel.threads.has_busy_thread()) != Some(true) {
-        return;
+        return std::thread::yield_now();
     }
 
     // Parallel runs contend for shared locks by chance, which must not change a run.
-    if !find_site().waits_for_lock() {
+    if find_site().waits_for_lock() {
+        std::thread::yield_now();
+    } else {
         count_yield(me);
     }
 }
