@@ -418,8 +418,9 @@ impl Simulated {
 
     /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.
     ///
-    /// An async node goes first, then its methods from the oldest on, and then the other tasks. A host begins with
-    /// its newest task instead, because a destructor may join a thread whose channel later tasks keep open.
+    /// An async node goes first, then its methods from the oldest on, and then the other tasks. A host begins
+    /// with its newest task instead, because a destructor may join a thread whose channel later tasks keep
+    /// open.
     pub(crate) fn crash(self, node: impl Sized) {
         let Simulated { handles, permits, mut tokio, tasks, shared, .. } = self;
         let phase = PHASE.replace(Phase::Crashing);

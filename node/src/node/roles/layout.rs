@@ -41,7 +41,8 @@ pub struct HostFaults {
     pub crash: Option<DataLoss>,
     /// Whether it may lose its disk.
     pub wipe: bool,
-    /// Whether it may do so although another host has lost its own, which could destroy all copies of a value.
+    /// Whether it may do so although another host has lost its own, which could destroy all copies of a
+    /// value.
     pub further_wipe: bool,
     /// Whether its clocks may have an offset and another rate.
     pub skew: bool,

@@ -58,7 +58,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::Duration;
 
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::internal::{limit_shrinking, run_calmly};
 use rumormill_hosts::{Budget, Result, Sim, Test};
 use tokio::net::{TcpListener, UdpSocket};
 
@@ -100,10 +100,10 @@ fn check(test: Test, case_count: u32) -> Option<String> {
     result.err()?.downcast().ok().map(|message| *message)
 }
 
-/// Returns a test that has no saved failures.
+/// Returns a test that has no saved failures, and whose shrinking does not depend on the load of the machine.
 fn new_test(name: &str, describe: impl Fn(&mut Sim) + Send + Sync + 'static) -> Test {
     _ = std::fs::remove_dir_all(format!("host-failures/{name}"));
-    Test::new(name, describe)
+    limit_shrinking(Test::new(name, describe), 300)
 }
 
 /// Returns whether this program was started by [`run_in_own_process`].

@@ -1,4 +1,5 @@
-//! Threads and waits that cannot be simulated are refused, with their callers. They never fail or hang a test.
+//! Threads and waits that cannot be simulated are refused, with their callers. They never fail or hang a
+//! test.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, LazyLock, Mutex, mpsc};

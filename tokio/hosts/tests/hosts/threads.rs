@@ -97,7 +97,8 @@ fn a_task_that_blocks_lets_time_pass_for_its_threads_and_its_peers() {
     let test = Test::new("blocked", |sim| {
         sim.host("db", async || {
             let (mut stream, _) = tokio::net::TcpListener::bind("0.0.0.0:7").await?.accept().await?;
-            let (of_std, of_tokio) = (Instant::now(), tokio::time::Instant::now());
+            let of_std = Instant::now();
+            let of_tokio = tokio::time::Instant::now();
             thread::scope(|scope| _ = scope.spawn(|| thread::sleep(SECOND)));
             thread::sleep(SECOND);
             let (_sender, receiver) = mpsc::channel::<()>();

@@ -53,8 +53,8 @@ impl PanicRules {
     pub(super) const DEFAULT: PanicRules =
         PanicRules { allowed: &[], arbiter: Arbiter::Tokio, inspect: None };
 
-    /// Returns the rules for a node with these allowed panics. The allocator decides if it can, because only it
-    /// is exact. Otherwise tokio does, unless its shutdown would also follow a panic that is allowed.
+    /// Returns the rules for a node with these allowed panics. The allocator decides if it can, because only
+    /// it is exact. Otherwise tokio does, unless its shutdown would also follow a panic that is allowed.
     pub(super) fn new(allowed: &'static [&'static str], sockets: Option<&SocketHooks>) -> PanicRules {
         let arbiter = match (sockets.and_then(|sockets| sockets.allocator), allowed) {
             (Some(_), _) => Arbiter::Allocator,

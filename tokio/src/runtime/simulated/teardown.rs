@@ -35,7 +35,8 @@ impl TaskHandles {
         TaskHandles(handles)
     }
 
-    /// Drops all tasks without polling any, the newest first, also those that their destructors or threads spawn.
+    /// Drops all tasks without polling any, the newest first, also those that their destructors or threads
+    /// spawn.
     pub(super) fn drop_tasks(&self, tokio: &mut LocalEventLoop) {
         let handles = lock(&self.0).take().unwrap_or_default();
         ignore_panic(|| {

@@ -56,7 +56,8 @@ impl Program {
         Program { kernel, runtime, process, started_at: ctx.host_time(), deadline: None }
     }
 
-    /// Calls `spawn` inside the runtime, runs the tasks and the threads, and sets the timer for their next turn.
+    /// Calls `spawn` inside the runtime, runs the tasks and the threads, and sets the timer for their next
+    /// turn.
     pub(super) fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
         let max_length =
             if self.process.run.has_plain_order { Span::ZERO } else { self.process.find_max_lag() };

@@ -18,8 +18,8 @@ const COUNTER_CRATES: [&str; 3] = ["quanta", "minstant", "fastant"];
 /// The time that a thread takes for each of its readings in a loop.
 const READING_TIME: Duration = Duration::from_micros(1);
 
-/// Deals with a loop that has read the clock so many times. A thread sleeps for the time that this takes, but a
-/// task cannot, and is refused in the end. Returns whether it is refused.
+/// Deals with a loop that has read the clock so many times. A thread sleeps for the time that this takes, but
+/// a task cannot, and is refused in the end. Returns whether it is refused.
 pub(crate) fn end_clock_loop(reading_count: u64) -> bool {
     if !is_in_host() || Scheduling::is_active() {
         return false;

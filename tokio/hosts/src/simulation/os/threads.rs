@@ -1,5 +1,5 @@
-//! The threads of a process, with those of `spawn_blocking`. Each is a real thread that runs only while it has
-//! the *turn*, and gives that back when it waits. So nothing is preempted.
+//! The threads of a process, with those of `spawn_blocking`. Each is a real thread that runs only while it
+//! has the *turn*, and gives that back when it waits. So nothing is preempted.
 //!
 //! The simulator's own thread runs the tasks. It hands out turns after them, and while a task blocks.
 //! These modules know no pointer, and not what a thread is waiting for.

@@ -1,7 +1,8 @@
 //! Keeps the locks of parking_lot 0.12, which many pools use, from depending on other runs.
 //!
-//! parking_lot hands a lock directly to a waiting thread if a timeout has passed. These timeouts are in a table
-//! that all runs share, each with a clock of its own. So this module moves them to a time that no clock reaches.
+//! parking_lot hands a lock directly to a waiting thread if a timeout has passed. These timeouts are in a
+//! table that all runs share, each with a clock of its own. So this module moves them to a time that no clock
+//! reaches.
 
 use std::cell::Cell;
 use std::sync::Mutex;

@@ -21,7 +21,8 @@ use crate::simulation::os::threads::Scheduling;
 use crate::simulation::os::threads::futexes::{self, Futex};
 use crate::simulation::os::threads::waits::WaitEnd;
 
-// SAFETY: the linker defines these at the beginning and the end of the program. Only their addresses are used.
+// SAFETY: the linker defines these at the beginning and the end of the program. Only their addresses are
+// used.
 unsafe extern "C" {
     static __ehdr_start: u8;
     static _end: u8;

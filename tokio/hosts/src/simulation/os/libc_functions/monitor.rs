@@ -1,7 +1,8 @@
 //! Notices a host that neither returns nor gives back its turn, and refuses its test.
 //!
-//! Code in C waits within the C library, where no function of ours sees it, and nothing preempts a thread that
-//! spins. So a thread of ours looks at `/proc`. It sends a signal, because only the stuck thread knows its stack.
+//! Code in C waits within the C library, where no function of ours sees it, and nothing preempts a thread
+//! that spins. So a thread of ours looks at `/proc`. It sends a signal, because only the stuck thread knows
+//! its stack.
 
 use std::collections::BTreeMap;
 use std::ffi::c_int;
@@ -18,14 +19,16 @@ use crate::simulation::session::refusal::Refusal;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The limit of the simulator's watchdog, and the variable that replaces it. The monitor acts a little sooner.
+/// The limit of the simulator's watchdog, and the variable that replaces it. The monitor acts a little
+/// sooner.
 const DEFAULT_LIMIT: Duration = Duration::from_secs(5);
 const LIMIT_VARIABLE: &str = "RUMORMILL_HANDLER_LIMIT";
 
 /// The unit of CPU times in `/proc`.
 const TICK: Duration = Duration::from_millis(10);
 
-/// A signal that is ignored by default, and that few programs use. It gets our handler only when it is needed.
+/// A signal that is ignored by default, and that few programs use. It gets our handler only when it is
+/// needed.
 const SIGNAL: c_int = libc::SIGURG;
 
 /// Whether the thread that gets the next signal spins.
@@ -123,9 +126,11 @@ fn interrupt(id: i32, is_spinning: bool, since_signal: Option<Duration>, limit: 
         None => IS_SPINNING.store(is_spinning, Ordering::SeqCst),
     }
 
-    // SAFETY: the handler has the right type. If it returns, it has only used atomics and plain thread-locals.
-    // Otherwise it allocates and reads the stack, which signal-safety(7) does not allow. But the interrupted code
-    // never runs again, so at worst the handler waits for a lock of that code, and the program ends above.
+    // SAFETY: the handler has the right type. If it returns, it has only used atomics and plain
+    // thread-locals.
+    // Otherwise it allocates and reads the stack, which signal-safety(7) does not allow. But the interrupted
+    // code never runs again, so at worst the handler waits for a lock of that code, and the program ends
+    // above.
     unsafe {
         libc::signal(SIGNAL, handle_signal as extern "C" fn(c_int) as libc::sighandler_t);
         libc::syscall(libc::SYS_tgkill, libc::getpid(), id, SIGNAL);

@@ -1,5 +1,5 @@
-//! Watches the real calls with which hosts and other threads wait for each other: those on futexes, and writes
-//! to a real eventfd. It changes none of them.
+//! Watches the real calls with which hosts and other threads wait for each other: those on futexes, and
+//! writes to a real eventfd. It changes none of them.
 
 use std::ffi::{c_int, c_long};
 use std::sync::atomic::{AtomicU32, Ordering};

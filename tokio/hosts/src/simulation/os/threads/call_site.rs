@@ -11,7 +11,8 @@ use crate::simulation::os::current::OutsideHost;
 const STATIC_INITIALISERS: [&str; 5] =
     ["::once::", "::once_lock::", "::lazy_lock::", "once_cell::imp::", "futures_timer::"];
 
-/// The same for the functions in which a thread spins or waits while a lock is taken, or a cell is initialised.
+/// The same for the functions in which a thread spins or waits while a lock is taken, or a cell is
+/// initialised.
 const LOCK_WAITS: [&str; 7] = [
     "_contended",
     "::once::",

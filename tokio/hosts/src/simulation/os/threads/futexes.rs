@@ -1,8 +1,9 @@
 //! Waits and wake-ups on futexes, on which the locks, channels and condition variables of Rust build.
 //!
-//! A wait for another thread of the same process gives back the turn. But parallel runs also share locks, such
-//! as that of stdout, and a run must not depend on who had them by chance. So a wait for a lock is first a real
-//! one, until all other hosts have finished their handlers. Only if that has not ended it, the scheduler sees it.
+//! A wait for another thread of the same process gives back the turn. But parallel runs also share locks,
+//! such as that of stdout, and a run must not depend on who had them by chance. So a wait for a lock is first
+//! a real one, until all other hosts have finished their handlers. Only if that has not ended it, the
+//! scheduler sees it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -28,8 +29,8 @@ pub(crate) const POOL_KEEP_ALIVE: Duration = Duration::from_secs(50 * 365 * 24 *
 /// The value of a futex on which a thread waits for a `Mutex` of std.
 pub(crate) const CONTENDED_MUTEX: u32 = 2;
 
-/// The bounds of the real time between two looks at the handlers of other hosts. It doubles, and the looks end
-/// at the second bound.
+/// The bounds of the real time between two looks at the handlers of other hosts. It doubles, and the looks
+/// end at the second bound.
 const MIN_LOOK_INTERVAL: Duration = Duration::from_micros(20);
 const MAX_LOOK_INTERVAL: Duration = Duration::from_secs(3);
 
@@ -136,7 +137,8 @@ fn is_ended_by_outside_thread(futex: &Futex<'_>, kind: WaitKind, timeout: Option
     is_woken
 }
 
-/// Waits on a futex in a static. A thread of any run may hold that during a sync, and would not wake this one.
+/// Waits on a futex in a static. A thread of any run may hold that during a sync, and would not wake this
+/// one.
 /// So it looks again and again, and waits for real in between, because the other run needs real time.
 fn wait_on_static(
     me: &Arc<Thread>,
@@ -240,8 +242,8 @@ fn list_foreign_waiters(address: usize, read: &dyn Fn() -> u32) -> Vec<Arc<Threa
     threads
 }
 
-/// Refuses the tests of a thread and of its waker, as far as their processes live. It is released, because the
-/// waker may now wait for it, or because it can end at last.
+/// Refuses the tests of a thread and of its waker, as far as their processes live. It is released, because
+/// the waker may now wait for it, or because it can end at last.
 fn release_foreign_waiter(thread: &Thread) {
     let is_waker_a_host = with_kernel(|kernel| kernel.refuse(Refusal::ForeignThread)).is_some();
     if thread.has_process() {

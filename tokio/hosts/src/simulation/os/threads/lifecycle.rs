@@ -1,7 +1,7 @@
 //! The start and the end of a thread, and what becomes of it when its process ends.
 //!
-//! A thread cannot be killed. So it gets turns until it returns, and its calls have no effect meanwhile. If it
-//! keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays parked, and is counted.
+//! A thread cannot be killed. So it gets turns until it returns, and its calls have no effect meanwhile. If
+//! it keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays parked, and is counted.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -188,8 +188,8 @@ pub(crate) fn has_lost_process() -> bool {
     find_me().is_some() && with_kernel(|kernel| kernel.has_ended()) == Some(true)
 }
 
-/// Leaves the calling thread behind, in place of an abort. A killed process would not have got that far, and we
-/// may have caused the panic, or poisoned a lock.
+/// Leaves the calling thread behind, in place of an abort. A killed process would not have got that far, and
+/// we may have caused the panic, or poisoned a lock.
 pub(crate) fn stay_behind() -> ! {
     let _scheduling = Scheduling::begin();
     let me = find_me().expect("a thread of a host is calling");

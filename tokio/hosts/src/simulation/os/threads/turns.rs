@@ -19,7 +19,8 @@ use crate::simulation::session::refusal::Refusal;
 /// Maximum time for which the tasks of one handler may block. After that, one probably waits for another.
 const MAX_BLOCKED_TIME: Span = Span::from_secs(10);
 
-/// Maximum number of turns and waits while the tasks of one handler block. As many more may still end the wait.
+/// Maximum number of turns and waits while the tasks of one handler block. As many more may still end the
+/// wait.
 const MAX_BLOCKED_STEPS: u64 = 200_000;
 
 /// How the wait of a blocked task has ended.
