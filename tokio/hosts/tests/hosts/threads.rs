@@ -258,14 +258,14 @@ fn add_busy_workers(sim: &mut Sim) {
 
     fn work(seen: &parking_lot::Mutex<Vec<u8>>, number: u8) {
         for _ in 0..3 {
-            *LOG.lock().unwrap() += 1;
+            *LOG.lock().expect("no worker has panicked") += 1;
             println!("worker {number}");
             let mut seen = seen.lock();
             thread::sleep(Duration::from_micros(100));
             seen.extend((0..4).collect::<HashSet<u8>>().into_iter().next().map(|it| 4 * number + it));
         }
         thread::yield_now();
-        File::create("log").and_then(|file| file.sync_data()).unwrap();
+        File::create("log").and_then(|file| file.sync_data()).expect("the disk works");
     }
 
     sim.host("app", async || Ok(())).with_faults([Fault::Kill, Fault::Crash]).timeout(SECOND).step(
