@@ -13,14 +13,15 @@ use serde_json::Value;
 use super::{Outcome, command, files, output, root};
 
 /// Maximum number of workspaces in the repository, including the main one.
-const MAX_WORKSPACES: usize = 8;
+const MAX_WORKSPACES: usize = 9;
 
 /// The folders of the workspaces that get rustfmt and clippy.
 const WORKSPACES: &[&str] =
     &["tokio", "examples/libraries", "examples/servers/redb", "examples/sockets/tokio", "benches/trials"];
 
 /// The workspaces that get only rustfmt, because clippy would need minutes for their libraries.
-const UNCOMPILED_WORKSPACES: &[&str] = &["benches/trials/replicas", "benches/trials/three-simulators/madsim"];
+const UNCOMPILED_WORKSPACES: &[&str] =
+    &["benches/trials/reach", "benches/trials/replicas", "benches/trials/three-simulators/madsim"];
 
 /// The flags and the profile of `tokio/`, whose tests thus share macros and build scripts with this stage.
 const SETTINGS: [(&str, &str); 6] = [
