@@ -112,6 +112,21 @@ pub async fn check_partition(script: Script, length: Duration) -> Result {
     script.on("peer0", async |publisher: &mut Publisher| publisher.check_spread().await).await
 }
 
+/// Restarts `peer1` while the others cannot see its connections end, and checks a minute later that a new
+/// message of that peer reaches all.
+pub async fn check_unnoticed_restart(script: Script) -> Result {
+    sleep(REDIAL_INTERVAL).await;
+    script.partition(["peer1"], ["peer0", "peer2", "peer3", "peer4"]);
+    sleep(Duration::from_millis(10)).await;
+    script.kill("peer1");
+    sleep(Duration::from_millis(10)).await;
+    script.heal();
+    script.restart("peer1");
+
+    sleep(Duration::from_secs(60)).await;
+    script.on("peer1", async |publisher: &mut Publisher| publisher.check_spread().await).await
+}
+
 pub fn find_address(index: usize) -> SocketAddr {
     address(&format!("peer{index}:{PORT}"))
 }

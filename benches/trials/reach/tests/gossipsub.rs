@@ -9,13 +9,18 @@ use libp2p::identity::Keypair;
 use libp2p::swarm::SwarmEvent;
 use libp2p::swarm::dial_opts::DialOpts;
 use libp2p::{Multiaddr, Swarm, SwarmBuilder, multiaddr::Protocol, noise, tcp, yamux};
-use reach::gossip::{PORT, Peer, REDIAL_INTERVAL, add_peers, check_partition, find_address, to_secret};
+use reach::gossip::{
+    PORT, Peer, REDIAL_INTERVAL, add_peers, check_partition, check_unnoticed_restart, find_address, to_secret,
+};
 use reach::search::{assert_finds, assert_passes, assert_repeats};
 use rumormill_hosts::{Result, Test};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Variant {
+    /// Dials lost peers again. If one connection to a peer ends, it closes the others, too.
     Redials,
+    /// Dials lost peers again, but keeps their other connections.
+    KeepsConnections,
     /// Dials only the peers with lower numbers, and only when it starts. So nobody finds a restarted `peer0`.
     DialsOnce,
 }
@@ -38,13 +43,13 @@ async fn run(mut peer: Peer, variant: Variant) -> Result {
     swarm.behaviour_mut().subscribe(&topic)?;
     swarm.listen_on(format!("/ip4/0.0.0.0/tcp/{PORT}").parse()?)?;
 
-    let targets = peer.list_others().filter(|index| variant == Variant::Redials || *index < peer.index);
+    let targets = peer.list_others().filter(|index| variant != Variant::DialsOnce || *index < peer.index);
     let targets: Vec<_> = targets.map(|index| (index, to_keypair(index).public().to_peer_id())).collect();
     let mut redials = tokio::time::interval(REDIAL_INTERVAL);
     let mut has_dialled = false;
     loop {
         tokio::select! {
-            _ = redials.tick(), if !has_dialled || variant == Variant::Redials => {
+            _ = redials.tick(), if !has_dialled || variant != Variant::DialsOnce => {
                 has_dialled = true;
                 for (index, id) in &targets {
                     let address = Multiaddr::from(find_address(*index).ip()).with(Protocol::Tcp(PORT));
@@ -56,10 +61,12 @@ async fn run(mut peer: Peer, variant: Variant) -> Result {
                 // A peer without neighbours cannot publish.
                 _ = swarm.behaviour_mut().publish(topic.clone(), message);
             }
-            event = swarm.select_next_some() => {
-                if let SwarmEvent::Behaviour(Event::Message { message, .. }) = event {
-                    peer.record_receipt(&message.data);
+            event = swarm.select_next_some() => match event {
+                SwarmEvent::Behaviour(Event::Message { message, .. }) => peer.record_receipt(&message.data),
+                SwarmEvent::ConnectionClosed { peer_id, .. } if variant == Variant::Redials => {
+                    _ = swarm.disconnect_peer_id(peer_id);
                 }
+                _ => {}
             }
         }
     }
@@ -88,4 +95,17 @@ fn finds_peers_that_dial_only_once() {
 fn heals_after_two_minutes_apart() {
     new_test("gossipsub-apart", Variant::Redials)
         .assert_script(async |script| check_partition(script, Duration::from_secs(120)).await);
+}
+
+#[test]
+fn heals_after_an_unnoticed_restart() {
+    new_test("gossipsub-restart", Variant::Redials).assert_script(check_unnoticed_restart);
+}
+
+/// gossipsub sends its subscriptions only on the first connection to a peer. So a peer that is back before its
+/// old connections have ended never learns them.
+#[test]
+#[should_panic = "has reached only the peers {1}"]
+fn defect_a_restarted_peer_learns_no_subscriptions() {
+    new_test("gossipsub-stuck", Variant::KeepsConnections).assert_script(check_unnoticed_restart);
 }
