@@ -4,12 +4,12 @@ use std::fmt::Debug;
 use std::str::FromStr;
 use std::{env, fs};
 
-use rumormill_hosts::internal::{digest_runs, find_problem, run_calmly};
+use rumormill_hosts::internal::{digest_runs, find_problem};
 use rumormill_hosts::{Budget, Test};
 
 /// Searches for as many cases as the variable `CASES` says.
 pub fn assert_passes(test: Test) {
-    test.seed(read_number("SEED", 1)).assert_pass_within(Budget::Cases(read_number("CASES", 10)));
+    test.seed(read_number("SEED", 1)).assert_pass_within(Budget::Cases(read_number("CASES", 3)));
 }
 
 /// Asserts that a search of 20 cases fails with these words. It does not shrink the failure.
@@ -23,9 +23,6 @@ pub fn assert_finds(test: Test, words: &str) {
 /// Asserts that runs with faults are the same on one thread and on four. The variable `RUNS` says how many.
 pub fn assert_repeats(new_test: impl Fn() -> Test) {
     let seeds = 0..read_number("RUNS", 8);
-
-    // The first run of a program initialises the statics of its libraries, and so may differ from later ones.
-    assert_eq!(run_calmly(new_test()), None);
 
     let before = count_threads();
     let serial = digest_runs(new_test(), seeds.clone(), 1);

@@ -53,8 +53,11 @@ async fn run(mut peer: Peer, variant: Variant) -> Result {
                 has_dialled = true;
                 for (index, id) in &targets {
                     let address = Multiaddr::from(find_address(*index).ip()).with(Protocol::Tcp(PORT));
+                    // From their listening ports, two peers that dial at once would open one connection, on
+                    // which both begin the handshake. That would fail at every tick.
+                    let options = DialOpts::peer_id(*id).addresses(vec![address]).allocate_new_port();
                     // The swarm declines if it is connected to that peer, or is dialling it.
-                    _ = swarm.dial(DialOpts::peer_id(*id).addresses(vec![address]).build());
+                    _ = swarm.dial(options.build());
                 }
             }
             Some(message) = peer.outbox.recv() => {
