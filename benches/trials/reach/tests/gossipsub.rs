@@ -105,8 +105,8 @@ fn heals_after_an_unnoticed_restart() {
     new_test("gossipsub-restart", Variant::Redials).assert_script(check_unnoticed_restart);
 }
 
-/// gossipsub sends its subscriptions only on the first connection to a peer. So a peer that is back before its
-/// old connections have ended never learns them.
+/// gossipsub sends its subscriptions only on the first connection to a peer. So a peer that is back before
+/// its old connections have ended never learns them.
 #[test]
 #[should_panic = "has reached only the peers {1}"]
 fn defect_a_restarted_peer_learns_no_subscriptions() {
