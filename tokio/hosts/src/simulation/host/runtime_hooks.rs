@@ -10,7 +10,7 @@ use crate::simulation::os::libc_functions::allocator::ALLOCATOR_HOOKS;
 use crate::simulation::os::threads::futexes::POOL_KEEP_ALIVE;
 use crate::simulation::os::threads::lifecycle::announce_pool_thread;
 use crate::simulation::os::threads::turns::{count_turns, run_threads};
-use crate::simulation::session::refusal::Refusal;
+use crate::simulation::session::refusal::{Refusal, list_callers};
 use crate::simulation::session::stop::Stop;
 
 /// Maximum number of events that tokio takes at a time. Its default would make each start slow.
@@ -21,7 +21,11 @@ pub(super) fn to_hooks(kernel: &Kernel) -> SocketHooks {
     let host = kernel.host().name;
     let refuse_wake = move || {
         let _outside = OutsideHost::begin();
-        session.stop.get_or_init(|| Stop::refuse_call(host, Refusal::OutsideWake));
+        session.stop.get_or_init(|| {
+            // The worker of a runtime has only tokio on its stack, so the host's side may tell more.
+            let callers = [list_callers(), session.sharing.handoffs.list_first_callers()].concat();
+            Stop::Refusal { host, refusal: Refusal::OutsideWake, callers }
+        });
     };
 
     SocketHooks {

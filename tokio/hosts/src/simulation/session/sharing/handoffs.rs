@@ -6,8 +6,7 @@
 
 use std::backtrace::Backtrace;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
 use rumormill_core::base::thread_pool::lock;
@@ -61,8 +60,9 @@ pub(crate) enum WakeUp {
 #[derive(Default)]
 pub(crate) struct Handoffs {
     stacks: Mutex<BTreeMap<(WakeUp, StackKey), Sample>>,
-    /// Whether there has been any wake-up. A thread that is woken notes its stack only when it gets a core.
-    has_wake_up: AtomicBool,
+    /// The stack of a host at the first wake-up. A thread that is woken notes its own only when it gets a
+    /// core.
+    first_of_host: OnceLock<Backtrace>,
     /// One for each [`WaitKind`].
     times_in_vain: Mutex<[Duration; 2]>,
 }
@@ -82,14 +82,19 @@ impl Handoffs {
             .or_insert_with(|| Sample { host, stack: Backtrace::force_capture() });
     }
 
-    /// Notes that a host may wait for an outside thread from now on.
+    /// Notes that the calling host may wait for an outside thread from now on.
     pub(crate) fn expect_outside_thread(&self) {
-        self.has_wake_up.store(true, Ordering::Relaxed);
+        self.first_of_host.get_or_init(Backtrace::force_capture);
+    }
+
+    /// Returns the functions in which a host has first dealt with an outside thread.
+    pub(crate) fn list_first_callers(&self) -> Vec<String> {
+        self.first_of_host.get().map(|stack| list_callers_in(&stack.to_string())).unwrap_or_default()
     }
 
     /// Returns the real time for which a host should still wait for an outside thread.
     pub(crate) fn find_time_left(&self, kind: WaitKind) -> Duration {
-        let is_expected = kind == WaitKind::Signal && self.has_wake_up.load(Ordering::Relaxed);
+        let is_expected = kind == WaitKind::Signal && self.first_of_host.get().is_some();
         let limit = if is_expected { MAX_TIME_IN_VAIN_AFTER_WAKE_UP } else { MAX_TIME_IN_VAIN };
         limit.saturating_sub(lock(&self.times_in_vain)[kind as usize])
     }
