@@ -63,6 +63,7 @@ fn main() -> ExitCode {
 }
 
 fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
+    // With arguments, this process is one of the writers that the loop below starts.
     if let [_, path, value] = &env::args().collect::<Vec<_>>()[..] {
         write(Path::new(path), value.parse()?).expect("the writer can use the file");
         return Ok(ExitCode::SUCCESS);
@@ -75,6 +76,7 @@ fn reproduce_defect() -> Result<ExitCode, Box<dyn Error>> {
     let mut kill_count = 0;
     for run in 0..MAX_RUNS {
         let first_value = (run * 5).to_string();
+        // The two primes spread the kills over the first 71 writes.
         let fatal_write = 1 + run * 37 % 71;
         let status = Command::new("timeout")
             .args(["5", "strace", "--output=/dev/null", "--trace=pwrite64"])

@@ -33,13 +33,7 @@ const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 /// Returns the number of failures that are fixed. The error is for the first one that is not.
 pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestError> {
     let started_at = Instant::now();
-    let keep_going = |run_count| match budget {
-        Budget::Cases(count) => run_count < MIN_RUNS.max(RUNS_PER_CASE * u64::from(count)),
-        Budget::Seconds(seconds) => {
-            run_count < MIN_TIMED_RUNS || started_at.elapsed() < Duration::from_secs(seconds.into()) / 2
-        }
-        _ => run_count < MIN_RUNS,
-    };
+    let keep_going = |run_count| allows_further_run(budget, run_count, started_at.elapsed());
 
     let folder = std::env::current_dir().unwrap_or_default().join(to_host_folder(&session.test.name));
     let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
@@ -57,6 +51,18 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestE
         }
     }
     Ok(fixed_count)
+}
+
+/// Returns whether a retest may go on after so many runs, when all retests have taken this time. They may use
+/// half of a budget of seconds, and each gets a few runs on any machine.
+fn allows_further_run(budget: Budget, run_count: u64, time: Duration) -> bool {
+    match budget {
+        Budget::Cases(count) => run_count < MIN_RUNS.max(RUNS_PER_CASE * u64::from(count)),
+        Budget::Seconds(seconds) => {
+            run_count < MIN_TIMED_RUNS || time < Duration::from_secs(seconds.into()) / 2
+        }
+        _ => run_count < MIN_RUNS,
+    }
 }
 
 fn retest_file(
