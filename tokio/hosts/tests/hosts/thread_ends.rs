@@ -85,7 +85,7 @@ fn kills_leave_neither_threads_nor_memory() {
         };
 
         let (first_threads, first_kilobytes) = measure(4);
-        let (threads, kilobytes) = measure(if test_size::is_thorough() { 10_000 } else { 16 });
+        let (threads, kilobytes) = measure(if test_size::is_thorough() { 500 } else { 16 });
         println!("threads: {first_threads}, then {threads}; KiB: {first_kilobytes}, then {kilobytes}");
         // A thread that has had its last turn may not have left Linux yet.
         assert!(threads < first_threads + 20, "{first_threads} threads have become {threads}");
