@@ -20,6 +20,7 @@ pub use crate::node::inspection::InspectedState;
 pub use crate::node::kernel::{Kernel, KernelEvent, ThreadStall};
 pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
+#[cfg(feature = "full")]
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 pub use crate::run::execution::run_to_end::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::execution::supervision::report::{
@@ -61,6 +62,7 @@ pub use crate::run::search::anchors::find_anchors;
 pub use crate::run::search::explicit::{
     ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults,
 };
+#[cfg(feature = "full")]
 pub use crate::run::search::explore::recovery::can_crash_in_recovery;
 pub use crate::run::search::finding::{Finding, Needs, to_found_run};
 pub use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
@@ -129,6 +131,7 @@ pub use crate::watch::trace_reader::comparison::is_annotation;
 pub use crate::workload::forgiven::{Forgivable, Forgiven, forgive};
 pub use crate::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
+#[cfg(feature = "full")]
 pub use crate::workload::problem_titles::list_problem_kinds;
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
@@ -165,12 +168,11 @@ pub mod hosts {
     pub use crate::run::execution::callers::list_callers_in;
     pub use crate::run::testing::determinism::{Repetition, repeat_run};
     pub use crate::run::testing::notes::print_note;
-    #[cfg(any(test, feature = "proptest"))]
     pub use crate::run::testing::strategy::host_failures::ShrunkRun;
-    #[cfg(any(test, feature = "proptest"))]
     pub use crate::run::testing::strategy::hosts::{
         Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
     };
+    pub use crate::run::testing::strategy::variables::choose_test_seed;
     pub use crate::run::testing::test_failure::explain;
     pub use crate::scenario::hosts::{HOST_PROTOCOL, HOST_WORKLOAD, to_host_folder};
     pub use crate::workload::citation::{cite_sources, note_progress};

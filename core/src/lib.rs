@@ -93,6 +93,15 @@
 //! | test a CRDT, without a node | `replicas` |
 //! | check that a node tolerates every combination of two faults | [`explore`] |
 //! | test a library that you use | [`library`] |
+#![cfg_attr(
+    not(feature = "proptest"),
+    expect(
+        dead_code,
+        unreachable_pub,
+        unused_imports,
+        reason = "some items serve only the modules that this build lacks"
+    )
+)]
 
 #[doc(hidden)]
 pub mod base;
@@ -102,6 +111,7 @@ pub mod epidemic;
 #[doc(hidden)]
 pub mod internal;
 pub mod node;
+#[cfg(feature = "full")]
 pub mod protocol;
 pub mod run;
 pub mod scenario;
@@ -129,14 +139,18 @@ pub use rand;
 pub use rumormill_node::{data_folder, driver, fs};
 #[doc(hidden)]
 pub use rumormill_node::{former_name, identifiers};
-#[cfg(any(test, feature = "proptest"))]
+pub use run::cluster;
+#[cfg(feature = "full")]
+pub use run::explore;
+#[doc(hidden)]
+pub use run::shrink;
 pub use run::strategy;
-#[cfg(any(test, feature = "proptest"))]
+#[cfg(feature = "proptest")]
 #[doc(inline)]
 pub use run::testing::replicas;
-pub use run::{cluster, explore};
+#[cfg(feature = "full")]
 #[doc(hidden)]
-pub use run::{shrink, why};
+pub use run::why;
 
 /// The names that most nodes, workloads and judges need: `use rumormill::prelude::*`.
 ///

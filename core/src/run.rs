@@ -22,17 +22,20 @@ pub use judging::figures::METRICS;
 pub use judging::stats::{Stats, Tallies};
 pub use judging::summary::{Summary, summarize};
 pub use search::explicit::explicit;
+#[cfg(feature = "full")]
 pub use search::explore;
 pub use search::protocol::options::RunOptions;
 #[doc(hidden)]
 pub use search::protocol::{DrawnSchedule, Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
 pub use search::protocol::{MAX_TRACED_VALUES, MissingDurable, Protocol, of, read, run_with_stories};
 #[doc(hidden)]
-pub use search::{shrink, why};
+pub use search::shrink;
+#[cfg(feature = "full")]
+#[doc(hidden)]
+pub use search::why;
 pub use testing::assertions::assert_seeds_pass;
 pub use testing::cluster;
 pub use testing::saved_failures::{assert_all_fixed, assert_fixed};
-#[cfg(any(test, feature = "proptest"))]
 pub use testing::strategy;
 
 // Names in earlier releases.

@@ -7,10 +7,13 @@ pub(crate) mod capture;
 pub mod descriptions;
 pub mod durable_copies;
 mod event_fields;
+#[cfg(feature = "full")]
 pub mod export;
 pub(crate) mod log_sink;
 pub mod lost_values;
+mod node_events;
 pub(crate) mod packets;
+#[cfg(feature = "full")]
 pub mod recording;
 pub(crate) mod selection;
 pub mod sequence_diagram;

@@ -40,11 +40,14 @@ pub mod fault_period;
 pub(crate) mod forgiven;
 pub mod g_set;
 mod history;
+#[cfg(feature = "full")]
 pub mod kafka;
 pub mod lin_kv;
 mod linearizability;
 pub mod load;
+#[cfg(feature = "full")]
 pub mod membership;
+#[cfg(feature = "full")]
 pub mod model;
 pub(crate) mod problem_kind;
 pub(crate) mod problem_titles;
@@ -57,6 +60,7 @@ mod set;
 pub(crate) mod synopsis;
 #[doc(hidden)]
 pub mod time_to_all;
+#[cfg(feature = "full")]
 pub mod txn;
 pub mod unique_ids;
 pub mod validity;

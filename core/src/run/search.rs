@@ -7,6 +7,7 @@
 pub(crate) mod advice;
 pub(crate) mod anchors;
 pub(crate) mod explicit;
+#[cfg(feature = "full")]
 pub mod explore;
 pub(crate) mod finding;
 pub(crate) mod lasting_outage;
@@ -24,5 +25,6 @@ pub(crate) mod unknown_runs;
 pub(crate) mod variation;
 mod views;
 pub(crate) mod walks;
+#[cfg(feature = "full")]
 #[doc(hidden)]
 pub mod why;

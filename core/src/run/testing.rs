@@ -6,10 +6,9 @@ pub mod cluster;
 pub(crate) mod determinism;
 mod durable;
 pub(crate) mod notes;
-#[cfg(any(test, feature = "proptest"))]
+#[cfg(feature = "proptest")]
 pub mod replicas;
 pub(crate) mod saved_failures;
-#[cfg(any(test, feature = "proptest"))]
 pub mod strategy;
 pub(crate) mod test_failure;
 mod whole_run;

@@ -55,7 +55,6 @@ impl ScenarioText {
 
     /// Returns a property test for this run alone.
     /// Its body is missing, so it does not compile: an empty test would pass.
-    #[cfg(any(test, feature = "proptest"))]
     pub(crate) fn property_test(&self, node_type: &str) -> String {
         let name = &self.name;
         let literal = self.to_literal();

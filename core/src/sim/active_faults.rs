@@ -117,7 +117,6 @@ fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
 }
 
 /// Returns whether a fault is meant for nodes, and the roles of all these nodes rule it out.
-#[cfg(any(test, feature = "proptest"))]
 pub(crate) fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
     let nodes = match &fault.fault {
         FaultKind::Skew(skew) => Some(&skew.nodes),

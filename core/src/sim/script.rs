@@ -17,7 +17,6 @@ use crate::base::id::{Members, NodeId, by_name};
 use crate::base::time::{Span, Time};
 
 pub(crate) mod aftermath;
-#[cfg(any(test, feature = "proptest"))]
 pub(crate) mod chains;
 pub(crate) mod driver;
 pub(crate) mod effect;

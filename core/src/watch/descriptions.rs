@@ -16,6 +16,7 @@ use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 use crate::sim::network::LinkOverride;
 
+pub(super) mod bodies;
 pub(super) mod carried;
 pub(super) mod digits;
 

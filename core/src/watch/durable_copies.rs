@@ -15,7 +15,7 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::{Payload, decode};
 use crate::sim::{Observer, TraceEvent};
-use crate::watch::recording::body_type;
+use crate::watch::descriptions::bodies::body_type;
 use crate::workload::counter::{self, Slot};
 
 /// An observer that tracks the disks of a run.

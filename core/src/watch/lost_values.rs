@@ -14,13 +14,14 @@ use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::format_seconds;
-use crate::watch::recording::Evidence;
 use crate::workload::ReadOrWrite;
 
+pub(super) mod evidence;
 mod reads;
 #[cfg(all(unix, feature = "cli"))]
 mod recorded;
 
+use evidence::Evidence;
 use reads::ReadScanner;
 
 /// Maximum length of each list in an explanation: of dropped messages, and of nodes that lost the value.

@@ -37,10 +37,12 @@ pub use logs::RecordedLine;
 #[cfg(all(unix, feature = "cli"))]
 pub use observations::Observations;
 pub use recorder::Recorder;
-pub use sightings::Evidence;
-pub use texts::{Names, Texts, body_type};
-pub(super) use values::is_about_values;
+pub use texts::{Names, Texts};
 pub use values::value_label as label;
+
+pub use super::descriptions::bodies::body_type;
+pub use super::lost_values::evidence::Evidence;
+pub use super::node_events::UpdateKind;
 
 /// All data of a run that a picture may show. Lists are in order of time.
 ///
@@ -166,21 +168,6 @@ pub struct ValueUpdate {
 
 #[doc(hidden)]
 pub use ValueUpdate as News;
-
-/// What happened to a value at a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UpdateKind {
-    /// The node did not have the value.
-    New,
-    /// The node did not have the value, and got it from anti-entropy repair.
-    Repair,
-    /// The node already had the value.
-    Known,
-    /// A message or a client delivered the value, but the next read lacks it: the node did not keep it.
-    Ignored,
-    /// The node had the value, but a read lacks it.
-    Gone,
-}
 
 #[doc(hidden)]
 pub use UpdateKind as How;

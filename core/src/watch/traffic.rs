@@ -14,7 +14,7 @@ use crate::node::inspection::InspectedState;
 use crate::node::wire::{Payload, line_length, value_bytes};
 use crate::sim::regions::RegionLinks;
 use crate::sim::{Envelope, Observer, TraceEvent};
-use crate::watch::recording::body_type;
+use crate::watch::descriptions::bodies::body_type;
 
 /// An observer that counts the bytes of messages between nodes, and forwards all events to the next observer.
 pub struct Traffic<'a> {

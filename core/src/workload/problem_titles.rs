@@ -1,8 +1,10 @@
 //! Short names of the kinds of problems, for people.
 //! The identifiers of the kinds are stored in files and never change; these names may.
 
+#[cfg(feature = "full")]
 use super::kafka::LogAnomaly;
 use super::problem_kind::ProblemKind;
+#[cfg(feature = "full")]
 use super::txn::kind::Kind;
 
 /// Returns the short name of a [kind](super::Problem::kind), such as "not linearizable".
@@ -16,6 +18,7 @@ pub fn problem_title(kind: &str) -> &str {
     {
         return title(built_in);
     }
+    #[cfg(feature = "full")]
     if let Some(title) = Kind::title_of(kind).or_else(|| LogAnomaly::title_of(kind)) {
         return title;
     }
@@ -27,6 +30,7 @@ pub fn problem_title(kind: &str) -> &str {
 }
 
 /// Returns the identifiers of all kinds of problems that the built-in judges and the simulator report.
+#[cfg(feature = "full")]
 pub fn list_problem_kinds() -> Vec<String> {
     let ids = ProblemKind::IDS.iter().copied().chain(LogAnomaly::list_own_names());
     ids.map(str::to_owned).chain(Kind::list_all().map(|kind| kind.to_string())).collect()

@@ -5,21 +5,32 @@ use serde::Deserialize;
 
 use super::Workload;
 use super::evidence::CitedOperation;
+#[cfg(feature = "full")]
 use super::kafka::Kafka;
 use super::lin_kv::LinKv;
+#[cfg(feature = "full")]
 use super::txn::{ListAppend, RwRegister};
 use crate::node::wire::decode;
 
 /// A workload's [`describe_request`](Workload::describe_request), for a JSON body.
 pub(crate) type DescribeRequest = fn(&str) -> Option<String>;
 
+/// The built-in workloads that have words for their requests.
+const WORDINGS: &[DescribeRequest] = &[
+    describe::<LinKv>,
+    #[cfg(feature = "full")]
+    describe::<Kafka>,
+    #[cfg(feature = "full")]
+    describe::<ListAppend>,
+    #[cfg(feature = "full")]
+    describe::<RwRegister>,
+];
+
 /// Finds the function that described the `cited` requests, so that other requests can be described alike.
 /// Evidence does not name its workload, so this tries the built-in ones, and takes the first that gives the
 /// stored text for some cited request. Returns `None` if none does.
 pub(crate) fn find_wording(cited: &[CitedOperation]) -> Option<DescribeRequest> {
-    let wordings: [DescribeRequest; 4] =
-        [describe::<LinKv>, describe::<Kafka>, describe::<ListAppend>, describe::<RwRegister>];
-    wordings.into_iter().find(|wording| cited.iter().any(|operation| reproduces(*wording, operation)))
+    WORDINGS.iter().copied().find(|wording| cited.iter().any(|operation| reproduces(*wording, operation)))
 }
 
 /// Returns whether `wording` gives the text that the evidence has for a request.

@@ -144,7 +144,6 @@ pub(super) fn describe_panic(
 }
 
 /// Returns the panic that this thread has caught last. Its location is empty if another hook has got it.
-#[cfg(any(test, feature = "proptest"))]
 pub(crate) fn locate_caught_panic(panic: &(dyn Any + Send)) -> SeenPanic {
     let message = panic_message(panic);
     SeenPanic { location: take_site(message).unwrap_or_default().place, message: message.to_owned() }

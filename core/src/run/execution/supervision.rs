@@ -96,7 +96,6 @@ impl Supervision {
         Supervision::begin(seed, None, None)
     }
 
-    #[cfg(any(test, feature = "proptest"))]
     pub(crate) fn of_steps(seed: u64, reporter: StepReporter) -> Supervision {
         Supervision::begin(seed, None, Some(reporter))
     }

@@ -45,7 +45,6 @@ pub struct Plan {
     scenarios: Scenarios,
     mix: Mix,
     /// The runs that have measured the nodes, if the search must count them.
-    #[cfg_attr(not(feature = "proptest"), expect(dead_code, reason = "only property tests need it"))]
     pub(crate) counted_trials: Vec<(Scenario, Summary)>,
 }
 
@@ -84,7 +83,6 @@ pub struct Case {
     /// The walk that it repeats, if that fails.
     pub failing_walk: Option<FailingWalk>,
     /// The summary of its run, if drawing the case has already made that run.
-    #[cfg_attr(not(feature = "proptest"), expect(dead_code, reason = "only property tests need it"))]
     pub(crate) summary: Option<Summary>,
     /// Its outage without an end, if the scenario does not claim to survive that.
     pub unclaimed_outage: Option<LastingOutage>,
@@ -109,7 +107,6 @@ impl Case {
 
 impl Strategy {
     /// Returns what a case of this strategy has added to its scenario, if it has drawn so many listed faults.
-    #[cfg_attr(not(feature = "proptest"), expect(dead_code, reason = "only property tests need it"))]
     pub(crate) fn to_addition(self, drawn_count: usize) -> Addition {
         if self == Strategy::Walks { Addition::Walk } else { Addition::Faults(drawn_count) }
     }

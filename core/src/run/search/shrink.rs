@@ -28,7 +28,6 @@ mod costly_times;
 mod cuts;
 mod earlier;
 mod episode;
-#[cfg(any(test, feature = "proptest"))]
 pub(crate) mod excerpts;
 mod flows;
 mod guarantees;
@@ -141,7 +140,6 @@ impl Shrinker {
     }
 
     /// Like [`new`](Shrinker::new), but never proposes to remove the last node of a role.
-    #[cfg(any(test, feature = "proptest"))]
     pub(crate) fn for_protocol(protocol: &dyn crate::run::Protocol, failing: Scenario) -> Shrinker {
         let roles = protocol.role_layout(&failing.protocol);
         Shrinker::with_clues(failing, Clues::default(), roles)

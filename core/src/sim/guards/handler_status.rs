@@ -136,13 +136,11 @@ impl HandlerStatus {
     }
 
     /// Records that a run without nodes begins a step. That lasts until the next one, or until `end_steps`.
-    #[cfg(any(test, feature = "proptest"))]
     pub(crate) fn begin_step(&self, index: usize) {
         self.events.store(index as u64, Relaxed);
         self.state.store(RUNNING, Relaxed);
     }
 
-    #[cfg(any(test, feature = "proptest"))]
     pub(crate) fn end_steps(&self) {
         self.state.store(RETURNED, Relaxed);
         lock(&self.panics).clear();

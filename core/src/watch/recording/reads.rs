@@ -3,7 +3,8 @@
 //! Each read of a set repeats the values of the previous one, so looking up all of them would take quadratic
 //! time. If a read only appends to the previous one, only the appended values are looked up.
 
-use super::texts::{MAX_TEXT_BYTES, body_type};
+use super::body_type;
+use super::texts::MAX_TEXT_BYTES;
 use super::value_paths::{PathHash, ValueMatches};
 use super::values::ValueTable;
 use crate::base::time::Time;

@@ -5,12 +5,12 @@ use std::fmt::{self, Write as _};
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::logs::LastLogLines;
 use super::reads::{Read, Response};
-use super::sightings::{Evidence, ReadDiff, Sightings};
+use super::sightings::{ReadDiff, Sightings};
 use super::value_paths::{PathHash, ValuePaths};
-use super::values::{NodeEvent, ValueTable, decode_event};
+use super::values::ValueTable;
 use super::{
-    LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind, ValueUpdate,
-    texts,
+    Evidence, LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind,
+    ValueUpdate, body_type, texts,
 };
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
@@ -22,6 +22,7 @@ use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::{
     describe_payload, describe_wait, format_seconds, payload_type, split_losses, summarize_losses,
 };
+use crate::watch::node_events::{NodeEvent, decode_event};
 use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
 use crate::watch::selection::Timeline;
 use crate::watch::transcript::Window;
@@ -203,7 +204,7 @@ impl Recorder {
         let body = std::cell::LazyCell::new(|| message.body());
         let kind = match message.type_name() {
             Some(name) => self.intern_kind(name),
-            None => self.recording.kinds.intern(&texts::body_type(&body)),
+            None => self.recording.kinds.intern(&body_type(&body)),
         };
 
         if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
@@ -367,7 +368,7 @@ impl Recorder {
             client,
             node,
             responder: None,
-            function: self.recording.functions.intern(&texts::body_type(body)),
+            function: self.recording.functions.intern(&body_type(body)),
             effects: access,
             value: if may_add_value { self.values.intern_request(body) } else { None },
             ended: None,

@@ -4,6 +4,7 @@
 //! A message shows only that a value was delivered to the node. The next read shows whether the node kept it.
 //! This module knows neither messages nor operations.
 
+use super::Evidence;
 use super::value_paths::{PathHash, ValueMatches};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -36,15 +37,6 @@ impl Sighting {
     fn new(since: Time) -> Sighting {
         Sighting { since, paths: Vec::new(), evidence: Evidence::Sent }
     }
-}
-
-/// The evidence that a node has a value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Evidence {
-    /// The value was delivered to the node.
-    Sent,
-    /// A read of the node returned the value.
-    Shown,
 }
 
 /// How a read response differs from what was known about the node's values. Values are given by their index.

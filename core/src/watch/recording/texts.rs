@@ -1,9 +1,5 @@
 //! Bounded string storage for recordings: interned names, and truncated message bodies.
 
-use std::borrow::Cow;
-
-use serde::Deserialize;
-
 use crate::base::hash::IndexSet;
 use crate::base::text::{printable, truncate_chars};
 
@@ -100,40 +96,9 @@ pub(super) fn truncate(text: &str) -> Box<str> {
     format!("{} ..", &text[..text.floor_char_boundary(MAX_TEXT_BYTES)]).into()
 }
 
-/// Returns the type of a message body, or "message" if it has none.
-pub fn body_type(body: &str) -> Cow<'_, str> {
-    // Fast path without a JSON parser: rumormill's own serializer writes `type` as the first key.
-    if let Some(rest) = body.strip_prefix("{\"type\": \"")
-        && let Some((tag, _)) = rest.split_once('"')
-        && !tag.contains('\\')
-    {
-        return Cow::Borrowed(tag);
-    }
-
-    #[derive(Deserialize)]
-    struct BodyTag<'a> {
-        #[serde(rename = "type", borrow)]
-        tag: Cow<'a, str>,
-    }
-
-    serde_json::from_str::<BodyTag<'_>>(body).map_or(Cow::Borrowed("message"), |tagged| tagged.tag)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_type_is_found_in_any_json_formatting() {
-        for (body, expected) in [
-            (r#"{"type": "tell", "value": 3}"#, "tell"),
-            (r#"{"value":{"type":"no"},"type":"tell"}"#, "tell"),
-            (r#"{"type": "a\"b"}"#, "a\"b"),
-            ("[1, 2]", "message"),
-        ] {
-            assert_eq!(body_type(body), expected);
-        }
-    }
 
     #[test]
     fn only_consecutive_texts_are_kept_up_to_the_limit() {

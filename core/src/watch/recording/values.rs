@@ -1,7 +1,6 @@
 //! The values that spread in a run: their labels, and which nodes have them.
 
-use super::UpdateKind;
-use super::texts::body_type;
+use super::body_type;
 use super::value_paths::RESERVED_KEYS;
 use crate::base::bit_set::BitSet;
 use crate::base::hash::IndexMap;
@@ -9,79 +8,15 @@ use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::base::value::Value;
-use crate::node::wire::{Payload, decode};
+use crate::node::wire::decode;
 use crate::watch::descriptions::Fields;
 use crate::workload::counter::{self, Slot};
-use crate::workload::{deliveries, membership};
 
 const MAX_VALUE_LABEL_CHARS: usize = 60;
 
 /// Returns the label of a value for reports and pictures.
 pub fn value_label(value: &str) -> String {
     truncate_chars(&printable(value), MAX_VALUE_LABEL_CHARS).into_owned()
-}
-
-/// A decoded event that a node emitted: about a value, a counter or the membership.
-pub(super) enum NodeEvent {
-    /// The node received a value.
-    Value(Value, UpdateKind),
-    /// The node added `delta` to its own slot of a counter.
-    /// `extent` is the sum of `|delta|` over all increments of the slot so far.
-    Added { slot: Slot, delta: i64, extent: u64 },
-    /// The node knows a prefix of the slot's increments. `extent` is the sum of `|delta|` over that prefix.
-    Learned { slot: Slot, extent: u64 },
-    /// The node changed its list of members.
-    Membership(membership::Event),
-}
-
-/// Decodes a delivery, membership or counter event: by a downcast if it has one of these Rust types,
-/// otherwise from its JSON.
-pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
-    if let Some(event) = event.as_any() {
-        if let Some(event) = event.downcast_ref::<deliveries::Event>() {
-            return Some(event.clone().into());
-        }
-        if let Some(event) = event.downcast_ref::<membership::Event>() {
-            return Some(NodeEvent::Membership(*event));
-        }
-        if let Some(event) = event.downcast_ref::<counter::Event>() {
-            return Some(event.clone().into());
-        }
-    }
-
-    let body = event.body();
-    let tag = body_type(&body);
-    if let Ok(event) = decode::<deliveries::Event>(&tag, &body) {
-        return Some(event.into());
-    }
-    if let Ok(event) = decode::<membership::Event>(&tag, &body) {
-        return Some(NodeEvent::Membership(event));
-    }
-    decode::<counter::Event>(&tag, &body).ok().map(NodeEvent::from)
-}
-
-impl From<deliveries::Event> for NodeEvent {
-    fn from(event: deliveries::Event) -> NodeEvent {
-        match event {
-            deliveries::Event::Delivered { value, .. } => NodeEvent::Value(value, UpdateKind::New),
-            deliveries::Event::Repaired { value } => NodeEvent::Value(value, UpdateKind::Repair),
-            deliveries::Event::Redundant { value } => NodeEvent::Value(value, UpdateKind::Known),
-        }
-    }
-}
-
-impl From<counter::Event> for NodeEvent {
-    fn from(event: counter::Event) -> NodeEvent {
-        match event {
-            counter::Event::Added { slot, delta, extent } => NodeEvent::Added { slot, delta, extent },
-            counter::Event::Learned { slot, extent } => NodeEvent::Learned { slot, extent },
-        }
-    }
-}
-
-/// Returns whether an event reports values or counter increments that a node has.
-pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
-    !matches!(decode_event(event), None | Some(NodeEvent::Membership(_)))
 }
 
 /// All values of a run, indexed in order of occurrence.

@@ -23,8 +23,8 @@ use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait, split_losses};
+use crate::watch::node_events::is_about_values;
 use crate::watch::packets::{NewPacketReader, PacketReader, Passage};
-use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
 mod handlers;

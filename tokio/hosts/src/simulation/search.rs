@@ -1,13 +1,13 @@
 //! The stages of a test: saved failures, runs without faults, the core's search, and the rules for a pass.
 
-use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use rumormill_core::base::thread_pool::lock;
 use rumormill_core::internal::hosts::{
-    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, print_note, repeat_run, run_quietly,
+    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, choose_test_seed, print_note, repeat_run,
+    run_quietly,
 };
 use rumormill_core::internal::plan::IdleCost;
 use rumormill_core::internal::{
@@ -62,7 +62,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 /// # Errors
 /// If it does not pass.
 pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
-    let seed = test.seed.or_else(read_seed_variable).unwrap_or_else(|| RandomState::new().hash_one(0));
+    let seed = test.seed.unwrap_or_else(choose_test_seed);
     let (result, broken) = check_once(test.clone(), budget, seed);
     match result {
         Ok(note) => match describe_counter_clock() {
@@ -100,16 +100,6 @@ fn check_other_promises(
         broken = further_broken;
     }
     reports
-}
-
-/// Returns the seed that `PROPTEST_RNG_SEED` fixes. As in proptest, an invalid value only gets a note.
-fn read_seed_variable() -> Option<u64> {
-    let value = std::env::var_os("PROPTEST_RNG_SEED")?;
-    let seed = value.to_str().and_then(|text| text.parse().ok());
-    if seed.is_none() {
-        print_note(&format!("PROPTEST_RNG_SEED is ignored, because {value:?} is no whole number of 64 bits"));
-    }
-    seed
 }
 
 /// Like [`check`], but ends at the first failure. Also returns the promise that this has broken, if any.

@@ -16,10 +16,8 @@ pub(super) struct FailedRun {
 
 /// A guard during which the report of a stuck handler includes a failure.
 #[derive(Debug)]
-#[cfg(any(test, feature = "proptest"))]
 pub(crate) struct UnreportedFailure(Arc<FailedRun>);
 
-#[cfg(any(test, feature = "proptest"))]
 impl UnreportedFailure {
     /// Keeps a scenario that fails with this problem.
     pub(crate) fn keep(scenario: &Scenario, problem: &str) -> UnreportedFailure {
@@ -29,7 +27,6 @@ impl UnreportedFailure {
     }
 }
 
-#[cfg(any(test, feature = "proptest"))]
 impl Drop for UnreportedFailure {
     fn drop(&mut self) {
         lock(&FAILURES).retain(|run| !Arc::ptr_eq(run, &self.0));

@@ -15,7 +15,9 @@ use crate::scenario::document::Document;
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::script::scale;
 use crate::workload::channel::Channel;
+#[cfg(feature = "full")]
 use crate::workload::kafka::Kafka;
+#[cfg(feature = "full")]
 use crate::workload::txn::{ListAppend, RwRegister};
 use crate::workload::{Workload as _, convergence};
 
@@ -148,6 +150,7 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
 fn find_size_setting(workload: &str) -> Option<(&'static str, [u32; 2])> {
     match workload {
         Channel::NAME => Some(("max_size", LARGE_SIZES)),
+        #[cfg(feature = "full")]
         Kafka::NAME | ListAppend::NAME | RwRegister::NAME => Some(("key_count", KEY_COUNTS)),
         _ => None,
     }

@@ -19,7 +19,8 @@ use crate::base::text::{format_count, printable, shell_word};
 use crate::base::thread_pool::{core_count, run_on_worker};
 use crate::run::testing::notes::print_note;
 use crate::run::testing::strategy::allowance::Allowance;
-use crate::run::testing::strategy::batch::{Batch, draw_first_seed};
+use crate::run::testing::strategy::batch::Batch;
+use crate::run::testing::strategy::variables::draw_first_seed;
 
 /// Maximum number of failures that one search shrinks.
 const MAX_FAILURES: usize = 8;

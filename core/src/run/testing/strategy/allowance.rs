@@ -6,9 +6,8 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-use proptest::test_runner::{Config, contextualize_config};
-
 use super::Budget;
+use super::variables::read_cases_variable;
 use crate::base::abandonment::{EVENTS_PER_CHECK, with_abandonment};
 
 /// The time after a budget of seconds in which the runs that are under way may still end.
@@ -34,9 +33,7 @@ pub struct Allowance {
 impl Allowance {
     /// Begins to spend a budget, or the one of the variable `PROPTEST_CASES`.
     pub fn start(budget: Budget) -> Allowance {
-        // proptest replaces the 0 only if the variable is set.
-        let cases = contextualize_config(Config { cases: 0, ..Config::default() }).cases;
-        Allowance::start_exactly(if cases > 0 { Budget::Cases(cases) } else { budget })
+        Allowance::start_exactly(read_cases_variable().map_or(budget, Budget::Cases))
     }
 
     /// Begins to spend a budget that no variable replaces.

@@ -1,23 +1,18 @@
 //! Whole property tests, whose only property is the verdict of the judge.
 
 use std::ops::ControlFlow;
-use std::panic::Location;
 
-use proptest::test_runner::{
-    Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
-};
-
+use super::Storms;
 use super::allowance::Allowance;
-use super::batch::{Batch, draw_first_seed};
+use super::batch::Batch;
+use super::variables::draw_first_seed;
 use super::verdicts::{JudgedCase, StormVerdict};
-use super::{Storm, Storms};
 use crate::base::text::{format_count, printable};
 use crate::base::thread_pool::{core_count, lock, run_on_worker};
 use crate::run::execution::supervision::unreported::UnreportedFailure;
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::notes::print_note;
 use crate::run::testing::test_failure::FailureMessage;
-use crate::workload::Verdict;
 
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
@@ -87,30 +82,7 @@ impl Storms {
         }
     }
 
-    /// Like [`assert_pass_within`](Storms::assert_pass_within) with a number of cases, but on the thread of
-    /// the test.
-    ///
-    /// As with `proptest!`, it first tries the seeds that have failed, which it keeps in a
-    /// `proptest-regressions` file for the source file of the call.
-    ///
-    /// # Panics
-    /// As `assert_pass_within` does. The message also has a test that repeats the failure.
-    #[track_caller]
-    pub fn assert_pass(self, cases: u32) {
-        assert!(cases > 0, "a test without cases proves nothing; write a number such as 50");
-        let source_file = Some(Location::caller().file());
-        let mut runner =
-            TestRunner::new(contextualize_config(Config { cases, source_file, ..Config::default() }));
-
-        let storms = Storms { notes_omissions: false, ..self.with_walks() };
-        match runner.run(&storms, |storm| check_storm(&storm)) {
-            Ok(()) => print_note(&storms.describe_pass()),
-            Err(TestError::Fail(_, storm)) => panic!("{}", storm.describe()),
-            Err(error @ TestError::Abort(_)) => panic!("{error}"),
-        }
-    }
-
-    /// Searches on all cores, from the first seed of a cycle on. By default proptest draws that cycle.
+    /// Searches on all cores, from the first seed of a cycle on. By default that cycle is random.
     pub(super) fn search_cycle(&self, cycle: Option<u32>, allowance: Allowance) -> Option<JudgedCase> {
         self.search(draw_first_seed(cycle), allowance, core_count())
     }
@@ -186,7 +158,7 @@ impl Storms {
     }
 
     /// Says in one line what a test that has passed has tried and left out. Its warnings follow.
-    fn describe_pass(&self) -> String {
+    pub(super) fn describe_pass(&self) -> String {
         let cases = lock(&self.cases);
         let name = printable(&self.template.scenario.name);
         let mut text = format!("`{name}` passed {}", format_count(cases.tally.runs, "case"));
@@ -200,16 +172,6 @@ impl Storms {
         }
         text + &cases.describe_caveats(&[])
     }
-}
-
-/// The property of [`Storms::assert_pass`].
-fn check_storm(storm: &Storm) -> TestCaseResult {
-    let fails = match storm.verdict {
-        Some(StormVerdict::Passes | StormVerdict::Unknown(_)) => false,
-        Some(StormVerdict::Fails | StormVerdict::TooFewVerdicts(..)) => true,
-        None => storm.run().verdict == Verdict::Fail,
-    };
-    if fails { Err(TestCaseError::fail("the storm does not pass")) } else { Ok(()) }
 }
 
 #[cfg(test)]

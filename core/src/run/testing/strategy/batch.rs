@@ -6,23 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use proptest::prelude::RngExt as _;
-use proptest::test_runner::{Config, TestRunner, contextualize_config};
-
 use super::allowance::Allowance;
 use super::cores::CORES;
 use crate::base::abandonment::with_abandonment;
 use crate::base::thread_pool::run_in_order;
-use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
 
 /// The final seed of a search while no case has ended it.
 const NO_SEED: u64 = u64::MAX;
-
-/// Returns the first seed of a cycle. By default proptest draws that cycle, so `PROPTEST_RNG_SEED` fixes it.
-pub(crate) fn draw_first_seed(cycle: Option<u32>) -> u64 {
-    let draw_cycle = || TestRunner::new(contextualize_config(Config::default())).rng().random();
-    u64::from(cycle.unwrap_or_else(draw_cycle)) * SEEDS_PER_CYCLE
-}
 
 /// What happens to the first case of a search when the time is over.
 #[derive(Clone, Copy, PartialEq)]
