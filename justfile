@@ -27,7 +27,7 @@ long *NAMES:
 thorough *NAMES:
     .ci/run thorough -- {{NAMES}}
 
-# the tests of hosts, async nodes and the core for ARM, under qemu-user, or some: just arm tokio sockets
+# the tests of hosts, async nodes and the engine for ARM, under qemu-user, or some: just arm tokio sockets
 arm *ARGUMENTS:
     .ci/arm {{ARGUMENTS}}
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::time::Instant;
 
-use rumormill_core::internal::{ProblemKind, check_abandonment, has_abandoned_run};
+use rumormill_engine::internal::{ProblemKind, check_abandonment, has_abandoned_run};
 
 use crate::base::thread_pool::lock;
 use crate::workload::Problem;

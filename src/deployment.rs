@@ -12,7 +12,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{DEFAULT_PATIENCE, DiskModel, SystemChoices};
+use rumormill_engine::internal::{DEFAULT_PATIENCE, DiskModel, SystemChoices};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

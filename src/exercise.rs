@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_core::internal::ProgramFailure;
+use rumormill_engine::internal::ProgramFailure;
 
 use crate::base::text::format_count;
 use crate::failure::Failure;

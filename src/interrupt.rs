@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use rumormill_core::internal::with_shown_labels;
+use rumormill_engine::internal::with_shown_labels;
 
 use crate::base::thread_pool::STACK_BYTES;
 use crate::cancellation;

@@ -204,21 +204,21 @@ mod test_mode;
 #[doc(hidden)]
 pub use picture::svg;
 #[cfg(feature = "commands")]
-use rumormill_core::base;
+use rumormill_engine::base;
 #[cfg(feature = "epidemic")]
 #[doc(hidden)]
-pub use rumormill_core::epidemic;
+pub use rumormill_engine::epidemic;
 /// The crate `rand`, in the version that [`Context::rng`](node::Context::rng) works with.
-pub use rumormill_core::rand;
+pub use rumormill_engine::rand;
 #[doc(inline)]
-pub use rumormill_core::{
+pub use rumormill_engine::{
     ByteSize, Members, NodeId, Value, ValueSet, cluster, data_folder, driver, fs, library, solo, time,
 };
 #[doc(hidden)]
-pub use rumormill_core::{hash, stdio, text, topology, watch, why};
+pub use rumormill_engine::{hash, stdio, text, topology, watch, why};
 #[cfg(feature = "proptest")]
 #[doc(inline)]
-pub use rumormill_core::{replicas, strategy};
+pub use rumormill_engine::{replicas, strategy};
 
 /// The names that most nodes, workloads and judges need: `use rumormill::prelude::*`.
 ///
@@ -256,13 +256,13 @@ pub mod prelude {
 /// and step by step in a test ([`solo`]).
 pub mod node {
     #[doc(inline)]
-    pub use rumormill_core::node::{
+    pub use rumormill_engine::node::{
         Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Files,
         Holds, Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role,
         Roles, View,
     };
     #[doc(hidden)]
-    pub use rumormill_core::node::{
+    pub use rumormill_engine::node::{
         ClusterState, EarlierInputs, HandlerEnv, Input, InputOf, Outbox, QueuedEffect, RngScope, Source,
         dispatch, library, service, solo, start, stdio, wire,
     };
@@ -274,14 +274,14 @@ pub mod node {
 /// [`Workload`](workload::Workload), as `docs/guides/your-own-workload.md` describes.
 pub mod workload {
     #[doc(inline)]
-    pub use rumormill_core::workload::{
+    pub use rumormill_engine::workload::{
         Citation, Entry, EntryOf, EventCollector, Evidence, FaultClass, FaultPeriod, Figure, HistoryIndex,
         Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
         RunFigures, Synopsis, Times, Verdict, Workload, broadcast, channel, convergence, counter, echo,
         evidence, g_set, lin_kv, membership, model, replicated_log, txn, unique_ids,
     };
     #[doc(hidden)]
-    pub use rumormill_core::workload::{
+    pub use rumormill_engine::workload::{
         ClientSession, DowntimeIndex, Effects, Facts, FaultLog, Heard, Memories, Memory, ResponseAction,
         SessionFactory, Stamp, Trouble, Witness, deliveries, fault_period, has_sized_values, problem_title,
         set_figures, set_full, time_to_all, validity,
@@ -291,9 +291,9 @@ pub mod workload {
     /// kafka workload).
     pub mod kafka {
         #[doc(hidden)]
-        pub use rumormill_core::workload::kafka::Knobs;
+        pub use rumormill_engine::workload::kafka::Knobs;
         #[doc(inline)]
-        pub use rumormill_core::workload::kafka::{
+        pub use rumormill_engine::workload::kafka::{
             Entries, Event, Figures, Kafka, KafkaConfig, Offsets, Request, Response,
         };
     }
@@ -301,9 +301,9 @@ pub mod workload {
     /// When clients send requests, and to which nodes.
     pub mod load {
         #[doc(hidden)]
-        pub use rumormill_core::workload::load::Turns;
+        pub use rumormill_engine::workload::load::Turns;
         #[doc(inline)]
-        pub use rumormill_core::workload::load::{ClientAssignment, Load};
+        pub use rumormill_engine::workload::load::{ClientAssignment, Load};
     }
 }
 
@@ -311,11 +311,11 @@ pub mod workload {
 pub mod scenario {
     #[cfg(feature = "commands")]
     #[doc(hidden)]
-    pub use rumormill_core::scenario::tested_program;
+    pub use rumormill_engine::scenario::tested_program;
     #[doc(inline)]
-    pub use rumormill_core::scenario::{Choice, Date, ExplicitOperation, Scenario};
+    pub use rumormill_engine::scenario::{Choice, Date, ExplicitOperation, Scenario};
     #[doc(hidden)]
-    pub use rumormill_core::scenario::{
+    pub use rumormill_engine::scenario::{
         FORMAT, LoadRanges, MAX_NODES, MOST_NODES, TopologySeed, draw, expect, groups, maelstrom_timeout,
         regions,
     };
@@ -323,14 +323,14 @@ pub mod scenario {
     /// JSON text in a scenario, and errors with their positions.
     pub mod document {
         #[doc(hidden)]
-        pub use rumormill_core::scenario::document::{Document, Item, ItemOrigin, Misfit, Place, nearest};
+        pub use rumormill_engine::scenario::document::{Document, Item, ItemOrigin, Misfit, Place, nearest};
         #[doc(inline)]
-        pub use rumormill_core::scenario::document::{Raw, ScenarioError};
+        pub use rumormill_engine::scenario::document::{Raw, ScenarioError};
     }
 
     #[doc(hidden)]
     pub mod links {
-        pub use rumormill_core::scenario::links::Links;
+        pub use rumormill_engine::scenario::links::Links;
 
         #[cfg(feature = "commands")]
         pub use crate::network_files::parse_csv;
@@ -357,12 +357,12 @@ pub mod scenario {
 /// ```
 pub mod explore {
     #[doc(inline)]
-    pub use rumormill_core::explore::{
+    pub use rumormill_engine::explore::{
         Bounds, Class, ExploreResults, Failure, Kind, LeftOut, Level, Part, SearchOrder, VacuousReason,
         explore,
     };
     #[doc(hidden)]
-    pub use rumormill_core::explore::{
+    pub use rumormill_engine::explore::{
         Empty, Explorer, First, Found, KINDS, OfShard, PARTS, Size, base, explore_while,
     };
 }
@@ -370,22 +370,22 @@ pub mod explore {
 /// Searches for a smaller scenario that still fails for the same [`Reason`](shrink::Reason).
 pub mod shrink {
     #[doc(inline)]
-    pub use rumormill_core::shrink::{End, Reason, Shrinker, shrink};
+    pub use rumormill_engine::shrink::{End, Reason, Shrinker, shrink};
     #[doc(hidden)]
-    pub use rumormill_core::shrink::{Reference, calm, with_total_topology, without_faults};
+    pub use rumormill_engine::shrink::{Reference, calm, with_total_topology, without_faults};
 }
 
 /// What an [`Observer`](sim::Observer) sees of a run, and what the simulator counts.
 pub mod sim {
     #[cfg(all(unix, feature = "commands"))]
     #[doc(hidden)]
-    pub use rumormill_core::sim::size_and_absent;
+    pub use rumormill_engine::sim::size_and_absent;
     #[doc(inline)]
-    pub use rumormill_core::sim::{
+    pub use rumormill_engine::sim::{
         Cause, Counters, Digest, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent,
     };
     #[doc(hidden)]
-    pub use rumormill_core::sim::{
+    pub use rumormill_engine::sim::{
         Decision, DiskConfig, DiskCounters, ENGINE, InjectionPoint, MultiObserver, Onlooker, Pace, Passage,
         Record, RunOutcome, SerializationCheck, Setup, Several, Sim, Stop, WhenBusy, backlog, bandwidth,
         client, client_sessions, deliverer, network, queue, regions,
@@ -394,23 +394,23 @@ pub mod sim {
     /// The faults of a scenario. [`cluster`](crate::cluster) has their kinds.
     pub mod fault {
         #[doc(hidden)]
-        pub use rumormill_core::sim::fault::{
+        pub use rumormill_engine::sim::fault::{
             Activity, AimedFault, Busy, Churn, DiskFault, FaultHistory, FaultKind, FaultTransition, Group,
             Nemesis, NemesisKind, Outage, Skew, StallFault, TransitionKind, cancel_next_pulse,
             insert_transition, next_pulse, schedule_transitions,
         };
         #[doc(inline)]
-        pub use rumormill_core::sim::fault::{DrawnPartition, Fault, Partition};
+        pub use rumormill_engine::sim::fault::{DrawnPartition, Fault, Partition};
     }
 
     /// One fault at one message or input, as [`explore`](crate::explore) tries them.
     pub mod deviations {
         #[doc(hidden)]
-        pub use rumormill_core::sim::deviations::{
+        pub use rumormill_engine::sim::deviations::{
             Decided, InjectionPointId, InjectionTarget, Spell, What, Whence,
         };
         #[doc(inline)]
-        pub use rumormill_core::sim::deviations::{
+        pub use rumormill_engine::sim::deviations::{
             Deviation, InputSource, Late, NodeOutage, ParseWhenError, Sent, Side, When,
         };
     }
@@ -420,53 +420,53 @@ pub mod sim {
 /// stores, and timestamps.
 pub mod service {
     #[doc(inline)]
-    pub use rumormill_core::service::{Answer, Ask, Service};
+    pub use rumormill_engine::service::{Answer, Ask, Service};
     #[doc(hidden)]
-    pub use rumormill_core::service::{Reply, Services, parse_request};
+    pub use rumormill_engine::service::{Reply, Services, parse_request};
 }
 
 /// Deterministic random numbers.
 /// Each random decision has a [`Key`](rng::Key) of its own, which seeds a [`Stream`](rng::Stream).
 pub mod rng {
     #[doc(hidden)]
-    pub use rumormill_core::rng::{DomainKeys, MayRepeat, OccurrenceCounter, Tally};
+    pub use rumormill_engine::rng::{DomainKeys, MayRepeat, OccurrenceCounter, Tally};
     #[doc(inline)]
-    pub use rumormill_core::rng::{Key, Reseed, Stream};
+    pub use rumormill_engine::rng::{Key, Reseed, Stream};
 }
 
 /// Numbers that are not integers. Unlike floats, they can be hashed.
 pub mod ratio {
     #[doc(hidden)]
-    pub use rumormill_core::ratio::ChanceThreshold;
+    pub use rumormill_engine::ratio::ChanceThreshold;
     #[doc(inline)]
-    pub use rumormill_core::ratio::{Chance, Quotient, Rate};
+    pub use rumormill_engine::ratio::{Chance, Quotient, Rate};
 }
 
 /// Messages as JSON, in Maelstrom's format.
 pub mod wire {
     #[doc(hidden)]
-    pub use rumormill_core::wire::{
+    pub use rumormill_engine::wire::{
         CheckedVariants, DecodeError, Envelope, JsonBody, LONGEST_LINE, Line, NotSerializable, Seen,
         Stranded, check_round_trip, crossed, decode, line_length, type_of, value_bytes, write_line,
     };
     #[doc(inline)]
-    pub use rumormill_core::wire::{Payload, SendFailure, encoded};
+    pub use rumormill_engine::wire::{Payload, SendFailure, encoded};
 }
 
 /// How a report prints a [`Figure`](workload::Figure).
 pub mod figure {
     #[doc(hidden)]
-    pub use rumormill_core::figure::{Figure, Metric, NEVER, Place, Times, concat, joined, key};
+    pub use rumormill_engine::figure::{Figure, Metric, NEVER, Place, Times, concat, joined, key};
     #[doc(inline)]
-    pub use rumormill_core::figure::{Prominence, Unit};
+    pub use rumormill_engine::figure::{Prominence, Unit};
 }
 
 /// The ids of clients, and errors in the name of a [`NodeId`].
 pub mod id {
     #[doc(inline)]
-    pub use rumormill_core::id::{ClientId, ParseNodeError, ParseNodesError};
+    pub use rumormill_engine::id::{ClientId, ParseNodeError, ParseNodesError};
     #[doc(hidden)]
-    pub use rumormill_core::id::{
+    pub use rumormill_engine::id::{
         MAX_NODES, MOST_NODES, Members, NodeId, NodeSet, abbreviate_nodes, by_name, max_node_id,
         schema_with_rest,
     };
@@ -475,23 +475,23 @@ pub mod id {
 /// The limits of a [`Value`], its errors, and lists of values.
 pub mod value {
     #[doc(hidden)]
-    pub use rumormill_core::value::{
+    pub use rumormill_engine::value::{
         DEEPEST, LONGEST, Value, ValueSet, ValueSizes, feed_unreadable, fingerprint, has_unreadable_parts,
         mentions,
     };
     #[doc(inline)]
-    pub use rumormill_core::value::{FINGERPRINTS, MAX_DEPTH, MAX_TEXT_BYTES, ValueError, ValueList};
+    pub use rumormill_engine::value::{FINGERPRINTS, MAX_DEPTH, MAX_TEXT_BYTES, ValueError, ValueList};
 }
 
 /// The built-in protocols, and the registry of all protocols by name.
 pub mod protocol {
     #[cfg(not(feature = "commands"))]
     #[doc(hidden)]
-    pub use rumormill_core::protocol::built_in;
+    pub use rumormill_engine::protocol::built_in;
     #[doc(inline)]
-    pub use rumormill_core::protocol::gossip;
+    pub use rumormill_engine::protocol::gossip;
     #[doc(hidden)]
-    pub use rumormill_core::protocol::{
+    pub use rumormill_engine::protocol::{
         CompiledProtocol, SettingsSchemas, caspaxos, compile, counter, echo, exchange, flood, g_set,
         gossipsub, heartbeat, knobs, kv_counter, log, plumtree, push_pull, relay, rumors, swim, txn,
         unique_ids,
@@ -511,15 +511,15 @@ pub mod protocol {
 pub mod run {
     #[cfg(feature = "proptest")]
     #[doc(hidden)]
-    pub use rumormill_core::run::strategy;
+    pub use rumormill_engine::run::strategy;
     #[doc(hidden)]
-    pub use rumormill_core::run::{
+    pub use rumormill_engine::run::{
         Drawn, DrawnSchedule, FinishedRun, Judgement, METRICS, NotCopied, QuietPanics, RepeatedRuns,
         SnapshotUnsupported, Stats, Tallies, Trials, catch_node_panic, cluster, explore, no_disk_left,
         run_or_abort, shrink, summarize, why,
     };
     #[doc(inline)]
-    pub use rumormill_core::run::{
+    pub use rumormill_engine::run::{
         MAX_TRACED_VALUES, MissingDurable, Protocol, RunOptions, Summary, assert_all_fixed, assert_fixed,
         assert_seeds_pass, explicit, of, read, run_with_stories,
     };

@@ -1,6 +1,6 @@
 //! The rules of our judges that Maelstrom's checkers lack, for the reports of runs and of recorded histories.
 
-use rumormill_core::internal::{ProblemKind, Remark};
+use rumormill_engine::internal::{ProblemKind, Remark};
 
 use crate::run::Summary;
 use crate::workload::Verdict;

@@ -5,7 +5,7 @@
 
 use std::io::Write;
 
-use rumormill_core::internal::{Focus, PacketReader, Timeline};
+use rumormill_engine::internal::{Focus, PacketReader, Timeline};
 
 use crate::watch::recording::Recorder;
 use crate::watch::transcript::{Transcript, Window};

@@ -4,8 +4,8 @@
 //! You can extend the registry: [`Protocols::and`] adds a node of your own, and all commands of
 //! [`cli::main`](crate::cli::main) can then run it.
 
-use rumormill_core::internal::{AmbientKind, Registry, ScenarioFile, add_built_ins};
-use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
+use rumormill_engine::internal::{AmbientKind, Registry, ScenarioFile, add_built_ins};
+use rumormill_engine::protocol::{CompiledProtocol, SettingsSchemas, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use crate::base::figure::{Figure, Unit};
@@ -169,7 +169,7 @@ impl Protocols {
     }
 
     #[cfg(all(unix, feature = "cli"))]
-    rumormill_core::former_name!(played_by => with_program(self: Self, pool: &'static ProgramPool) -> Protocols);
+    rumormill_engine::former_name!(played_by => with_program(self: Self, pool: &'static ProgramPool) -> Protocols);
 
     /// Replaces every protocol by a program that a command has started.
     #[cfg(all(unix, feature = "cli"))]

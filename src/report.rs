@@ -105,7 +105,7 @@ impl<'a> Report<'a> {
         &self.unmet[..self.misses.partition_point(|miss| !matches!(miss, Miss::StormBound(..)))]
     }
 
-    rumormill_core::former_name!(unmet => unmet_expectations(self: &Self) -> &[String]);
+    rumormill_engine::former_name!(unmet => unmet_expectations(self: &Self) -> &[String]);
 
     /// Returns 0 if all expectations are met, 2 if the verdict is unknown but another one was expected, and 1
     /// otherwise.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{AmbientKind, DiskModel, SavedDisk, SavedProgram};
+use rumormill_engine::internal::{AmbientKind, DiskModel, SavedDisk, SavedProgram};
 
 use crate::base::hash::stable_hash;
 use crate::deployment::Deployment;

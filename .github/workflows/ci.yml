@@ -42,7 +42,7 @@ jobs:
       - run: cargo run --locked -- run scenarios/quickstart.json
       - run: cargo test --locked --no-fail-fast
 
-  # Hosts, async nodes and rumormill-ambient on ARM. The job `test` runs the tests of the core there.
+  # Hosts, async nodes and rumormill-ambient on ARM. The job `test` runs the tests of the engine there.
   arm:
     runs-on: ubuntu-24.04-arm
     timeout-minutes: 40

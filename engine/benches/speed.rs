@@ -20,21 +20,21 @@
 
 use std::process::{Command, ExitCode};
 
-use rumormill_core::id::{ClientId, NodeId};
-use rumormill_core::node::Node;
-use rumormill_core::protocol::flood::{self, Flood};
-use rumormill_core::protocol::gossip::{self, Gossip};
-use rumormill_core::ratio::Chance;
-use rumormill_core::run::{of, read};
-use rumormill_core::scenario::Scenario;
-use rumormill_core::sim::network::{Latency, NetworkConfig};
-use rumormill_core::sim::queue::Queue;
-use rumormill_core::sim::{Setup, Sim};
-use rumormill_core::time::{Span, Time};
-use rumormill_core::topology::Topology;
-use rumormill_core::value::Value;
-use rumormill_core::workload::broadcast::Request;
-use rumormill_core::workload::{Metric, Operation, Phase, ReadOrWrite};
+use rumormill_engine::id::{ClientId, NodeId};
+use rumormill_engine::node::Node;
+use rumormill_engine::protocol::flood::{self, Flood};
+use rumormill_engine::protocol::gossip::{self, Gossip};
+use rumormill_engine::ratio::Chance;
+use rumormill_engine::run::{of, read};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_engine::sim::queue::Queue;
+use rumormill_engine::sim::{Setup, Sim};
+use rumormill_engine::time::{Span, Time};
+use rumormill_engine::topology::Topology;
+use rumormill_engine::value::Value;
+use rumormill_engine::workload::broadcast::Request;
+use rumormill_engine::workload::{Metric, Operation, Phase, ReadOrWrite};
 
 mod bare;
 mod cpu;

@@ -105,7 +105,7 @@ impl Setting {
 ///   Only push has one.
 ///
 /// ```
-/// # use rumormill_core as rumormill;
+/// # use rumormill_engine as rumormill;
 /// use rumormill::epidemic::{Mode, Setting, answer};
 /// use rumormill::ratio::Chance;
 ///

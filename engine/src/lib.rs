@@ -1,13 +1,16 @@
 //! The simulator of rumormill with its nodes, workloads and judges. It runs a whole cluster in one process,
 //! on a virtual clock, and the same seed gives the same run.
 //!
-//! This is the package `rumormill` without its commands, so it is built sooner. The tests of a crate from
-//! `rumormill new --crate` depend on it under the name `rumormill`, and so do the examples on these pages:
+//! Tests depend on it under the name `rumormill`, and so do the examples on these pages:
 //!
 //! ```toml
 //! [dev-dependencies]
-//! rumormill = { package = "rumormill-core", path = "../rumormill/core" }
+//! rumormill = { package = "rumormill-engine", path = "../rumormill/engine" }
 //! ```
+//!
+//! That builds only what the usual property test can run. The package `rumormill-core` in its place adds the
+//! modules `protocol`, `explore` and `replicas`, the workloads `kafka`, `membership`, `model` and `txn`, and
+//! storms as a strategy of proptest.
 //!
 //! The promise of `rumormill` for later versions covers only the paths that it also has. Other items are
 //! public whenever `rumormill` needs them.
@@ -18,7 +21,7 @@
 //! requests and partitions:
 //!
 //! ```no_run
-//! # use rumormill_core as rumormill;
+//! # use rumormill_engine as rumormill;
 //! use rumormill::prelude::*;
 //! use rumormill::strategy::{Budget, storms};
 //! use rumormill::workload::g_set::{GSet, Request, Response};
@@ -91,7 +94,7 @@
 //! | run scenarios in your tests | [`run::assert_seeds_pass`], [`scenario`] |
 //! | test random storms, and shrink one that fails | `strategy` |
 //! | test a CRDT, without a node | `replicas` |
-//! | check that a node tolerates every combination of two faults | [`explore`] |
+//! | check that a node tolerates every combination of two faults | `explore` |
 //! | test a library that you use | [`library`] |
 #![cfg_attr(
     not(feature = "proptest"),

@@ -3,12 +3,12 @@
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
-use rumormill_core::internal::plan::{
+use rumormill_engine::internal::plan::{
     self as shared, CALM_LOADS, CALM_SECONDS, Calibration, Cost, Load, Observation, Outage, Pace, Redundancy,
     RequestLog, TrialEnd, TrialRunner, choose_outage,
 };
-use rumormill_core::internal::script::UsualTask;
-use rumormill_core::internal::{ClockStep, FaultScope, OpenSettings, with_lookahead};
+use rumormill_engine::internal::script::UsualTask;
+use rumormill_engine::internal::{ClockStep, FaultScope, OpenSettings, with_lookahead};
 
 use super::hunt_setup::Hunt;
 use super::measured_run::MeasuredRun;

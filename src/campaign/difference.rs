@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{BufRead, Read as _};
 use std::path::Path;
 
-use rumormill_core::internal::is_annotation;
+use rumormill_engine::internal::is_annotation;
 use tempfile::TempDir;
 use unicode_width::UnicodeWidthStr as _;
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects, is_effect_of_network, to_found_run,
 };
 

@@ -3,7 +3,7 @@
 //! Whether a failure needs the faults of an entry is decided by a run without them. The failures of that
 //! run are sorted in the same way, so it also finds what the known failure has hidden.
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     FaultCoverage, ProblemKind, WarningKind, WrongWrites, add_warnings, fault_coverage, find_unmasked,
     has_judged, identify_failure, list_wrong_writes, synopsis,
 };

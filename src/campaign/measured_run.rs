@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use rumormill_core::internal::plan::{RequestLog, Strategy};
-use rumormill_core::internal::warnings::{Addition, list_counted_in_search};
-use rumormill_core::internal::{
+use rumormill_engine::internal::plan::{RequestLog, Strategy};
+use rumormill_engine::internal::warnings::{Addition, list_counted_in_search};
+use rumormill_engine::internal::{
     AmbientKind, DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering,
     UnknownCause, WarningTopic, is_about_differing_runs, lacks_drawn_faults, lock_driver, move_requests,
     warn_of_discarded_run, with_abandonment,

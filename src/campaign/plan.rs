@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_core::internal::plan::{self as shared, Deal, SEEDS_PER_CYCLE};
-use rumormill_core::internal::script::Rest;
-use rumormill_core::internal::{Forgivable, is_lost_to_wipes};
+use rumormill_engine::internal::plan::{self as shared, Deal, SEEDS_PER_CYCLE};
+use rumormill_engine::internal::script::Rest;
+use rumormill_engine::internal::{Forgivable, is_lost_to_wipes};
 
 use super::hunt_setup::Hunt;
 use super::settings::{NodeKind, Settings};

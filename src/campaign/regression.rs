@@ -7,11 +7,11 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_core::internal::retest::{
+use rumormill_engine::internal::retest::{
     AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, RunCount, Trial, TrialVerdict, expect_pass, retest,
 };
-use rumormill_core::internal::warnings::list_relevant;
-use rumormill_core::internal::{ScenarioFile, SystemChoices, Timeline, WarningTopic, add_neighbours};
+use rumormill_engine::internal::warnings::list_relevant;
+use rumormill_engine::internal::{ScenarioFile, SystemChoices, Timeline, WarningTopic, add_neighbours};
 
 use super::save::{save_failing_scenario, with_identity};
 use super::saved_requests::find_unserved_type;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::with_abandonment;
+use rumormill_engine::internal::with_abandonment;
 
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::cancellation::{IS_REQUESTED, has_cancelled};
@@ -225,7 +225,7 @@ mod tests {
         let all_have_begun = std::sync::Barrier::new(3);
         let run = |number| {
             all_have_begun.wait();
-            while number > 0 && !rumormill_core::internal::check_abandonment() {
+            while number > 0 && !rumormill_engine::internal::check_abandonment() {
                 std::thread::yield_now();
             }
             Ok(number)
@@ -241,7 +241,8 @@ mod tests {
         let abandonment = Some(Deadlines { first_runs: None, later_runs: Some(now()) });
         let batch =
             Batch { abandonment, ..Batch::of_seeds(0..10, Some(2), EarlyStop::default(), &NO_INTERRUPT) };
-        let result = batch.run(|_| Ok(rumormill_core::internal::check_abandonment()), |_| false, |_| Ok(()));
+        let result =
+            batch.run(|_| Ok(rumormill_engine::internal::check_abandonment()), |_| false, |_| Ok(()));
         assert_eq!(result.unwrap(), (BatchEnd::Stopped(StopReason::For), 1));
     }
 

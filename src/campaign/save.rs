@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     AnchoredFault, FoundRun, SavedProgram, ScenarioFile, UNKNOWN_FOLDER, find_anchors, to_found_run,
     with_node_names,
 };

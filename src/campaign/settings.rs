@@ -3,7 +3,7 @@
 //! A setting is `None` while it is open. It takes the first value of these: the option, the file, the
 //! calibration of a hunt, the default. Only this module knows that order.
 
-use rumormill_core::internal::DiskModel;
+use rumormill_engine::internal::DiskModel;
 use serde_json::Value;
 
 use super::save::has_key;

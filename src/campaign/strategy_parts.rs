@@ -4,9 +4,9 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::plan::Turn;
-use rumormill_core::internal::script::{Clients, Interruptions, ListedLoad, RequestOrder, Script, scale};
-use rumormill_core::internal::{
+use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::internal::script::{Clients, Interruptions, ListedLoad, RequestOrder, Script, scale};
+use rumormill_engine::internal::{
     FailingWalk, FaultScope, Forgiven, SharedDriver, to_driver, with_random_rare_paths,
 };
 

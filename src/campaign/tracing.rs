@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, RunQuotes, Timeline, add_neighbours,
     has_too_little_to_judge, new_tracer, run_with_timeline, warn_of_differing_runs, with_fired_faults,
 };

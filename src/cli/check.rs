@@ -4,7 +4,7 @@
 use std::io::Write;
 use std::path::Path;
 
-use rumormill_core::internal::ScenarioFile;
+use rumormill_engine::internal::ScenarioFile;
 
 use super::load::{Overrides, load, load_document, read_scenario};
 use super::tested_program::note_unused;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use rumormill_core::internal::AmbientKind;
+use rumormill_engine::internal::AmbientKind;
 
 use super::load::LoadedScenario;
 use super::run::{NOT_COMPARED, write_temporary_trace};

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::check_durable_to_explore;
+use rumormill_engine::internal::check_durable_to_explore;
 
 use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario};

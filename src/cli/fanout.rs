@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::format_percentage;
+use rumormill_engine::internal::format_percentage;
 use serde::Serialize;
 
 use super::page::write_picture_file;

@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-use rumormill_core::internal::KindRow;
+use rumormill_engine::internal::KindRow;
 
 use crate::registry::ProtocolEntry;
 use crate::sim::fault::NemesisKind;

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
-use rumormill_core::internal::plan::SEEDS_PER_SHARD;
-use rumormill_core::internal::{DiagramStyle, IS_OPTIMISED, Timeline};
+use rumormill_engine::internal::plan::SEEDS_PER_SHARD;
+use rumormill_engine::internal::{DiagramStyle, IS_OPTIMISED, Timeline};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::NOT_DETERMINISTIC;

@@ -5,9 +5,9 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_core::internal::hosts::HOST_PROTOCOL;
-use rumormill_core::internal::plan::SEEDS_PER_CYCLE;
-use rumormill_core::internal::{
+use rumormill_engine::internal::hosts::HOST_PROTOCOL;
+use rumormill_engine::internal::plan::SEEDS_PER_CYCLE;
+use rumormill_engine::internal::{
     AmbientKind, AnchoredFault, DATE_WITHOUT_EFFECT, FoundRun, NodeLabels, SavedProgram, ScenarioFile,
     SystemChoices, check_durable, show_role_names, with_role_names,
 };
@@ -112,7 +112,7 @@ pub(super) fn parse_number(text: &str) -> Result<f64, String> {
 
 /// Parses a number such as "0.05", or a percentage such as "5%".
 pub(super) fn parse_fraction(text: &str) -> Result<f64, String> {
-    rumormill_core::internal::parse_percentage(text).map_or_else(|| parse_number(text), Ok)
+    rumormill_engine::internal::parse_percentage(text).map_or_else(|| parse_number(text), Ok)
 }
 
 /// Parses a duration, and returns it in seconds: "20s", or "20" as in Maelstrom.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_core::internal::add_neighbours;
+use rumormill_engine::internal::add_neighbours;
 
 use super::Failure;
 use crate::atomic_file;

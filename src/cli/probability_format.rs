@@ -1,6 +1,6 @@
 //! Parses and formats the numbers of `fanout` and `spread`, which compute probabilities.
 
-use rumormill_core::internal::format_percentage;
+use rumormill_engine::internal::format_percentage;
 use serde::Serialize;
 
 use super::load::parse_fraction;

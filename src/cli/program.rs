@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
 use clap::builder::Resettable;
-use rumormill_core::internal::{SavedDisk, SavedProgram};
+use rumormill_engine::internal::{SavedDisk, SavedProgram};
 
 use super::program_support::{self, CAN_RUN_PROGRAMS};
 use super::system_file::HERE;

@@ -10,8 +10,8 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::retest::{Effort, TrialVerdict};
-use rumormill_core::internal::{
+use rumormill_engine::internal::retest::{Effort, TrialVerdict};
+use rumormill_engine::internal::{
     SavedProgram, ScenarioFile, Timeline, explain_outdated, explain_unknown_setting,
 };
 

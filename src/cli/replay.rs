@@ -4,7 +4,7 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{Extent, StateComparison};
+use rumormill_engine::internal::{Extent, StateComparison};
 
 use super::load::LoadedScenario;
 use super::node_option::{find_in_scenario, find_in_trace};

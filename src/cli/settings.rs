@@ -1,6 +1,6 @@
 //! Converts the options of `test` and `hunt` to [`Settings`], and loads the scenario of those.
 
-use rumormill_core::internal::{FaultNeed, TCP_KINDS, check_fault_needs};
+use rumormill_engine::internal::{FaultNeed, TCP_KINDS, check_fault_needs};
 
 use serde_json::{Value, json};
 

@@ -4,7 +4,7 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::SearchPosition;
+use rumormill_engine::internal::SearchPosition;
 
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};

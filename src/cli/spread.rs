@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use rumormill_core::internal::format_percentage;
+use rumormill_engine::internal::format_percentage;
 
 use super::page::write_picture_file;
 use super::probability_format::{self, format_json, format_percent, method_and_bound};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use clap::ArgMatches;
-use rumormill_core::internal::{StuckHandler, report_stuck_handlers_with, write_without_lock};
+use rumormill_engine::internal::{StuckHandler, report_stuck_handlers_with, write_without_lock};
 
 use super::ci::{Case, CiArgs, Outcome};
 use super::experiment::command_without;

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
-use rumormill_core::internal::{SystemChoices, with_node_names};
+use rumormill_engine::internal::{SystemChoices, with_node_names};
 use serde_json::{Value, json};
 
 use super::load::read_bytes;

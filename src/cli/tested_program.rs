@@ -1,7 +1,7 @@
 //! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the
 //! key `tested_program`, and commands that run it again require `--bin`.
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_engine::internal::SavedProgram;
 
 use super::load::{LoadedScenario, Overrides, load};
 use super::log_options::LogArgs;

@@ -5,8 +5,8 @@ use std::fs::File;
 use std::io::{BufWriter, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::hosts::HOST_PROTOCOL;
-use rumormill_core::internal::{Capture, CaptureFile, NodeLabels};
+use rumormill_engine::internal::hosts::HOST_PROTOCOL;
+use rumormill_engine::internal::{Capture, CaptureFile, NodeLabels};
 
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;

@@ -6,7 +6,7 @@ use std::num::{NonZeroU32, NonZeroUsize};
 
 use serde::Serialize;
 
-use rumormill_core::internal::Fingerprint;
+use rumormill_engine::internal::Fingerprint;
 
 use super::load::{LoadedScenario, MAX_JOBS};
 use super::output_paths::check_conflicts;

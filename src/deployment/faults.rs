@@ -1,6 +1,6 @@
 //! Where the faults of a system file may happen: its roles, its links and its actions. It draws none itself.
 
-use rumormill_core::internal::{ACTION_TIME, Action, FaultScope, LinkSet};
+use rumormill_engine::internal::{ACTION_TIME, Action, FaultScope, LinkSet};
 
 use super::{CLIENTS, Deployment, RoleId, UPGRADE};
 use crate::base::id::{Members, NodeId, NodeSet};

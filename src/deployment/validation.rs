@@ -1,6 +1,6 @@
 //! Checks the names, limits and references of a system file. It knows neither the workloads nor the machine.
 
-use rumormill_core::internal::is_usable_name;
+use rumormill_engine::internal::is_usable_name;
 
 use super::values::MAX_NODES;
 use super::{CLIENTS, Clients, Deployment, REQUESTS, Role, UPGRADE};

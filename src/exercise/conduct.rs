@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{LineKind, LogSink};
+use rumormill_engine::internal::{LineKind, LogSink};
 use serde_json::Value;
 
 use super::trial::{Trial, VALUES};

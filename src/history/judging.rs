@@ -1,7 +1,7 @@
 //! Judges a history with the judge of a workload. The files in `judging/` have what a recorded history needs
 //! besides: a run knows its initial state and has final reads, but a file may begin and end anywhere.
 
-use rumormill_core::internal::Remark;
+use rumormill_engine::internal::Remark;
 
 use super::requests::{Fit, Recorded, Translation, assess, translate};
 use super::{History, HistoryError, quote_keys};

@@ -3,7 +3,7 @@
 //! The calls tell most of the story there. So other messages, the writes of a database and the lines of an
 //! access log would only be noise.
 
-use rumormill_core::internal::selection::{
+use rumormill_engine::internal::selection::{
     CLIENT_LANE, Candidate, Content, Events, FEW, Life, Note, Proposals, RequestId, Role, Subject,
     find_values, is_about_access, is_noise, is_of_client,
 };

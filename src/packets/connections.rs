@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_core::internal::{Arrival, PacketText};
+use rumormill_engine::internal::{Arrival, PacketText};
 use serde::Deserialize;
 
 use crate::base::hash::IndexMap;

@@ -1,9 +1,9 @@
 //! Divides the rows of a diagram between the calls of a service and its other events.
 
-use rumormill_core::internal::selection::{
+use rumormill_engine::internal::selection::{
     Events, Layout, Ranking, Role, choose, count_rows, find_candidates, propose,
 };
-use rumormill_core::internal::{DrawRows, Focus, Timeline};
+use rumormill_engine::internal::{DrawRows, Focus, Timeline};
 
 use super::beside_flows;
 use super::flows::Flows;

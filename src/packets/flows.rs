@@ -5,8 +5,8 @@
 //! `suspects` the flows that explain the failure. `steps` takes the calls that fit into a diagram, `faults`
 //! finds what has hit them, and `wording` puts them into words.
 
-use rumormill_core::internal::selection::{CHECK_LANE, CLIENT_LANE, Events, RequestId};
-use rumormill_core::internal::{PacketReader as _, label_of};
+use rumormill_engine::internal::selection::{CHECK_LANE, CLIENT_LANE, Events, RequestId};
+use rumormill_engine::internal::{PacketReader as _, label_of};
 
 use super::transfers::Transfers;
 use crate::base::hash::IndexSet;

@@ -3,8 +3,8 @@
 //! They are read when they are observed, because a statement may have been prepared long before the events
 //! that a timeline keeps.
 
-use rumormill_core::internal::selection::Fate;
-use rumormill_core::internal::{Arrival, DrawRows, Focus, PacketReader, PacketText, Passage, Timeline};
+use rumormill_engine::internal::selection::Fate;
+use rumormill_engine::internal::{Arrival, DrawRows, Focus, PacketReader, PacketText, Passage, Timeline};
 
 use super::connections::{Connections, Segment};
 use super::diagram::select_with_calls;

@@ -20,7 +20,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
-use rumormill_core::internal::{StateComparison, label_of};
+use rumormill_engine::internal::{StateComparison, label_of};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;

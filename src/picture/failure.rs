@@ -1,7 +1,7 @@
 //! Where and when a run failed, and the drawings that explain it.
 //! Both come from the evidence for the worst problem.
 
-use rumormill_core::internal::{Focus, ProblemKind, Selection};
+use rumormill_engine::internal::{Focus, ProblemKind, Selection};
 
 use super::proof::draw_proof;
 use super::sequence::draw_sequence;

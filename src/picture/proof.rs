@@ -4,7 +4,7 @@
 //! It only draws the [`Evidence`] of a judge.
 //! Each operation has a row of its own, and no line of text is wider than a phone.
 
-use rumormill_core::internal::wrap_row;
+use rumormill_engine::internal::wrap_row;
 
 use crate::base::rounded::format_time;
 use crate::picture::svg::{Anchor, Drawing};

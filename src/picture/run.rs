@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-use rumormill_core::internal::Selection;
+use rumormill_engine::internal::Selection;
 
 use super::beliefs::draw_beliefs;
 use super::data::{Subject, page_data};

@@ -6,7 +6,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::{LaneState, Mark, Row, Selection, Shape, mark_symbol, wrap_row};
+use rumormill_engine::internal::{LaneState, Mark, Row, Selection, Shape, mark_symbol, wrap_row};
 
 use crate::base::id::NodeId;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};

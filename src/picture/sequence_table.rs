@@ -5,7 +5,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::{Arrow, LaneState, Mark, Row, Selection, Shape, mark_symbol};
+use rumormill_engine::internal::{Arrow, LaneState, Mark, Row, Selection, Shape, mark_symbol};
 
 use super::svg::escaped;
 

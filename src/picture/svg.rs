@@ -148,7 +148,7 @@ impl Drawing {
         self.height += pixels;
     }
 
-    rumormill_core::former_name!(leave => add_space(self: &mut Self, pixels: u32));
+    rumormill_engine::former_name!(leave => add_space(self: &mut Self, pixels: u32));
 
     /// Draws text with its baseline at `baseline`.
     ///

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::{format_percentage, parse_percentage};
+use rumormill_engine::internal::{format_percentage, parse_percentage};
 
 use super::charts::over_seeds::{SeedValues, caption, line_chart, strip_chart};
 use super::charts::{CostPoint, cost_chart, heat_map, rate_chart};

@@ -1,6 +1,6 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     EndedCluster, JudgedFaults, PastFaults, Recovery, WarningKind, check_recovery,
     list_nodes_without_clients, resolve_citation, summarize_excusing,
 };

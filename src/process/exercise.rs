@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use rumormill_core::internal::{LogSink, ProblemKind, ProgramFailure};
+use rumormill_engine::internal::{LogSink, ProblemKind, ProgramFailure};
 
 use super::violations::{ViolationKind, is_caused_by_node, is_caused_by_slowness};
 use super::{

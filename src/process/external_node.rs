@@ -3,7 +3,7 @@
 //! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its
 //! run. In real time, the runner manages the processes and uses only the types of this module.
 
-use rumormill_core::internal::{ClientHosts, Kernel, KernelEvent, ProgramDisks};
+use rumormill_engine::internal::{ClientHosts, Kernel, KernelEvent, ProgramDisks};
 use rumormill_linux::PACKET_SENDER;
 
 use super::system::Task;

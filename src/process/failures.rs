@@ -1,10 +1,10 @@
-//! The parts of a [`ProgramFailure`](rumormill_core::internal::ProgramFailure) that both engines derive from
+//! The parts of a [`ProgramFailure`](rumormill_engine::internal::ProgramFailure) that both engines derive from
 //! a process.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
 
-use rumormill_core::internal::{ProcessEnd, clean_log_line, decode_log_line};
+use rumormill_engine::internal::{ProcessEnd, clean_log_line, decode_log_line};
 
 /// Maximum number of bytes of the last input that are kept.
 const MAX_INPUT_BYTES: usize = 1_000;

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_core::internal::Forwarding;
+use rumormill_engine::internal::Forwarding;
 
 use crate::base::id::NodeId;
 use crate::run::Summary;

@@ -4,7 +4,7 @@
 //! Until that moment the run is the same as without the command.
 //! It stops soon after the command has ended, and has no verdict.
 
-use rumormill_core::internal::LogQueue;
+use rumormill_engine::internal::LogQueue;
 
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use rumormill_core::internal::LineKind;
+use rumormill_engine::internal::LineKind;
 
 use crate::report::node_logs::LogSettings;
 

@@ -30,7 +30,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     HeldEvents, LogSink, ProgramError, ProgramFailure, ProgramIncidents, Recovery, set_ignored_output,
 };
 use rustix::process::Signal;

@@ -13,7 +13,7 @@
 use std::fmt::Display;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket, RECOVERY_TIME,
 };
 

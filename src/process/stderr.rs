@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::sync::Arc;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, ProcessEnd, clean_log_line,
     decode_log_line, describe_left_out,
 };

@@ -3,7 +3,7 @@
 
 use std::mem::discriminant;
 
-use rumormill_core::internal::{IgnoredOutput, WarningKind};
+use rumormill_engine::internal::{IgnoredOutput, WarningKind};
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -11,7 +11,7 @@ use crate::base::time::Time;
 use crate::node::service::Service;
 use crate::workload::{Evidence, Problem, Verdict};
 
-rumormill_core::identifiers! {
+rumormill_engine::identifiers! {
     /// A kind of violation. Its identifier becomes [`Problem::kind`], and so a part of stored fingerprints.
     pub(crate) enum ViolationKind {
         MoreOnALine = "more on a line",

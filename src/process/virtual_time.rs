@@ -22,7 +22,7 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 
-use rumormill_core::internal::{LogQuote, ProcessEnd};
+use rumormill_engine::internal::{LogQuote, ProcessEnd};
 
 use self::listed_writes::ListedWrites;
 use super::erased_workload::ErasedWorkload;
@@ -239,7 +239,7 @@ impl ProgramPool {
         Ok(ProgramPool::start(System::of_program(program), arguments)?)
     }
 
-    rumormill_core::former_name!(gather => spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram>);
+    rumormill_engine::former_name!(gather => spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram>);
 
     /// Like [`spawn_and_probe`](ProgramPool::spawn_and_probe), but the program's UDP and TCP sockets use the
     /// simulated network. Every process is traced.
@@ -333,7 +333,7 @@ impl ProgramPool {
         self.shortage.get()
     }
 
-    rumormill_core::former_name!(shortage => resource_error(self: &Self) -> Option<&std::io::Error>);
+    rumormill_engine::former_name!(shortage => resource_error(self: &Self) -> Option<&std::io::Error>);
 
     /// Returns whether a run has warned that the system forbids a call that makes runs repeatable.
     pub(crate) fn is_restricted(&self) -> bool {
@@ -355,7 +355,7 @@ impl ProgramPool {
         program.log_settings().attach(protocol, runs)
     }
 
-    rumormill_core::former_name!(in_place_of => as_protocol(self: &'static Self, protocol: &'static dyn Protocol, judge: &'static dyn ErasedWorkload) -> &'static dyn Protocol);
+    rumormill_engine::former_name!(in_place_of => as_protocol(self: &'static Self, protocol: &'static dyn Protocol, judge: &'static dyn ErasedWorkload) -> &'static dyn Protocol);
 }
 
 /// How the processes of a run are created.

@@ -3,7 +3,7 @@
 //!
 //! This module does not know how the program runs. To the judge, a run of it is one request.
 
-use rumormill_core::internal::RecoveryPlan;
+use rumormill_engine::internal::RecoveryPlan;
 use serde::{Deserialize, Serialize};
 
 use super::placeholder::Stub;

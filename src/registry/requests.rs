@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use rumormill_core::internal::{Forgivable, ProblemKind, RecoveryPlan, forgive};
+use rumormill_engine::internal::{Forgivable, ProblemKind, RecoveryPlan, forgive};
 use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 

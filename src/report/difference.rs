@@ -4,7 +4,7 @@
 //! checker. If it gives a pass, the reason is the strict rule that it lacks, which follows from the kind of
 //! the worst problem.
 
-use rumormill_core::internal::Remark;
+use rumormill_engine::internal::Remark;
 
 use super::map;
 use crate::maelstrom_rules::missing_rule;

@@ -3,7 +3,7 @@
 //! Reports and the shrinker are about the first problem of a summary. So a failure is represented by the
 //! summary of its run, with its own problem first.
 
-use rumormill_core::internal::{ProblemKind, WarningKind};
+use rumormill_engine::internal::{ProblemKind, WarningKind};
 
 use super::error_lines::exit_cause;
 use crate::base::id::NodeId;

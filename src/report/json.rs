@@ -1,6 +1,6 @@
 //! The report as one JSON object. docs/reference/formats.md describes its keys.
 
-use rumormill_core::internal::{Forgiven, count_forgiven};
+use rumormill_engine::internal::{Forgiven, count_forgiven};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};

@@ -60,8 +60,8 @@ fn estimate_row(scenario: &Scenario) -> Option<Row> {
 
 fn names_row(scenario: &Scenario, nodes: impl Iterator<Item = NodeId>, max_count: usize) -> Option<Row> {
     // Nodes with roles are already called by their names.
-    let nodes =
-        nodes.filter(|node| scenario.system.is_none() && rumormill_core::internal::label_of(*node).is_none());
+    let nodes = nodes
+        .filter(|node| scenario.system.is_none() && rumormill_engine::internal::label_of(*node).is_none());
     let describe = |node: NodeId| {
         Some(format!("{node} {}", truncate_chars(scenario.names.get(node.index())?, MAX_NAME_CHARS)))
     };

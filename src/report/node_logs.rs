@@ -6,7 +6,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rumormill_core::internal::{LineKind, LogSink};
+use rumormill_engine::internal::{LineKind, LogSink};
 
 use super::ci_log::escape_commands;
 use crate::base::id::{Members, NodeId};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::warnings::list_counted;
-use rumormill_core::internal::{
+use rumormill_engine::internal::warnings::list_counted;
+use rumormill_engine::internal::{
     FaultEffect, Forgivable, count_forgiven, fault_coverage, fault_effects, identify_failure,
     list_untried_paths, list_wrong_writes,
 };

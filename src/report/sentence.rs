@@ -1,6 +1,6 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     FaultCoverage, FaultEffect, FaultTiming, ProblemKind, Remark, fault_coverage, fault_effects, synopsis,
 };
 
@@ -139,7 +139,7 @@ fn shorten_problem(text: &str) -> String {
 pub(crate) fn as_sentence_start(text: &str) -> String {
     let first = text.split(' ').next().unwrap_or_default();
     let is_word = first.chars().all(char::is_alphabetic)
-        && rumormill_core::internal::NodeLabels::shown().find(first).is_none();
+        && rumormill_engine::internal::NodeLabels::shown().find(first).is_none();
     if is_word { capitalized(text) } else { text.to_owned() }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::{FaultTiming, name_program_fault, program_fault};
+use rumormill_engine::internal::{FaultTiming, name_program_fault, program_fault};
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;

@@ -80,7 +80,7 @@ impl ReportSummary {
         }
     }
 
-    rumormill_core::former_name!(word => displayed_verdict(self: &Self) -> Verdict);
+    rumormill_engine::former_name!(word => displayed_verdict(self: &Self) -> Verdict);
 }
 
 /// A problem that the judge found in a run.
@@ -156,5 +156,5 @@ impl Report<'_> {
         }
     }
 
-    rumormill_core::former_name!(told => to_summary(self: &Self) -> ReportSummary);
+    rumormill_engine::former_name!(told => to_summary(self: &Self) -> ReportSummary);
 }

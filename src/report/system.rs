@@ -1,7 +1,7 @@
 //! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused
 //! exits. The drawn settings and the rare paths of a Rust node appear in the same place.
 
-use rumormill_core::internal::describe_variation;
+use rumormill_engine::internal::describe_variation;
 
 use super::terminal::{Row, join_facts};
 use crate::base::hash::IndexMap;

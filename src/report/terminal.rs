@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use rumormill_core::internal::{Colour, DiagramStyle, Focus, Timeline, draw_diagram};
+use rumormill_engine::internal::{Colour, DiagramStyle, Focus, Timeline, draw_diagram};
 use textwrap::core::Word;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 use unicode_width::UnicodeWidthStr as _;

@@ -2,7 +2,7 @@
 //!
 //! The long reports of other commands take their rows and paragraphs from here.
 
-use rumormill_core::internal::Remark;
+use rumormill_engine::internal::Remark;
 
 use super::terminal::Terminal;
 use super::{ColourMode, Report, has_generated_name, load, network, storm, warnings};
@@ -30,7 +30,7 @@ impl Report<'_> {
         self.format_header(colour) + &self.format_problems() + "\n" + &self.format_footer()
     }
 
-    rumormill_core::former_name!(text_in_short => short_text(self: &Self, paint: ColourMode) -> String);
+    rumormill_engine::former_name!(text_in_short => short_text(self: &Self, paint: ColourMode) -> String);
 
     fn format_footer(&self) -> String {
         let digest = self.summary.digest.to_string();
@@ -108,7 +108,7 @@ impl Report<'_> {
             [network::verbose_rows(self.scenario), super::system::list_facts(self.scenario, self.summary)];
         text.extend(facts.iter().flatten().map(|(label, value)| row(label, value)));
 
-        let forgiven = rumormill_core::internal::count_forgiven(self.summary);
+        let forgiven = rumormill_engine::internal::count_forgiven(self.summary);
         if !forgiven.is_empty() {
             text += &row("forgiven", &forgiven.describe().join(", "));
         }

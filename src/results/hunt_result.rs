@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use rumormill_core::internal::plan::Pace;
-use rumormill_core::internal::{AmbientKind, RunQuotes, UnknownCause};
+use rumormill_engine::internal::plan::Pace;
+use rumormill_engine::internal::{AmbientKind, RunQuotes, UnknownCause};
 use serde::{Deserialize, Serialize};
 
 use super::reach::{FaultGroup, Reach};

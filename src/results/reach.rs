@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use rumormill_core::internal::FaultGroup;
-use rumormill_core::internal::{BusiestFinder, FaultEffect, describes_state, fault_effects};
+pub(crate) use rumormill_engine::internal::FaultGroup;
+use rumormill_engine::internal::{BusiestFinder, FaultEffect, describes_state, fault_effects};
 use serde::{Deserialize, Serialize};
 
 use super::step_coverage::StepCoverage;
@@ -150,7 +150,7 @@ impl ReachCounter {
         }
 
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
-        let paths = rumormill_core::internal::rare_path_uses(summary).iter();
+        let paths = rumormill_engine::internal::rare_path_uses(summary).iter();
         let paths =
             paths.map(|path| (format!("the rare path `{}`", path.name), u64::from(path.taken_count > 0)));
         Reach { seen: seen.chain(paths).collect(), ..self.reach }

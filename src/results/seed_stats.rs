@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use rumormill_core::internal::round_up;
+use rumormill_engine::internal::round_up;
 
 use super::column::Column;
 use crate::numbers::format_percent;
@@ -175,7 +175,7 @@ impl Rate {
         format!("{low:.decimals$} to {high:.decimals$}")
     }
 
-    rumormill_core::former_name!(of => from_counts(failures: u64, runs: u64) -> Rate);
+    rumormill_engine::former_name!(of => from_counts(failures: u64, runs: u64) -> Rate);
 }
 
 impl fmt::Display for Rate {

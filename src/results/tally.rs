@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::FaultCoverage;
-pub(crate) use rumormill_core::internal::warnings::WarningGroup;
-pub(crate) use rumormill_core::internal::{CountedWarning, Tally};
+use rumormill_engine::internal::FaultCoverage;
+pub(crate) use rumormill_engine::internal::warnings::WarningGroup;
+pub(crate) use rumormill_engine::internal::{CountedWarning, Tally};
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::IndexMap;
@@ -128,7 +128,7 @@ impl Breakdown {
 
 #[cfg(test)]
 mod tests {
-    use rumormill_core::internal::Forgiven;
+    use rumormill_engine::internal::Forgiven;
 
     use super::*;
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_engine::internal::SavedProgram;
 
 use crate::base::hash::stable_hash;
 use crate::base::text::shell_word;

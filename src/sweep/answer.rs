@@ -1,6 +1,6 @@
 //! The conclusion of a sweep: which setting to choose, and with what confidence.
 
-use rumormill_core::internal::round_up;
+use rumormill_engine::internal::round_up;
 
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;

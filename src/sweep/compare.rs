@@ -133,7 +133,7 @@ impl Comparison {
         comparison
     }
 
-    rumormill_core::former_name!(of => new(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison);
+    rumormill_engine::former_name!(of => new(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison);
 
     /// Returns whether more runs fail in the second sweep.
     /// If some runs were fixed, the difference must be statistically significant.
@@ -148,7 +148,7 @@ impl Comparison {
         change.chance <= self.corrected_significance_level()
     }
 
-    rumormill_core::former_name!(is_beyond_chance => is_significant(self: &Self, change: &Change) -> bool);
+    rumormill_engine::former_name!(is_beyond_chance => is_significant(self: &Self, change: &Change) -> bool);
 
     /// Returns the minimum number of pairs with which a change can be significant.
     pub fn min_pairs(&self) -> u32 {
@@ -157,7 +157,7 @@ impl Comparison {
         (1..MAX_PAIRS).find(|pairs| sign_test(u64::from(*pairs), 0) <= level).unwrap_or(MAX_PAIRS)
     }
 
-    rumormill_core::former_name!(least_pairs => min_pairs(self: &Self) -> u32);
+    rumormill_engine::former_name!(least_pairs => min_pairs(self: &Self) -> u32);
 
     /// Returns how many seeds would tell whether a figure got worse, if it looks worse and there are too few
     /// for a significant change.

@@ -122,7 +122,7 @@ impl Findings<'_> {
         text
     }
 
-    rumormill_core::former_name!(head => header_text(self: &Self) -> String);
+    rumormill_engine::former_name!(head => header_text(self: &Self) -> String);
 
     /// Writes the labelled rows below the verdict: seeds, failure rate, kinds of failures, and how to replay
     /// the first failure.
@@ -225,7 +225,7 @@ impl Findings<'_> {
             && self.within.is_none_or(is_in_time)
     }
 
-    rumormill_core::former_name!(is_good => meets_requirements(self: &Self, row: &Row) -> bool);
+    rumormill_engine::former_name!(is_good => meets_requirements(self: &Self, row: &Row) -> bool);
 
     /// Describes the grid point with the fewest messages per value, among the points that satisfy
     /// [`Self::meets_requirements`].
@@ -290,7 +290,7 @@ impl Findings<'_> {
         (shard_seeds.end - shard_seeds.start).saturating_mul(self.points.len() as u64)
     }
 
-    rumormill_core::former_name!(all => total_runs(self: &Self) -> u64);
+    rumormill_engine::former_name!(all => total_runs(self: &Self) -> u64);
 
     /// Returns a text such as "0..50, shard 1/2 of 0..100 at 3 points", plus the number of missing runs, if
     /// any.

@@ -229,7 +229,7 @@ impl Folder {
         Ok(backup)
     }
 
-    rumormill_core::former_name!(begin_again => restart(self: &mut Self, current: &Manifest) -> Result<PathBuf, FolderError>);
+    rumormill_engine::former_name!(begin_again => restart(self: &mut Self, current: &Manifest) -> Result<PathBuf, FolderError>);
 
     /// Adds the current engine to the manifest.
     /// Call it before appending runs to a sweep that another engine began.

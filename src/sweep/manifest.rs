@@ -129,7 +129,7 @@ impl Manifest {
         Ok(manifest)
     }
 
-    rumormill_core::former_name!(read => parse(name: &str, text: &str) -> Result<Manifest, ScenarioError>);
+    rumormill_engine::former_name!(read => parse(name: &str, text: &str) -> Result<Manifest, ScenarioError>);
 
     /// Returns the manifest as JSON, with a checksum as its last key.
     pub fn text(&self) -> String {
@@ -146,7 +146,7 @@ impl Manifest {
         self.engines == [ENGINE]
     }
 
-    rumormill_core::former_name!(is_of_this_engine => has_current_engine(self: &Self) -> bool);
+    rumormill_engine::former_name!(is_of_this_engine => has_current_engine(self: &Self) -> bool);
 
     /// Returns the numbers of the engines, joined by `separator`.
     pub fn engine_names(&self, separator: &str) -> String {
@@ -158,7 +158,7 @@ impl Manifest {
         self.shard.map_or_else(|| self.seeds.clone(), |shard| shard.seeds_in(&self.seeds))
     }
 
-    rumormill_core::former_name!(share => shard_seeds(self: &Self) -> Range<u64>);
+    rumormill_engine::former_name!(share => shard_seeds(self: &Self) -> Range<u64>);
 
     /// Returns the points of the grid.
     ///
@@ -204,7 +204,7 @@ impl Manifest {
         lines
     }
 
-    rumormill_core::former_name!(differences_of_the_whole => differences_ignoring_shards(self: &Self, current: &Manifest) -> Vec<String>);
+    rumormill_engine::former_name!(differences_of_the_whole => differences_ignoring_shards(self: &Self, current: &Manifest) -> Vec<String>);
 
     /// Returns the differences to another manifest, one per line.
     pub fn differences(&self, current: &Manifest) -> Vec<String> {

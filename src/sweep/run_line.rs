@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use rumormill_core::internal::Fingerprint;
+use rumormill_engine::internal::Fingerprint;
 
 use super::checksum::{verify_checksum, with_checksum};
 use super::columns::Column;

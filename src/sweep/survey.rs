@@ -100,7 +100,7 @@ impl SweepSummary {
         self
     }
 
-    rumormill_core::former_name!(with => with_chart_columns(self: Self, columns: Vec<Column>) -> SweepSummary);
+    rumormill_engine::former_name!(with => with_chart_columns(self: Self, columns: Vec<Column>) -> SweepSummary);
 
     /// Returns the figures shown in tables and charts, followed by the figures shown only in charts.
     pub fn all_columns(&self) -> impl Iterator<Item = &Column> {

@@ -35,7 +35,7 @@ impl Cell {
         Cell { text, alignment: CellAlignment::Left }
     }
 
-    rumormill_core::former_name!(word => left_aligned(text: String) -> Cell);
+    rumormill_engine::former_name!(word => left_aligned(text: String) -> Cell);
 
     /// Creates a right-aligned cell.
     pub fn number(text: String) -> Cell {

@@ -189,7 +189,7 @@ impl Point {
         values.collect::<Vec<_>>().join(", ")
     }
 
-    rumormill_core::former_name!(short => short_label(self: &Self) -> String);
+    rumormill_engine::former_name!(short => short_label(self: &Self) -> String);
 
     /// Returns only the settings that describe the environment, such as `network.loss`: all except `protocol`
     /// and `topology`.
@@ -199,7 +199,7 @@ impl Point {
         Point(self.0.iter().filter(|(key, _)| is_environment(key)).cloned().collect())
     }
 
-    rumormill_core::former_name!(given => environment(self: &Self) -> Point);
+    rumormill_engine::former_name!(given => environment(self: &Self) -> Point);
 
     /// Returns the point with each value as canonical JSON, so that equal points of two sweeps have the same
     /// text.

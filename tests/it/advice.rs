@@ -9,7 +9,7 @@ use rumormill::time::Time;
 use rumormill::wire::JsonBody;
 use rumormill::workload::broadcast::{Broadcast, Request, Response};
 use rumormill::{NodeId, Value};
-use rumormill_core::internal::{Focus, Timeline, list_advice};
+use rumormill_engine::internal::{Focus, Timeline, list_advice};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};

@@ -6,7 +6,7 @@ use rumormill::node::{Call, Context, ErrorCode, Node};
 use rumormill::run::{Summary, assert_seeds_pass, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::channel::{Channel, Inbox, Request, Response};
-use rumormill_core::internal::plan::{Plan, find_open_settings};
+use rumormill_engine::internal::plan::{Plan, find_open_settings};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::{capture_notes, choose_size};

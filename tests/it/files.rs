@@ -13,7 +13,7 @@ use rumormill::run::{of, read};
 use rumormill::sim::fault::FaultKind;
 use rumormill::solo::Solo;
 use rumormill::workload::echo::{Echo, Request, Response};
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
+use rumormill_engine::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
 use serde_json::json;
 
 /// A node that performs the commands in its setting at each start, and those in each request.

@@ -11,7 +11,7 @@ use rumormill::shrink::{Reason, Shrinker, shrink};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
 use rumormill::workload::counter::{PnCounter, Request, Response};
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     DiagramStyle, Focus, OpenSettings, SMALL_BATCH_COUNT, Timeline, Walks, draw_diagram, run_with_timeline,
 };
 use serde::{Deserialize, Serialize};

@@ -16,7 +16,7 @@
 )]
 
 // As in the tests of a new crate, the core stands in for the library.
-extern crate rumormill_core as rumormill;
+extern crate rumormill_engine as rumormill;
 
 mod advice;
 mod ambient;

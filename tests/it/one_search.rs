@@ -10,7 +10,7 @@ use rumormill::strategy::{Budget, storms};
 use rumormill::workload::Verdict;
 use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, ValueSet};
-use rumormill_core::internal::plan::{Plan, find_open_settings, run_scripts};
+use rumormill_engine::internal::plan::{Plan, find_open_settings, run_scripts};
 use serde_json::{Value, json};
 use support::{CommandOutput, Workspace, assert_says, choose_cases, fixed_command};
 

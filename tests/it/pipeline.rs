@@ -4,16 +4,16 @@
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
-use rumormill_core::cluster::Cluster;
-use rumormill_core::internal::{OpenSettings, SMALL_BATCH_COUNT, Walks};
-use rumormill_core::node::{Call, Context, Node};
-use rumormill_core::rng::Reseed;
-use rumormill_core::run::{Judgement, Protocol, QuietPanics, of, read};
-use rumormill_core::scenario::Scenario;
-use rumormill_core::time::{Span, Time};
-use rumormill_core::workload::Verdict;
-use rumormill_core::workload::broadcast::{Broadcast, Event, Request, Response};
-use rumormill_core::{NodeId, Value, ValueSet};
+use rumormill_engine::cluster::Cluster;
+use rumormill_engine::internal::{OpenSettings, SMALL_BATCH_COUNT, Walks};
+use rumormill_engine::node::{Call, Context, Node};
+use rumormill_engine::rng::Reseed;
+use rumormill_engine::run::{Judgement, Protocol, QuietPanics, of, read};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::time::{Span, Time};
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_engine::{NodeId, Value, ValueSet};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

@@ -290,7 +290,7 @@ fn the_nemesis_depends_only_on_the_seed() {
         | FaultKind::PauseClients(_)
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
-        | rumormill_core::internal::program_fault!()
+        | rumormill_engine::internal::program_fault!()
         | FaultKind::Suspend(_) => false,
     };
 

@@ -17,7 +17,7 @@
 )]
 
 // As in the tests of a new crate, the core stands in for the library.
-extern crate rumormill_core as rumormill;
+extern crate rumormill_engine as rumormill;
 
 mod broken_clusters;
 mod broken_stores;

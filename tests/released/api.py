@@ -26,7 +26,7 @@ import sys
 from collections.abc import Container
 
 LIBRARY = "rumormill"
-CORE = "rumormill_core"
+ENGINE = "rumormill_engine"
 NODE = "rumormill_node"
 TOKIO = "rumormill_tokio"
 HOSTS = "rumormill_hosts"
@@ -85,7 +85,7 @@ class Unreachable(Exception):
 
 def main(folder):
     node = document(NODE)
-    found = merged(document(LIBRARY), merged(document(CORE), node))
+    found = merged(document(LIBRARY), merged(document(ENGINE), node))
     older = read_older("api*.rs", folder)
     # The test that compiles api.rs has no tokio, and so none of the items that `rumormill-node` has only for tokio.
     library = Library(found, "\n".join(older), {LIBRARY: found["root"]}, absent_crates={"tokio"})
@@ -144,7 +144,7 @@ def merged(outer: dict, core: dict) -> dict:
     index = {str(renumber(int(number))): renumbered(item) for number, item in outer["index"].items()}
     paths = {str(renumber(int(number))): summary for number, summary in outer["paths"].items()}
     for summary in paths.values():
-        if summary["path"][0] in (CORE, NODE):
+        if summary["path"][0] in (ENGINE, NODE):
             summary["crate_id"] = 0
     return {"root": renumber(outer["root"]), "index": index | core["index"], "paths": paths | core["paths"]}
 

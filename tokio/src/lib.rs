@@ -51,7 +51,7 @@
 //!     }
 //! }
 //!
-//! # use rumormill_core as rumormill;
+//! # use rumormill_engine as rumormill;
 //! let mut cluster = rumormill::cluster::Cluster::<Async<Counter>>::new(3).start();
 //! cluster.call(1, Request::Generate).unwrap();
 //! cluster.crash(0);

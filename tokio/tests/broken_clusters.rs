@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_core::node::{Call, Effect, EffectOf, Input, InputOf, Node, RequestOf, ResponseOf};
-use rumormill_core::run::of;
-use rumormill_core::workload::Workload;
+use rumormill_engine::node::{Call, Effect, EffectOf, Input, InputOf, Node, RequestOf, ResponseOf};
+use rumormill_engine::run::of;
+use rumormill_engine::workload::Workload;
 use rumormill_tokio::prelude::*;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, spawn_local};

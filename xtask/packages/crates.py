@@ -20,7 +20,7 @@ from pathlib import Path, PurePosixPath
 ROOT = Path(__file__).resolve().parents[2]
 # The packages of each workspace. Each one depends only on those before it.
 WORKSPACES = {
-    ROOT: ["rumormill-node", "rumormill-core", "rumormill-protocols", "rumormill-linux", "rumormill"],
+    ROOT: ["rumormill-node", "rumormill-engine", "rumormill-core", "rumormill-protocols", "rumormill-linux", "rumormill"],
     ROOT / "tokio": ["rumormill-ambient", "rumormill-tokio", "rumormill-hosts"],
 }
 # The values of `new --example`. The files of the default one are in template/ itself.

@@ -71,7 +71,7 @@ const MESSAGES_PER_BATCH: u64 = 1 << 24;
 /// A [`TrialsError`] if the trials cannot be run.
 ///
 /// ```
-/// # use rumormill_core as rumormill;
+/// # use rumormill_engine as rumormill;
 /// use rumormill::epidemic::{Mode, Setting, monte_carlo};
 /// use rumormill::ratio::Chance;
 ///

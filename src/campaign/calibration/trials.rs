@@ -1,7 +1,7 @@
 //! Makes the runs of the calibration, several at a time. It does not know what they measure.
 
-use rumormill_core::internal::plan::{Cost, Load, RequestLog};
-use rumormill_core::internal::{Lookahead, with_abandonment};
+use rumormill_engine::internal::plan::{Cost, Load, RequestLog};
+use rumormill_engine::internal::{Lookahead, with_abandonment};
 
 use crate::campaign::hunt_setup::Hunt;
 use crate::campaign::measured_run::MeasuredRun;

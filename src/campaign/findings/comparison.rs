@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-use rumormill_core::internal::{WrongWrites, identify_failure};
+use rumormill_engine::internal::{WrongWrites, identify_failure};
 
-use rumormill_core::internal::has_judged;
+use rumormill_engine::internal::has_judged;
 
 use super::budget::{Budget, COSTLY_EVENTS};
 use super::{Examiner, FailedRun};

@@ -1,6 +1,6 @@
 //! What a hunt keeps of a failure, so that its report can draw it.
 
-use rumormill_core::internal::Timeline;
+use rumormill_engine::internal::Timeline;
 
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::cancellation::is_past_deadline;

@@ -4,7 +4,7 @@
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, FoundRun};
+use rumormill_engine::internal::{ExplicitRecorder, ExplicitScenario, FoundRun};
 
 use super::determinism::{Repeatability, find_difference};
 use crate::base::thread_pool::run_in_order;

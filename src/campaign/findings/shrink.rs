@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     AnchoredFault, Finding, FoundRun, Needs, ScenarioFile, Search, SearchError, SearchPosition, Shrunk,
     Timeline, add_neighbours,
 };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rumormill_core::internal::{RunQuotes, UnknownCause};
+use rumormill_engine::internal::{RunQuotes, UnknownCause};
 
 use super::{Hunt, MeasuredRun};
 use crate::base::text::file_names::from_os;

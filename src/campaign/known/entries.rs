@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{Fingerprint, ProblemKind, WrongWrites, list_problem_kinds};
+use rumormill_engine::internal::{Fingerprint, ProblemKind, WrongWrites, list_problem_kinds};
 use serde_json::json;
 
 use crate::base::hash::IndexSet;

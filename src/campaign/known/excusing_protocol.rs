@@ -1,8 +1,8 @@
 //! A protocol whose runs pass if their failure is known. With it, the test of a fixed bug does not fail for
 //! a bug that is accepted, and a new failure is not shrunk into a known one.
 
-use rumormill_core::internal::RoleLayout;
-use rumormill_core::internal::script::Clients;
+use rumormill_engine::internal::RoleLayout;
+use rumormill_engine::internal::script::Clients;
 
 use super::Sorter;
 use crate::base::rng::Reseed;

@@ -1,6 +1,6 @@
 //! Repeats some runs of a hunt, to notice nodes in Rust that are not deterministic.
 
-use rumormill_core::internal::find_differing_event;
+use rumormill_engine::internal::find_differing_event;
 
 use crate::results::hunt_result::Divergence;
 use crate::scenario::Scenario;

@@ -3,8 +3,8 @@
 //! A restart can repair what an earlier fault has damaged. So a pair counts only if its fault took effect,
 //! and a check could see the damage before the next restart.
 
-use rumormill_core::internal::script::{Absence, Effect, ObservedPair, TaskClass};
-use rumormill_core::internal::{Driver, FaultEffect, FiredFault, count_restarts, fault_effects};
+use rumormill_engine::internal::script::{Absence, Effect, ObservedPair, TaskClass};
+use rumormill_engine::internal::{Driver, FaultEffect, FiredFault, count_restarts, fault_effects};
 
 use crate::campaign::strategy_parts::PlannedRun;
 use crate::deployment::UPGRADE;

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use rumormill_core::internal::OpenSettings;
-use rumormill_core::internal::plan::{Case, IdleCost, Omission, Plan, Scenarios, Strategy, find_size_path};
+use rumormill_engine::internal::OpenSettings;
+use rumormill_engine::internal::plan::{Case, IdleCost, Omission, Plan, Scenarios, Strategy, find_size_path};
 
 use crate::campaign::save::has_key;
 use crate::campaign::settings::NodeKind;

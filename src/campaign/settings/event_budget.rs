@@ -4,8 +4,8 @@
 //! failure. That of a program is small, and leaves the run without a verdict. Servers have a latency, which
 //! limits their events.
 
-use rumormill_core::internal::plan::Cost;
-use rumormill_core::internal::{DEFAULT_MAX_EVENTS, ProblemKind};
+use rumormill_engine::internal::plan::Cost;
+use rumormill_engine::internal::{DEFAULT_MAX_EVENTS, ProblemKind};
 
 use crate::campaign::save::has_key;
 use crate::campaign::settings::{NodeKind, Settings};

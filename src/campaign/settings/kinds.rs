@@ -1,7 +1,7 @@
 //! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that
 //! apply to the nodes.
 
-use rumormill_core::internal::{DiskModel, Drawn, KindRow, MIN_LONG_OUTAGE_WINDOW};
+use rumormill_engine::internal::{DiskModel, Drawn, KindRow, MIN_LONG_OUTAGE_WINDOW};
 
 use crate::base::rounded::format_span;
 use crate::campaign::settings::{NodeKind, Settings};

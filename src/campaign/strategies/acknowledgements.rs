@@ -4,7 +4,7 @@
 //! A replica that has synced stays down for longer, because it would bring the write back. A quick sync can
 //! hide an early acknowledgement, so the runs of steps begin with slow syncs.
 
-use rumormill_core::internal::script::{Cue, Effect, Line, Mark, Rest, Round, Script, Target, scale};
+use rumormill_engine::internal::script::{Cue, Effect, Line, Mark, Rest, Round, Script, Target, scale};
 
 use crate::base::time::Span;
 use crate::campaign::strategy_parts::{Basis, PlannedRun};

@@ -5,9 +5,9 @@
 //! after the data has changed. What an action has not stored shows only after a restart. Random faults rarely
 //! come in these orders.
 
-use rumormill_core::internal::plan::Turn;
-use rumormill_core::internal::roles_of;
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::internal::roles_of;
+use rumormill_engine::internal::script::{
     Absence, Cue, Effect, Interruptions, Line, Rest, Round, Script, Target, scale,
 };
 

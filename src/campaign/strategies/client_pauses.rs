@@ -4,8 +4,8 @@
 //! Its lock or lease can then expire, and what it has read can become stale, while its write is still
 //! acknowledged. A random pause rarely has both the right moment and the right length.
 
-use rumormill_core::internal::plan::Turn;
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::internal::script::{
     Anchor, Cue, Line, Rest, Round, Script, StepEvent, Target, TaskClass, UsualTask, scale,
 };
 

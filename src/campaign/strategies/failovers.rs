@@ -1,7 +1,7 @@
 //! Failovers in a row: takes one replica away after the other, each just when the one before returns.
 
-use rumormill_core::internal::plan::{FAILOVER_SHARE, Turn};
-use rumormill_core::internal::script::Failovers;
+use rumormill_engine::internal::plan::{FAILOVER_SHARE, Turn};
+use rumormill_engine::internal::script::Failovers;
 
 use super::acknowledgements;
 use crate::base::id::NodeId;

@@ -1,8 +1,8 @@
 //! Some nodes go down or are cut off forever, and the others must serve.
 //! Only the key `tolerates` says that they must.
 
-use rumormill_core::internal::plan::Turn;
-use rumormill_core::internal::{LastingOutage, OutageChoice};
+use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::internal::{LastingOutage, OutageChoice};
 
 use super::nemesis;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};

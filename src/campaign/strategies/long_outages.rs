@@ -2,7 +2,7 @@
 //!
 //! A hunt that lacks that kind, such as one of Maelstrom nodes, gets faults as long as those of `test`.
 
-use rumormill_core::internal::plan::Turn;
+use rumormill_engine::internal::plan::Turn;
 
 use crate::base::id::NodeSet;
 use crate::base::rng::Key;

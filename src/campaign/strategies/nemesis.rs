@@ -1,7 +1,7 @@
 //! The scenario's own nemesis, whose faults mostly respond to events.
 //! It is the only strategy if the user has chosen how faults are combined.
 
-use rumormill_core::internal::plan::Turn;
+use rumormill_engine::internal::plan::Turn;
 
 use crate::campaign::strategy_parts::placement::place_around_faults;
 use crate::campaign::strategy_parts::planner::Planner;

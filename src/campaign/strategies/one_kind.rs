@@ -1,8 +1,8 @@
 //! Faults of a single kind.
 //! Among twenty kinds they are rare, and restarts erase their damage, such as a cached address.
 
-use rumormill_core::internal::plan::Turn;
-use rumormill_core::internal::{Drawn, KindRow};
+use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::internal::{Drawn, KindRow};
 
 use crate::campaign::strategy_parts::planner::Planner;
 use crate::campaign::strategy_parts::series::take_in_turn;

@@ -3,11 +3,11 @@
 //!
 //! The run without faults does not show those steps, so each run first lets each of them happen whole.
 
-use rumormill_core::internal::plan::{SEEDS_PER_CYCLE, Turn};
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::plan::{SEEDS_PER_CYCLE, Turn};
+use rumormill_engine::internal::script::{
     Absence, Cue, Effect, Interruption, Interruptions, Line, Rest, Round, Script, Target, scale,
 };
-use rumormill_core::internal::{ACTION_TIME, Action, roles_of};
+use rumormill_engine::internal::{ACTION_TIME, Action, roles_of};
 
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};

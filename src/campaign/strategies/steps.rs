@@ -10,9 +10,9 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::plan::Turn;
-use rumormill_core::internal::roles_of;
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::internal::roles_of;
+use rumormill_engine::internal::script::{
     Absence, Cue, Effect, Line, Mark, Rest, Round, Script, StepEvent, Target, UsualTask, scale,
 };
 

@@ -1,7 +1,7 @@
 //! No faults, but all clients busy.
 //! Races between requests and lagging replicas need many requests that overlap.
 
-use rumormill_core::internal::plan::{BATCH_SIZES, Turn};
+use rumormill_engine::internal::plan::{BATCH_SIZES, Turn};
 
 use crate::base::time::Span;
 use crate::campaign::save::has_key;

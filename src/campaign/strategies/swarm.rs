@@ -1,6 +1,6 @@
 //! Faults of several kinds at random times, for bugs that need several at once. Each kind has a fair share.
 
-use rumormill_core::internal::plan::Turn;
+use rumormill_engine::internal::plan::Turn;
 
 use super::acknowledgements;
 use crate::base::rng::Key;
@@ -109,7 +109,7 @@ fn draw_last_fault(run: &PlannedRun, basis: &Basis, number: u64) -> Option<Fault
 
 #[cfg(test)]
 mod tests {
-    use rumormill_core::internal::{Drawn, KindRow};
+    use rumormill_engine::internal::{Drawn, KindRow};
 
     use super::*;
 

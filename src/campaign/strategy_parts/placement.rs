@@ -1,7 +1,7 @@
 //! Chooses the times of the requests of a run.
 //! The requests themselves, their order and their clients stay those of the load.
 
-use rumormill_core::internal::script::{ListedLoad, ListedRequest};
+use rumormill_engine::internal::script::{ListedLoad, ListedRequest};
 
 use super::Basis;
 use crate::base::hash::stable_hash;

@@ -3,12 +3,12 @@
 //!
 //! A setting that the user has given holds in every run. A strategy that needs another value is left out.
 
-use rumormill_core::internal::FaultScope;
-use rumormill_core::internal::TCP_KINDS;
-use rumormill_core::internal::plan::{
+use rumormill_engine::internal::FaultScope;
+use rumormill_engine::internal::TCP_KINDS;
+use rumormill_engine::internal::plan::{
     BATCH_SIZES, Cost, Load, Pace, RequestLog, choose_delay, to_time_limit,
 };
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::script::{
     Absence, Arrival, RequestOrder, StepEvent, TaskClass, Transport, UsualTask,
 };
 
@@ -287,7 +287,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the nodes of the roles whose nodes have exchanged messages without faults.
     pub(in crate::campaign) fn list_replicas(&self) -> Vec<NodeId> {
-        let roles = rumormill_core::internal::roles_of(self.largest());
+        let roles = rumormill_engine::internal::roles_of(self.largest());
         let mut names = Vec::new();
         for arrival in list_arrivals(&self.measured.calm.tasks) {
             if let (PacketHost::Node(src), PacketHost::Node(dst)) = (arrival.src, arrival.dst)

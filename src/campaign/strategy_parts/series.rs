@@ -2,7 +2,7 @@
 //!
 //! The nemesis draws the faults of each kind. This module leaves out the restarts that a run cannot afford.
 
-use rumormill_core::internal::{KindRow, count_restarts};
+use rumormill_engine::internal::{KindRow, count_restarts};
 
 use super::placement::place_around_faults;
 use super::{Basis, PlannedRun};

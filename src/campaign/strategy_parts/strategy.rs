@@ -3,7 +3,7 @@
 //! Each has a file in [`strategies`](crate::campaign::strategies), and says itself whether it applies. The
 //! [plan](crate::campaign::plan) only deals out the seeds.
 
-use rumormill_core::internal::plan::Turn;
+use rumormill_engine::internal::plan::Turn;
 
 use super::{Basis, PlannedRun};
 use crate::failure::Failure;

@@ -3,8 +3,8 @@
 //!
 //! Fewer nodes need fewer faults to lose a quorum. A longer latency lets elections overlap.
 
-use rumormill_core::internal::plan::Load;
-use rumormill_core::internal::script::scale;
+use rumormill_engine::internal::plan::Load;
+use rumormill_engine::internal::script::scale;
 
 use super::planner::{Planner, TimedScenario};
 use crate::campaign::settings::{DEFAULT_NODE_COUNT, NodeKind};

@@ -1,6 +1,6 @@
 //! The part of an exploration's result that says what was not tried, as text and as JSON.
 
-use rumormill_core::internal::{can_crash_in_recovery, describe_untried_paths, list_untried_paths};
+use rumormill_engine::internal::{can_crash_in_recovery, describe_untried_paths, list_untried_paths};
 use serde_json::{Value, json};
 
 use super::ExploreScope;

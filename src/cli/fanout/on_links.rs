@@ -1,7 +1,7 @@
 //! `fanout --topology`: the fanout needed if nodes contact only their neighbours.
 //! No exact calculation exists, so it is simulated.
 
-use rumormill_core::internal::format_percentage;
+use rumormill_engine::internal::format_percentage;
 use serde::Serialize;
 
 use super::{Args, ROUNDS_HINT, format_messages, wrap_answer};

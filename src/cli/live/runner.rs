@@ -10,8 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 
-use rumormill_core::internal::InspectedState;
-use rumormill_core::internal::with_shown_labels;
+use rumormill_engine::internal::InspectedState;
+use rumormill_engine::internal::with_shown_labels;
 
 use super::settings::{Changes, Settings};
 use crate::base::id::NodeId;

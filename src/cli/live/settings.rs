@@ -115,7 +115,7 @@ impl Settings {
     fn parse_with(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
         let mut document = self.base.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
-        let with_names = rumormill_core::internal::with_role_names(self.subject.protocol, &document);
+        let with_names = rumormill_engine::internal::with_role_names(self.subject.protocol, &document);
         self.subject.protocol.in_full(&Scenario::read(&with_names)?, &document)
     }
 

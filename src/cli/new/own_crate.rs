@@ -134,12 +134,12 @@ impl Example {
 /// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the
 /// template.
 #[rustfmt::skip]
-const RESERVED_NAMES: [&str; 48] = [
+const RESERVED_NAMES: [&str; 49] = [
     "alloc", "as", "async", "await", "break", "const", "continue", "core", "crate", "dyn", "else", "enum",
     "extern", "false", "fn", "for", "if", "impl", "in", "let", "loop", "match", "mod", "move", "mut",
     "proptest", "pub", "ref", "return", "rumormill", "schemars", "self", "serde", "static", "std", "struct",
     "super", "test", "trait", "true", "type", "unsafe", "use", "where", "while",
-    "rumormill-core", "rumormill-linux", "rumormill-node",
+    "rumormill-core", "rumormill-engine", "rumormill-linux", "rumormill-node",
 ];
 
 /// Creates the crate in a new folder, after which it is named.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use rumormill_core::internal::{DiskModel, SavedDisk};
+use rumormill_engine::internal::{DiskModel, SavedDisk};
 
 use super::ExternalProgramArgs;
 use crate::base::text::file_names::{from_os, to_path};

@@ -4,7 +4,7 @@
 use std::fs::Metadata;
 use std::path::Path;
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_engine::internal::SavedProgram;
 
 use crate::cli::{Failure, PROGRAM, shell_word};
 use crate::deployment::Deployment;

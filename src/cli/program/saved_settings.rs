@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use rumormill_core::internal::{SavedDisk, SavedProgram, SystemChoices};
+use rumormill_engine::internal::{SavedDisk, SavedProgram, SystemChoices};
 
 use super::ExternalProgramArgs;
 use crate::base::text::file_names::to_path;

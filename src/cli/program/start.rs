@@ -1,6 +1,6 @@
 //! Turns the options into what runs on the nodes, and starts it in virtual time.
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_engine::internal::SavedProgram;
 
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};

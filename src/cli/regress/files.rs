@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
+use rumormill_engine::internal::retest::{UnreadableFolder, list_saved_failures};
 
 use crate::base::text::file_names::{from_os, to_path};
 use crate::cli::Failure;

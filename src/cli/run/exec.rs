@@ -3,7 +3,7 @@
 
 use std::io::Write;
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_engine::internal::ProblemKind;
 
 use super::run_traced;
 use crate::base::id::{NodeId, abbreviate_nodes};

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_core::internal::{ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs};
+use rumormill_engine::internal::{ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs};
 
 use super::failure::FollowUp;
 use super::{Args, many_seeds, replay_command};
@@ -79,7 +79,7 @@ pub(super) fn test(
     out: &mut dyn Write,
 ) -> CliResult {
     // The processes are told their ids, even if the protocol that they replace has roles.
-    let _ids = rumormill_core::internal::NodeLabels::show(Vec::new());
+    let _ids = rumormill_engine::internal::NodeLabels::show(Vec::new());
     args.check_nodes()?;
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))

@@ -1,7 +1,7 @@
 //! Converts scenarios of released versions, which name their program in a sentence of `about`, to the key
 //! `tested_program`.
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_engine::internal::SavedProgram;
 
 use super::unknown_program;
 use crate::base::text::file_names::from_os;

@@ -1,7 +1,7 @@
 //! Judges the history of a counter.
 //! If it marks no read as final, every read must be up to date, as in Jepsen's counter checker.
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_engine::internal::ProblemKind;
 
 use super::Judgement;
 use super::final_reads::{settle, without_verdict};

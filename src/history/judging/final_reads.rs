@@ -1,6 +1,6 @@
 //! What sets and counters share: each key is judged separately, and some reads are final.
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_engine::internal::ProblemKind;
 
 use super::Judgement;
 use crate::base::hash::IndexMap;

@@ -1,6 +1,6 @@
 //! Judges the history of registers, which may begin with a value.
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_engine::internal::ProblemKind;
 
 use super::{Judgement, Settings};
 use crate::base::hash::IndexSet;

@@ -1,6 +1,6 @@
 //! Judges the history of transactions, which may read what was written before it began.
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_engine::internal::ProblemKind;
 
 use super::{Judgement, Settings};
 use crate::base::hash::IndexSet;

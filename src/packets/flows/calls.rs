@@ -1,7 +1,7 @@
 //! Turns the segments of a run into calls: each request with its response, or with the end of its connection.
 
-use rumormill_core::internal::Passage;
-use rumormill_core::internal::selection::Fate;
+use rumormill_engine::internal::Passage;
+use rumormill_engine::internal::selection::Fate;
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::{Span, Time};

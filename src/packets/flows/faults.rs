@@ -1,7 +1,7 @@
 //! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which
 //! may be nearer in time.
 
-use rumormill_core::internal::selection::{Candidate, Events, Life, Subject};
+use rumormill_engine::internal::selection::{Candidate, Events, Life, Subject};
 
 use super::calls::{Call, Leg};
 use super::steps::Steps;

@@ -6,8 +6,8 @@
 
 use std::cmp::Reverse;
 
-use rumormill_core::internal::Passage;
-use rumormill_core::internal::selection::{EventKind, Events, RequestId, find_values};
+use rumormill_engine::internal::Passage;
+use rumormill_engine::internal::selection::{EventKind, Events, RequestId, find_values};
 
 use super::calls::Call;
 use crate::base::hash::{IndexMap, IndexSet};

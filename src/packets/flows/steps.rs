@@ -1,8 +1,8 @@
 //! Takes the calls of the chosen flows that fit into a diagram, and finds the place of each of their messages
 //! among the other events.
 
-use rumormill_core::internal::LaneState;
-use rumormill_core::internal::selection::{
+use rumormill_engine::internal::LaneState;
+use rumormill_engine::internal::selection::{
     CallPlaces, CallRows, Events, LaneRank, MIN_HANG, Position, RequestId, Role,
 };
 

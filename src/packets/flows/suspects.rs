@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use rumormill_core::internal::selection::{EventKind, Events, FEW, find_values};
+use rumormill_engine::internal::selection::{EventKind, Events, FEW, find_values};
 
 use super::calls::Call;
 use super::owners::Source;

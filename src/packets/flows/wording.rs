@@ -1,7 +1,7 @@
 //! Puts the steps of flows into words, and shortens long statements and results.
 
-use rumormill_core::internal::selection::{Role, describe_fate, find_values};
-use rumormill_core::internal::{Arrow, Label, Row, Shape};
+use rumormill_engine::internal::selection::{Role, describe_fate, find_values};
+use rumormill_engine::internal::{Arrow, Label, Row, Shape};
 
 use super::calls::Call;
 use super::owners::Source;

@@ -6,7 +6,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::wrap_row;
+use rumormill_engine::internal::wrap_row;
 use serde_json::Value as Json;
 
 use super::{LINE_HEIGHT, add_paragraph, describe_origin, describe_outcome, draw_lines, draw_row, wrap};

@@ -4,7 +4,7 @@
 //! A power loss of any node counts, because a client may have sent its request to another node than the one
 //! that the history names.
 
-use rumormill_core::internal::JudgedFaults;
+use rumormill_engine::internal::JudgedFaults;
 
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;

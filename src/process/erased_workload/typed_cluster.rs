@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use rumormill_core::internal::{ClusterAction, EndedCluster, LateAnswers, Question};
+use rumormill_engine::internal::{ClusterAction, EndedCluster, LateAnswers, Question};
 
 use super::{Body, parse_entry, to_sized_body};
 use crate::base::id::NodeId;

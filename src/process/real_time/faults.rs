@@ -2,7 +2,7 @@
 
 use std::io;
 
-use rumormill_core::internal::program_fault;
+use rumormill_engine::internal::program_fault;
 
 use rustix::process::Signal;
 

@@ -4,7 +4,7 @@
 use std::io;
 use std::time::Duration;
 
-use rumormill_core::internal::{LineKind, MAX_STDERR_CHARS, ProgramFailure};
+use rumormill_engine::internal::{LineKind, MAX_STDERR_CHARS, ProgramFailure};
 
 use super::child::{MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
 use super::rate_limit::MAX_LINES_PER_SECOND;

@@ -1,6 +1,6 @@
 //! The observer of a run in real time. Log lines are read by other threads, and merged into the events here.
 
-use rumormill_core::internal::{HeldEvents, LogQueue};
+use rumormill_engine::internal::{HeldEvents, LogQueue};
 
 use crate::base::time::Time;
 use crate::sim::{Observer, TraceEvent};

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     ClusterAction, EndedCluster, HeldEvents, LateAnswers, PastFaults, Question, Recovery, RoleMembers,
     to_idle_setup,
 };

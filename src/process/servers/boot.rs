@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rumormill_core::internal::{log_queue, run_until};
+use rumormill_engine::internal::{log_queue, run_until};
 
 use super::agenda::Agenda;
 use super::client_links::new_links;

@@ -1,7 +1,7 @@
 //! The packets that travel in the agenda, and not in the simulator's network: those of clients and checks,
 //! and all before time 0. This module delays them, holds them at cuts, and keeps them for observers.
 
-use rumormill_core::internal::{Direction, HostedPacket};
+use rumormill_engine::internal::{Direction, HostedPacket};
 
 use super::Event;
 use super::clients::Clients;

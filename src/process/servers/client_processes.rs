@@ -1,6 +1,6 @@
 //! The processes of clients: their start, their clocks, their steps and their packets.
 
-use rumormill_core::internal::LineKind;
+use rumormill_engine::internal::LineKind;
 use rumormill_linux::{Incarnation, OrphanedSockets};
 
 use super::clients::{Clients, OpenRequest};

@@ -3,7 +3,7 @@
 //!
 //! A client has a host of its own, or runs on its node if that has no server.
 
-use rumormill_core::internal::{HostedRequest, describes_state};
+use rumormill_engine::internal::{HostedRequest, describes_state};
 use rumormill_linux::FIRST_CLIENT_HOST;
 
 use super::Event;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{ProblemKind, WrongWrites};
+use rumormill_engine::internal::{ProblemKind, WrongWrites};
 
 use super::checks::Checks;
 use super::http_errors::describe_http_error;

@@ -5,7 +5,7 @@
 
 use std::sync::{Mutex, MutexGuard};
 
-use rumormill_core::internal::{RECOVERY_TIME, WarningKind};
+use rumormill_engine::internal::{RECOVERY_TIME, WarningKind};
 
 use super::Servers;
 use super::http_errors::describe_http_error;

@@ -3,7 +3,7 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 
-use rumormill_core::internal::{ProcessEnd, ProgramError, WarningKind};
+use rumormill_engine::internal::{ProcessEnd, ProgramError, WarningKind};
 use rumormill_linux::ChildExit;
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 

@@ -3,7 +3,7 @@
 
 use std::net::Ipv4Addr;
 
-use rumormill_core::internal::lock_driver;
+use rumormill_engine::internal::lock_driver;
 
 use super::one_client::Aim;
 use super::scripts::advise_on_shell_status;

@@ -3,7 +3,7 @@
 //!
 //! This module sees a history and the texts for the keys. It does not know where they come from.
 
-use rumormill_core::internal::{RegisterWrite, can_be_last_value};
+use rumormill_engine::internal::{RegisterWrite, can_be_last_value};
 use serde_json::Value;
 
 use super::demands::{Mismatch, Objection, Part};

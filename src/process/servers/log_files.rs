@@ -1,6 +1,6 @@
 //! Adds the lines that a server writes to its log files to the log of its node.
 
-use rumormill_core::internal::{clean_log_line, decode_log_line};
+use rumormill_engine::internal::{clean_log_line, decode_log_line};
 
 use super::exits::find_end_of_server;
 use super::site::Site;

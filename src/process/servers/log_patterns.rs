@@ -5,7 +5,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     LineKind, LogSink, MAX_LINE_BYTES, clean_log_line, decode_log_line, strip_escape_sequences,
 };
 

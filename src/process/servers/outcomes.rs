@@ -1,7 +1,7 @@
 //! Why requests of client programs had no success.
 //! A client may fail while a fault lasts, so this is reported only if it explains a result.
 
-use rumormill_core::internal::WarningKind;
+use rumormill_engine::internal::WarningKind;
 
 use super::clients::Clients;
 use super::readiness::describe_listeners;

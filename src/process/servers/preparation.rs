@@ -5,7 +5,7 @@
 
 use std::sync::Mutex;
 
-use rumormill_core::internal::{LogQuote, ProcessEnd};
+use rumormill_engine::internal::{LogQuote, ProcessEnd};
 use rumormill_linux::{DiskOptions, Disks, Incarnation, SharedHost};
 
 use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};

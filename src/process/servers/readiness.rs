@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-use rumormill_core::internal::{ProcessEnd, WarningKind};
+use rumormill_engine::internal::{ProcessEnd, WarningKind};
 
 use super::scripts::advise_on_shell_status;
 use super::site::{Server, Site};

@@ -1,6 +1,6 @@
 //! Turns the lines that a client prints, and its exit, into the outcome of its request.
 
-use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
+use rumormill_engine::internal::{LineKind, ProcessEnd, describes_state};
 
 use super::client_processes::ClientProcess;
 use super::clients::{Client, Clients};

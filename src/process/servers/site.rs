@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use rumormill_core::internal::{Action, LogQueue};
+use rumormill_engine::internal::{Action, LogQueue};
 
 use super::agenda::Agenda;
 use super::log_patterns::{ForbiddenLine, LogPatterns};

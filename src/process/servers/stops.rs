@@ -5,7 +5,7 @@
 //! has ended, unless it has had it. So the signal reaches a server below a script once, and the server stops
 //! its workers in its own order.
 
-use rumormill_core::internal::{ProcessEnd, Stop, WarningKind};
+use rumormill_engine::internal::{ProcessEnd, Stop, WarningKind};
 
 use super::{Event, Servers};
 use crate::base::id::NodeId;

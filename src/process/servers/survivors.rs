@@ -4,7 +4,7 @@
 //! Final requests come from a new process with the same name, address and disk. A survivor that may be broken
 //! is frozen meanwhile: it gets no time and no packets, so it cannot change what the checks see.
 
-use rumormill_core::internal::{FaultTiming, ProgramFault, WarningKind, WarningTopic, describes_state};
+use rumormill_engine::internal::{FaultTiming, ProgramFault, WarningKind, WarningTopic, describes_state};
 
 use super::Event;
 use super::client_processes::ClientProcess;

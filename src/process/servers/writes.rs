@@ -2,7 +2,7 @@
 //!
 //! This module knows no listing.
 
-use rumormill_core::internal::WrongWrites;
+use rumormill_engine::internal::WrongWrites;
 use serde_json::Value;
 
 use crate::deployment::http::{

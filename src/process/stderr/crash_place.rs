@@ -7,7 +7,7 @@
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
-use rumormill_core::internal::{ProcessEnd, clean_log_line};
+use rumormill_engine::internal::{ProcessEnd, clean_log_line};
 
 use crate::report::error_lines::{find_error, is_frame, looks_like_error};
 

@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use rumormill_core::internal::ProcessEnd;
+use rumormill_engine::internal::ProcessEnd;
 use signal_hook::consts::{SIGBUS, SIGFPE, SIGILL, SIGSEGV};
 
 use super::logged_text::{LoggedText, MAX_BYTES};

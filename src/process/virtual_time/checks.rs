@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic, WrongWrites, set_wrong_writes,
 };
 

@@ -1,6 +1,6 @@
 //! Finds in a history the point from which a node has stopped answering. This module knows no threads.
 
-use rumormill_core::internal::MIN_HANG;
+use rumormill_engine::internal::MIN_HANG;
 
 use super::checks::is_silence;
 use crate::base::hash::IndexSet;

@@ -1,7 +1,7 @@
 //! Steers a run that has an [`Inspection`](crate::process::inspection::Inspection): it lasts until the
 //! command has ended, and no longer.
 
-use rumormill_core::internal::{ProblemKind, Recovery, check_simulation};
+use rumormill_engine::internal::{ProblemKind, Recovery, check_simulation};
 
 use super::nodes::SharedRunState;
 use crate::base::time::Time;

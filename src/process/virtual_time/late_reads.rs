@@ -1,6 +1,6 @@
 //! Repeats the final reads of a workload, in case a system only needs more time than the default of `settle`.
 
-use rumormill_core::internal::{WarningKind, describe_delay, is_only_late};
+use rumormill_engine::internal::{WarningKind, describe_delay, is_only_late};
 
 use super::checks::Cluster;
 use super::nodes::Warnings;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::{SystemChoices, with_drawn_system};
+use rumormill_engine::internal::{SystemChoices, with_drawn_system};
 use serde_json::json;
 
 use super::resolve::to_raw;

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_core::internal::{LineKind, LogSink, mask_summary};
+use rumormill_engine::internal::{LineKind, LogSink, mask_summary};
 use serde_json::Value;
 use serde_json::value::RawValue;
 

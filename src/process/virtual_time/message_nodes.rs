@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::{LineKind, ProcessEnd, ProgramError, ProgramFailure};
+use rumormill_engine::internal::{LineKind, ProcessEnd, ProgramError, ProgramFailure};
 use rumormill_linux::message_bytes;
 
 use super::nodes::{Machines, Nodes, SharedRunState};

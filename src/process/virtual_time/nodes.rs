@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     ClientHosts, Hang, ProcessEnd, ProgramDisks, ProgramIncidents, Recovery, WarningKind,
 };
 use serde::{Deserialize, Serialize};

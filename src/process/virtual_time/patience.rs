@@ -2,7 +2,7 @@
 //!
 //! This module knows neither what is asked nor how.
 
-use rumormill_core::internal::{Retries, find_chosen_settle};
+use rumormill_engine::internal::{Retries, find_chosen_settle};
 
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};

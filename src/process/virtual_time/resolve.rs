@@ -3,7 +3,7 @@
 //!
 //! A run is that of the resolved scenario, so a saved failure needs neither `requests` nor `[faults]` again.
 
-use rumormill_core::internal::{BadLookups, ClockStep, Hosts, OneClient, SystemChoices, with_drawn_system};
+use rumormill_engine::internal::{BadLookups, ClockStep, Hosts, OneClient, SystemChoices, with_drawn_system};
 use serde_json::value::RawValue;
 
 use super::PreparationError;

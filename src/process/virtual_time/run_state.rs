@@ -4,7 +4,7 @@
 use std::io;
 use std::sync::Arc;
 
-use rumormill_core::internal::{LineKind, LogQueue, LogSink, ProgramIncidents, SharedDriver, log_queue};
+use rumormill_engine::internal::{LineKind, LogQueue, LogSink, ProgramIncidents, SharedDriver, log_queue};
 use rumormill_linux::message_bytes;
 use rustix::io::Errno;
 

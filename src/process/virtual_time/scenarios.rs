@@ -4,8 +4,8 @@
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::script::Clients;
-use rumormill_core::internal::{FaultNeed, NodeLabels, RoleLayout, additions_of, check_fault_needs};
+use rumormill_engine::internal::script::Clients;
+use rumormill_engine::internal::{FaultNeed, NodeLabels, RoleLayout, additions_of, check_fault_needs};
 
 use super::listed_writes::{Baseline, ListedWrites, to_baseline_scenario};
 use super::resolve::{check_references, resolve};

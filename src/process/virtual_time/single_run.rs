@@ -9,7 +9,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     ClusterAction, Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery,
     RecoveryLimit, RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
     check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver, move_requests, run_with_guard,

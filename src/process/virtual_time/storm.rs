@@ -1,7 +1,7 @@
 //! Ends runs in which programs send ever more messages.
 //! Each message takes real time, so such a run would otherwise last for days, or exhaust the memory.
 
-use rumormill_core::internal::{count_in_flight, for_each_undelivered};
+use rumormill_engine::internal::{count_in_flight, for_each_undelivered};
 use rumormill_linux::{MAX_BYTES_IN_FLIGHT, message_bytes};
 
 use crate::base::id::NodeId;

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::ThreadStall;
+use rumormill_engine::internal::ThreadStall;
 use rumormill_linux::{ATOMIC_WRITE_BYTES, Caveat, ChildExit, OrphanedSockets, Progress, StepEvents, Tracer};
 
 use super::node_clock::ClockReading;

@@ -1,7 +1,7 @@
 //! Decides the verdict of a run of programs in virtual time.
 //! It sees only findings, and no process or simulation.
 
-use rumormill_core::internal::{Recovery, require_final_answers};
+use rumormill_engine::internal::{Recovery, require_final_answers};
 
 use super::nodes::Warnings;
 use crate::process::erased_workload::list_violations;

@@ -3,8 +3,8 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rumormill_core::internal::script::Clients;
-use rumormill_core::internal::{LogSink, RoleLayout, additions_of};
+use rumormill_engine::internal::script::Clients;
+use rumormill_engine::internal::{LogSink, RoleLayout, additions_of};
 
 use super::LogSettings;
 use crate::base::hash::{IndexSet, hash_of};

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     DiagramStyle, ProblemKind, RunQuotes, Timeline, list_advice, list_waiting_rows, synopsis,
 };
 

@@ -1,7 +1,7 @@
 //! The figures in the short report of a pass.
 //! The workload names its own, and each is shown only if its value says something.
 
-use rumormill_core::internal::{FaultEffect, count_forgiven, count_refusals, fault_effects, synopsis};
+use rumormill_engine::internal::{FaultEffect, count_forgiven, count_refusals, fault_effects, synopsis};
 
 use super::format_figure;
 use crate::base::figure::Unit;

@@ -1,6 +1,6 @@
 //! The rows that explain values which are lost because nodes forward them only once, to random peers.
 
-use rumormill_core::internal::Forwarding;
+use rumormill_engine::internal::Forwarding;
 
 use crate::base::id::NodeId;
 use crate::base::ratio::Chance;

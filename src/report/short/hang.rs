@@ -1,7 +1,7 @@
 //! The rows of a short report about a node that has stopped answering: since when, what its threads wait for,
 //! and how to look closer.
 
-use rumormill_core::internal::{Hang, StackDump};
+use rumormill_engine::internal::{Hang, StackDump};
 
 use crate::base::rounded::format_time;
 use crate::base::time::Span;

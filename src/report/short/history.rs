@@ -1,7 +1,7 @@
 //! The report of a recorded history: as text, as JSON, and for its page.
 //! Sentences and evidence are those of a run.
 
-use rumormill_core::internal::{Focus, Timeline};
+use rumormill_engine::internal::{Focus, Timeline};
 use serde::Serialize;
 
 use super::failure::{

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use rumormill_core::internal::{AmbientKind, advise_on_nondeterminism};
+use rumormill_engine::internal::{AmbientKind, advise_on_nondeterminism};
 
 use super::failure::list_quote_rows;
 use super::known::{NOTHING_TO_JUDGE, add_entry};

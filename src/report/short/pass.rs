@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::Forgiven;
+use rumormill_engine::internal::Forgiven;
 
 use super::{describe_cost, describe_subject};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;

@@ -3,7 +3,7 @@
 //!
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, format_all_nodes,
 };
 

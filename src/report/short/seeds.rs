@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use rumormill_core::internal::{describe_untried_paths, round_up};
+use rumormill_engine::internal::{describe_untried_paths, round_up};
 
 use super::known::NOTHING_TO_JUDGE;
 use super::pass::{Pass, forgiven_row};

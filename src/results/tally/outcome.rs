@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{CountedRun, FaultCoverage, Forgiven, UnknownCause, WrongWrites};
+use rumormill_engine::internal::{CountedRun, FaultCoverage, Forgiven, UnknownCause, WrongWrites};
 
 use super::{KnownTally, WarningGroup};
 use crate::base::hash::IndexMap;

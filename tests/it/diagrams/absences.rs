@@ -10,7 +10,7 @@ use rumormill::protocol::swim::Swim;
 use rumormill::run::{Protocol, of, read};
 use rumormill::time::Span;
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram, run_with_timeline};
+use rumormill_engine::internal::{DiagramStyle, Focus, Timeline, draw_diagram, run_with_timeline};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

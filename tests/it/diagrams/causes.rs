@@ -6,7 +6,7 @@ use rumormill::run::{of, read};
 use rumormill::time::Span;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::{NodeId, Value};
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram, run_with_timeline};
+use rumormill_engine::internal::{DiagramStyle, Focus, Timeline, draw_diagram, run_with_timeline};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

@@ -10,7 +10,7 @@ use rumormill::sim::{MultiObserver, Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::echo::{Echo, Request};
 use rumormill::{NodeId, Value};
-use rumormill_core::internal::{Focus, Row, Timeline};
+use rumormill_engine::internal::{Focus, Row, Timeline};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::few_or_many;

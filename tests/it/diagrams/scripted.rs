@@ -8,7 +8,7 @@ use rumormill::time::Time;
 use rumormill::wire::JsonBody;
 use rumormill::workload::{Evidence, ReadOrWrite};
 use rumormill::{NodeId, Value};
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
+use rumormill_engine::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
 use serde_json::{Value as Json, json};
 
 /// A run with a cited write and a wrong read. Times are in milliseconds, and messages take no time.

@@ -5,7 +5,7 @@ use rumormill::NodeId;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
 use rumormill::wire::JsonBody;
-use rumormill_core::internal::{Focus, Timeline};
+use rumormill_engine::internal::{Focus, Timeline};
 use serde_json::json;
 
 const WRITER: NodeId = NodeId(0);

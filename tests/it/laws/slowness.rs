@@ -8,7 +8,7 @@ use rumormill::prelude::*;
 use rumormill::protocol::{caspaxos::CasPaxos, counter::PnCounter, g_set::GSet};
 use rumormill::run::{Protocol, Summary, of};
 use rumormill::workload::Verdict;
-use rumormill_core::internal::is_only_late;
+use rumormill_engine::internal::is_only_late;
 use serde_json::{Value as Json, json};
 use support::{choose_size, run_for};
 

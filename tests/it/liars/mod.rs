@@ -10,7 +10,7 @@ use rumormill::run::{Summary, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::shrink::End;
 use rumormill::workload::{Metric, Problem, Verdict, Workload};
-use rumormill_core::internal::{ExplicitRecorder, Search};
+use rumormill_engine::internal::{ExplicitRecorder, Search};
 use serde::{Deserialize, Serialize};
 use support::{choose_size, run_text};
 

@@ -14,7 +14,7 @@ use rumormill::shrink::{End, Reference, without_faults};
 use rumormill::sim::Observer;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
-use rumormill_core::internal::{ExplicitRecorder, Search, Shrunk};
+use rumormill_engine::internal::{ExplicitRecorder, Search, Shrunk};
 use serde_json::{Value as Json, json};
 use support::{Workspace, assert_says, choose_cases};
 

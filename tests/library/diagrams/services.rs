@@ -9,7 +9,7 @@ use rumormill::sim::{Envelope, Observer as _, PacketHost, TraceEvent};
 use rumormill::time::Time;
 use rumormill::wire::JsonBody;
 use rumormill::workload::{Evidence, ReadOrWrite};
-use rumormill_core::internal::{Focus, Row, Shape, Timeline};
+use rumormill_engine::internal::{Focus, Row, Shape, Timeline};
 use serde_json::json;
 
 use super::connections::Connection;

@@ -70,12 +70,12 @@ impl SharedFolder {
         assert!(
             messages
                 .iter()
-                .any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true),
+                .any(|message| message["target"]["name"] == "rumormill_engine" && message["fresh"] == true),
             "`cargo build` after `cargo test` builds the simulator again"
         );
 
         let tree = run_checked(self.cargo(name).args(["tree", "--edges", "normal", "--package", name]));
-        assert!(!tree.contains("rumormill-core"), "the library depends on the simulator:\n{tree}");
+        assert!(!tree.contains("rumormill-engine"), "the library depends on the simulator:\n{tree}");
 
         let tree = run_checked(self.cargo(name).args(["tree", "--workspace", "--prefix", "none"]));
         for package in ["icu_", "procfs", "rumormill-linux", "serde_json_path"] {

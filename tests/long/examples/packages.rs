@@ -1,4 +1,4 @@
-//! What is distributed: the five crates, the wheel and the archive. Nothing is compiled.
+//! What is distributed: the six crates, the wheel and the archive. Nothing is compiled.
 
 use support::{Workspace, built_program, fixed_command, root, skip_without};
 
@@ -9,9 +9,9 @@ fn each_crate_has_its_licences_and_a_readme() {
     if skip_without(&["cargo"]) {
         return;
     }
-    for package in ["rumormill", "rumormill-core", "rumormill-linux", "rumormill-node", "rumormill-protocols"]
-    {
-        let list = ["package", "--list", "--locked", "--allow-dirty", "-p", package];
+    for suffix in ["", "-core", "-engine", "-linux", "-node", "-protocols"] {
+        let package = format!("rumormill{suffix}");
+        let list = ["package", "--list", "--locked", "--allow-dirty", "-p", &package];
         let files = run_checked(cargo_in(&root()).args(list));
         for name in ["LICENSE-APACHE", "LICENSE-MIT", "README.md"] {
             assert!(files.lines().any(|file| file == name), "the crate {package} lacks {name}");

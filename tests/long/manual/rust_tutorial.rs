@@ -60,6 +60,7 @@ fn list_manifest_lines(page: &str) -> Vec<String> {
         let folder = match line.split(' ').next() {
             Some("rumormill-node") => "node",
             Some("rumormill-hosts") => "tokio/hosts",
+            _ if line.contains("rumormill-engine") => "engine",
             _ => "core",
         };
         line.replace(PLACEHOLDER, &format!(r#"path = "../rumormill/{folder}""#))
@@ -75,15 +76,16 @@ fn the_dependencies_for_nodes_resolve() {
 
     let session = Session::new("export CARGO_NET_OFFLINE=true");
     session.run_script(&format!("ln -s '{}' rumormill; mkdir -p old/src; cd old", root().display()));
-    for page in ["README.md", "docs/guides/installing.md"] {
+    for (page, has_proptest) in [("README.md", false), ("docs/guides/installing.md", true)] {
         // This workspace does not download tokio, so the next test checks those lines.
         let mut lines = list_manifest_lines(page);
         lines.retain(|line| !line.contains("tokio"));
 
         let dependencies = lines.join("\n");
         session.write("Cargo.toml", &format!("[package]\nname = 'old'\nedition = '2024'\n{dependencies}"));
-        // A test gets property tests, but not the parser of the commands.
-        session.run_script("touch src/lib.rs; cargo tree > tree; grep proptest tree; ! grep clap tree");
+        // No test waits for the parser of the commands.
+        session.run_script("touch src/lib.rs; cargo tree > tree; ! grep clap tree");
+        session.run_script(if has_proptest { "grep proptest tree" } else { "! grep proptest tree" });
     }
 }
 

@@ -3,10 +3,10 @@
 //! The registry of the package `rumormill` has the same protocols, but a test that uses it is compiled again
 //! after each edit of `src/`.
 
-use rumormill_core::internal::{Registry, add_built_ins};
-use rumormill_core::node::Node;
-use rumormill_core::run::Protocol;
-use rumormill_core::workload::{FaultClass, Workload};
+use rumormill_engine::internal::{Registry, add_built_ins};
+use rumormill_engine::node::Node;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::workload::{FaultClass, Workload};
 
 /// The built-in scenarios that take many seconds without the optimiser.
 pub const LARGE_SCENARIOS: [&str; 3] = ["failure-detector", "mesh", "thousand-nodes"];

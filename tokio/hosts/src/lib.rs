@@ -56,7 +56,7 @@ pub use error::{Error, OrUnknown, Result};
 pub use fault::{Fault, NetworkFault};
 pub use names::address;
 pub use role::Role;
-pub use rumormill_core::strategy::Budget;
+pub use rumormill_engine::strategy::Budget;
 pub use rumormill_node::node::Files;
 pub use script::Script;
 pub use sim::Sim;

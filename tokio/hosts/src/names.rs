@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Mutex;
 
-use rumormill_core::base::thread_pool::lock;
-pub(crate) use rumormill_core::internal::hosts::to_host_ip as to_ip;
+use rumormill_engine::base::thread_pool::lock;
+pub(crate) use rumormill_engine::internal::hosts::to_host_ip as to_ip;
 
 /// Returns the address for a text such as `"db:5432"`, for code that takes no names.
 ///

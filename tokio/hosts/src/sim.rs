@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_core::internal::is_usable_name;
+use rumormill_engine::internal::is_usable_name;
 
 use crate::names::{assert_plain, intern, to_ip};
 use crate::role::{RoleKind, RolePlan};

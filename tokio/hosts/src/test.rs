@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rumormill_core::scenario::Date;
+use rumormill_engine::scenario::Date;
 
 use crate::names::assert_plain;
 use crate::script::{ScriptPlan, ScriptState};
@@ -101,7 +101,7 @@ impl Test {
 
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
-            Ok(note) => rumormill_core::internal::hosts::print_note(&note),
+            Ok(note) => rumormill_engine::internal::hosts::print_note(&note),
             Err(report) => panic!("{report}"),
         }
     }
@@ -143,7 +143,7 @@ impl Test {
         match crate::simulation::search::script_driver::check_script(self, script) {
             Ok(notes) => {
                 for note in notes {
-                    rumormill_core::internal::hosts::print_note(&note);
+                    rumormill_engine::internal::hosts::print_note(&note);
                 }
             }
             Err(report) => panic!("{report}"),

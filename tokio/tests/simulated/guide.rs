@@ -75,4 +75,4 @@ fn ids_stay_unique_when_nodes_crash() {
 }
 
 // Users depend on `rumormill`, which takes longer to build.
-use rumormill_core as rumormill;
+use rumormill_engine as rumormill;

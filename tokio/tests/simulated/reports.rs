@@ -2,11 +2,11 @@
 
 use std::future::pending;
 
-use rumormill_core::cluster::ms;
-use rumormill_core::internal::script::{Clients, StepFinder};
-use rumormill_core::node::Node as _;
-use rumormill_core::run::{of, read};
-use rumormill_core::sim::{Observer, TraceEvent};
+use rumormill_engine::cluster::ms;
+use rumormill_engine::internal::script::{Clients, StepFinder};
+use rumormill_engine::node::Node as _;
+use rumormill_engine::run::{of, read};
+use rumormill_engine::sim::{Observer, TraceEvent};
 use rumormill_node::internal::DROPPED_CALL_NOTE;
 use rumormill_tokio::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use rumormill_core::cluster::{ms, secs};
+use rumormill_engine::cluster::{ms, secs};
 use rumormill_tokio::prelude::*;
 use tokio::sync::Mutex;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};

@@ -14,7 +14,7 @@ use crate::root;
 type Pages = BTreeMap<PathBuf, String>;
 
 /// The crates whose items `rumormill` shows as its own.
-const INNER_CRATES: [&str; 2] = ["rumormill_core", "rumormill_node"];
+const INNER_CRATES: [&str; 2] = ["rumormill_engine", "rumormill_node"];
 
 pub(super) fn check_rendered_docs() -> Outcome {
     let folder = built("../doc");
@@ -26,10 +26,10 @@ pub(super) fn check_rendered_docs() -> Outcome {
 
     let mut cargo = command("cargo");
     cargo.args(["doc", "--no-deps", "--locked", "--all-features", "--lib"]);
-    cargo.args(["-p", "rumormill", "-p", "rumormill-core", "-p", "rumormill-node"]);
+    cargo.args(["-p", "rumormill", "-p", "rumormill-engine", "-p", "rumormill-node"]);
     output(cargo.env("RUSTDOCFLAGS", "-D warnings"))?;
 
-    // The pages of `rumormill` must be complete by themselves. Those of the core may link to the node's.
+    // The pages of `rumormill` must be complete by themselves. Those of the engine may link to the node's.
     let outer_pages = read_crates(&folder, &["rumormill"])?;
     let inner_pages = read_crates(&folder, &INNER_CRATES)?;
     let mut problems = dead_links(&folder, &outer_pages);

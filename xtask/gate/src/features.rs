@@ -5,12 +5,14 @@ use super::{Outcome, command};
 
 /// The arguments that select each build.
 ///
-/// A check of the core takes long, so the list leaves out what tests build anyway, and without warnings:
+/// A check of the engine takes long, so the list leaves out what tests build anyway, and without warnings:
 /// `commands` in the tests of new crates, and `proptest` alone in `examples/libraries`.
-const BUILDS: [&str; 2] = [
+const BUILDS: [&str; 3] = [
     // What a node ships with.
     "--package rumormill-node",
-    // The tests of an existing crate. This includes the core without any feature.
+    // What hosts and the property test of the README build.
+    "--package rumormill-engine",
+    // The tests of an existing crate.
     "--package rumormill --no-default-features",
 ];
 

@@ -12,7 +12,7 @@ use rumormill::time::{Span, Time};
 use rumormill::watch::transcript::Window;
 use rumormill::wire::JsonBody;
 use rumormill::workload::{Evidence, ReadOrWrite};
-use rumormill_core::internal::{DiagramStyle, Focus, draw_diagram};
+use rumormill_engine::internal::{DiagramStyle, Focus, draw_diagram};
 
 use super::hostile::one;
 use super::targets::Input;

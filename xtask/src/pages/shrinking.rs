@@ -7,7 +7,7 @@ use rumormill::protocol::all;
 use rumormill::run::{Protocol as _, QuietPanics};
 use rumormill::scenario::Scenario;
 use rumormill::text::grouped;
-use rumormill_core::internal::{ExplicitRecorder, Search};
+use rumormill_engine::internal::{ExplicitRecorder, Search};
 
 mod counted;
 mod failures;

@@ -74,8 +74,10 @@ impl WarningKind {
     /// Returns the kind of all warnings with this topic and this cause.
     pub fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
         // Stored hunts have a hash of the kind, by which `merge` groups their warnings. The names in that
-        // hash have no folder `judging`.
-        let type_name = std::any::type_name::<T>().replace("::run::judging::", "::run::");
+        // hash have the crate `rumormill_core`, and no folder `judging`.
+        let type_name = std::any::type_name::<T>()
+            .replace("rumormill_engine::", "rumormill_core::")
+            .replace("::run::judging::", "::run::");
         WarningKind { topic, is_about_drawn_kind: false, cause: hash_of(&(type_name, cause)) }
     }
 }

@@ -28,7 +28,7 @@ use crate::workload::{Verdict, Workload};
 /// Each seed also draws the [rare paths](crate::node::Context::rare_path) of its run.
 ///
 /// ```
-/// # use rumormill_core as rumormill;
+/// # use rumormill_engine as rumormill;
 /// use rumormill::protocol::gossip::Gossip; // or a node of your own
 ///
 /// let scenario = r#"{

@@ -2,7 +2,7 @@
 //! access to the state of each node.
 //!
 //! ```
-//! # use rumormill_core as rumormill;
+//! # use rumormill_engine as rumormill;
 //! use rumormill::Value;
 //! use rumormill::cluster::{Cluster, ms, secs};
 //! use rumormill::node::Node as _;
@@ -332,7 +332,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Runs an action at the first event after which the condition holds.
     ///
     /// ```
-    /// # use rumormill_core as rumormill;
+    /// # use rumormill_engine as rumormill;
     /// # use rumormill::{Value, cluster::{Cluster, ms, secs}, node::Node as _};
     /// # use rumormill::{protocol::gossip::Gossip, workload::broadcast::Request};
     /// # let mut cluster = Cluster::<Gossip>::new(3).latency(ms(10)).start();

@@ -5,7 +5,7 @@
 //! commutative, associative and idempotent follows from it, and so does that a load equals its save.
 //!
 //! ```
-//! # use rumormill_core as rumormill;
+//! # use rumormill_engine as rumormill;
 //! use std::collections::BTreeSet;
 //!
 //! use rumormill::replicas::{Budget, Replicas, Update};

@@ -58,7 +58,7 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 /// It uses all cores.
 ///
 /// ```no_run
-/// # use rumormill_core as rumormill;
+/// # use rumormill_engine as rumormill;
 /// # use rumormill::protocol::gossip::Gossip as MyNode;
 /// rumormill::run::assert_all_fixed::<MyNode>("failures");
 /// ```

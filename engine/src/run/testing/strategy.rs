@@ -11,7 +11,7 @@
 //! `proptest!`:
 //!
 //! ```
-//! # use rumormill_core as rumormill;
+//! # use rumormill_engine as rumormill;
 //! use proptest::prelude::*;
 //! use rumormill::protocol::gossip::Gossip; // or a node of your own
 //! use rumormill::strategy::storms;

@@ -1,8 +1,8 @@
 //! A step of the wall clock after each read of it. Two reads that should agree are rarely far apart in time,
 //! so a step at a random moment does not come between them.
 
-use rumormill_core::internal::ClockStep;
-use rumormill_core::internal::script::{Cue, Effect, Line, StepEvent, Target, TaskClass, UsualTask, scale};
+use rumormill_engine::internal::ClockStep;
+use rumormill_engine::internal::script::{Cue, Effect, Line, StepEvent, Target, TaskClass, UsualTask, scale};
 
 use super::pairs::Aim;
 use crate::base::id::NodeId;

@@ -3,8 +3,8 @@
 //! A costly system may get no other run. So each role that stores data is killed and loses power right after
 //! a write of each type, and each action is followed by a power loss.
 
-use rumormill_core::internal::roles_of;
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::roles_of;
+use rumormill_engine::internal::script::{
     Absence, Cue, Effect, Line, StepEvent, Target, TaskClass, UsualTask, scale,
 };
 

@@ -4,10 +4,10 @@
 //! A fault of a node begins right after its step.
 //! A fault of a message or of a write must begin before the step, so an earlier one triggers it.
 
-use rumormill_core::internal::script::{
+use rumormill_engine::internal::script::{
     Absence, Arrival, Cue, Effect, Line, Step, StepEvent, TICK, Target, Transport, UsualTask, scale,
 };
-use rumormill_core::internal::{ClientCut, Direction, FaultScope, FullDisk, ResetMoment, roles_of};
+use rumormill_engine::internal::{ClientCut, Direction, FaultScope, FullDisk, ResetMoment, roles_of};
 
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;

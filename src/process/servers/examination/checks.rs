@@ -2,7 +2,7 @@
 //!
 //! It knows what a check demands only through `demands` and `output`.
 
-use rumormill_core::internal::{ProblemKind, Retries, WarningKind, WarningTopic, describe_delay};
+use rumormill_engine::internal::{ProblemKind, Retries, WarningKind, WarningTopic, describe_delay};
 
 use super::output::{Findings, explain_empty_pass, find_difference, parse_findings};
 use super::{Examiner, Stopped};

@@ -3,7 +3,7 @@
 //!
 //! `listed_writes` decides which these are.
 
-use rumormill_core::internal::{WarningKind, WarningTopic};
+use rumormill_engine::internal::{WarningKind, WarningTopic};
 use serde_json::Value;
 
 use super::Examiner;

@@ -1,6 +1,6 @@
 //! Reads what the command of a check has printed. This module runs nothing.
 
-use rumormill_core::internal::{clean_log_line, decode_log_line};
+use rumormill_engine::internal::{clean_log_line, decode_log_line};
 
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};

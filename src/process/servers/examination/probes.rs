@@ -4,7 +4,7 @@
 //! Probes know no workload, and decide nothing: they collect an [`Ending`] for the rule of recovery.
 //! They follow the user's checks, which therefore never see a request twice.
 
-use rumormill_core::internal::{ProblemKind, WarningKind};
+use rumormill_engine::internal::{ProblemKind, WarningKind};
 
 use super::survivors::StuckClient;
 use super::{Examiner, Stopped};

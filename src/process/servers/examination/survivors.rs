@@ -1,7 +1,7 @@
 //! Asks the client processes that have lived through the faults.
 //! One is stuck if it keeps failing a request with which a new process succeeds.
 
-use rumormill_core::internal::{RECOVERY_TIME, WarningKind};
+use rumormill_engine::internal::{RECOVERY_TIME, WarningKind};
 
 use super::{Examiner, ProbeTarget, Stopped};
 use crate::base::id::{ClientId, NodeId};

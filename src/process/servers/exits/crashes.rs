@@ -1,6 +1,6 @@
 //! The exits of supervised servers. It knows no process.
 
-use rumormill_core::internal::ProcessEnd;
+use rumormill_engine::internal::ProcessEnd;
 
 use crate::base::id::NodeId;
 use crate::base::rounded::format_time;

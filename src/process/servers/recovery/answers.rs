@@ -1,6 +1,6 @@
 //! Which node has answered which type of request, and when. From that follows what is left to ask.
 
-use rumormill_core::internal::describes_state;
+use rumormill_engine::internal::describes_state;
 
 use super::series::Series;
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use rumormill_core::internal::ProcessEnd;
+use rumormill_engine::internal::ProcessEnd;
 
 use crate::base::time::Time;
 use crate::process::servers::stops::Shutdown;

@@ -1,6 +1,6 @@
 //! The moments at which a run passes from faults to settling, and on to its final requests.
 
-use rumormill_core::internal::RECOVERY_TIME;
+use rumormill_engine::internal::RECOVERY_TIME;
 
 use crate::base::time::{Span, Time};
 use crate::process::virtual_time::patience::Patience;

@@ -5,7 +5,7 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 
-use rumormill_core::internal::{ProgramError, ProgramIncidents, WarningKind};
+use rumormill_engine::internal::{ProgramError, ProgramIncidents, WarningKind};
 use rumormill_linux::ChildExit;
 
 use crate::base::rounded::format_time;

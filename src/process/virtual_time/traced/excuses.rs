@@ -1,7 +1,7 @@
 //! Which exits of programs are right responses to a fault.
 //! This module knows neither roles nor who restarts them.
 
-use rumormill_core::internal::ProcessEnd;
+use rumormill_engine::internal::ProcessEnd;
 use signal_hook::consts::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS};
 
 use crate::base::hash::IndexMap;

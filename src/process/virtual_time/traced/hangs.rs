@@ -3,7 +3,7 @@
 //! Idle threads wait too. A wait counts if no idle thread would make it, as for a mutex, or if it has begun
 //! after the node's last answer.
 
-use rumormill_core::internal::{Hang, StackDump, Wait};
+use rumormill_engine::internal::{Hang, StackDump, Wait};
 use rumormill_linux::{Blocker, FIRST_CLIENT_HOST, Peer, Place, Runtime, Waiter, WaiterKind};
 
 use super::TracedMachines;

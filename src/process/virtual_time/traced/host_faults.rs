@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     ChildKill, ClockStep, FaultTiming, Hosts, ProgramFault, TcpHost, to_connection_fault,
 };
 use rumormill_linux::{ConnectionFault, Disks, LookupFault, PendingStep, Relative, SpaceFault, Subnet};

@@ -4,7 +4,7 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
-use rumormill_core::internal::{
+use rumormill_engine::internal::{
     DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings, lock_driver,
     report_file_operation, report_stall,
 };

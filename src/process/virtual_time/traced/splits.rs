@@ -1,6 +1,6 @@
 //! Tells the observers where a fault `split` has cut the data that a program receives.
 
-use rumormill_core::internal::log_queue;
+use rumormill_engine::internal::log_queue;
 use rumormill_linux::DataCut;
 
 use super::TracedProcess;

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rumormill_core::internal::format_stderr_tail;
+use rumormill_engine::internal::format_stderr_tail;
 use rumormill_linux::system::proc::{read_proc, read_thread_state};
 use rumormill_linux::{Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps};
 use rustix::thread::sched_getcpu;

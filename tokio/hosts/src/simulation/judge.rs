@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::hosts::note_progress;
-use rumormill_core::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
-use rumormill_core::prelude::*;
-use rumormill_core::text::truncate_chars;
-use rumormill_core::workload::Verdict;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::hosts::note_progress;
+use rumormill_engine::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
+use rumormill_engine::prelude::*;
+use rumormill_engine::text::truncate_chars;
+use rumormill_engine::workload::Verdict;
 
 use crate::error::Details;
 use crate::role::END_OF_RUN;

@@ -4,20 +4,20 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::hosts::{
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::hosts::{
     Allowance, FailingRun, HostSearch, Repetition, SearchEnd, choose_test_seed, print_note, repeat_run,
     run_quietly,
 };
-use rumormill_core::internal::plan::IdleCost;
-use rumormill_core::internal::{
+use rumormill_engine::internal::plan::IdleCost;
+use rumormill_engine::internal::{
     ProblemKind, find_differing_event, has_abandoned_run, show_role_names, spare_work,
 };
-use rumormill_core::run::of;
-use rumormill_core::scenario::Scenario;
-use rumormill_core::strategy::storms;
-use rumormill_core::text::format_count;
-use rumormill_core::workload::{Problem, Verdict};
+use rumormill_engine::run::of;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::strategy::storms;
+use rumormill_engine::text::format_count;
+use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_node::rng::Key;
 
 use crate::simulation::host::machine::Machine;

@@ -10,9 +10,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::plan::IdleCost;
-use rumormill_core::scenario::Date;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::plan::IdleCost;
+use rumormill_engine::scenario::Date;
 use rumormill_node::NodeId;
 use rumormill_node::ratio::Rate;
 

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use rumormill_core::protocol::gossip::Gossip;
-use rumormill_core::run::{of, read};
-use rumormill_core::scenario::Scenario;
+use rumormill_engine::protocol::gossip::Gossip;
+use rumormill_engine::run::{of, read};
+use rumormill_engine::scenario::Scenario;
 use rumormill_hosts::internal::digest_runs;
 use rumormill_hosts::{Fault, Sim, Test};
 

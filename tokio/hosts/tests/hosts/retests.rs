@@ -4,9 +4,9 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::UNIX_EPOCH;
 
-use rumormill_core::internal::hosts::{Retest, retest};
-use rumormill_core::protocol::echo::Echoer;
-use rumormill_core::run::of;
+use rumormill_engine::internal::hosts::{Retest, retest};
+use rumormill_engine::protocol::echo::Echoer;
+use rumormill_engine::run::of;
 use rumormill_hosts::internal::{self, limit_shrinking};
 use rumormill_hosts::{Budget, Fault, Sim, Test};
 

@@ -3,9 +3,9 @@
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_core::internal::hosts::ShrunkRun;
-use rumormill_core::protocol::flood::Flood;
-use rumormill_core::run::{of, read};
+use rumormill_engine::internal::hosts::ShrunkRun;
+use rumormill_engine::protocol::flood::Flood;
+use rumormill_engine::run::{of, read};
 use rumormill_hosts::internal;
 use rumormill_hosts::{Budget, Fault, Sim, Test};
 

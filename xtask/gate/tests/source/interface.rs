@@ -44,7 +44,7 @@ fn types_in(library: &Library, signature: &[Mention]) -> Vec<ItemId> {
 /// Returns whether the page of a module leaves out one of its names.
 fn is_hidden_in(module: &Item, binding: &Binding) -> bool {
     // Rustdoc ignores the attribute on the re-exports of another crate.
-    binding.is_hidden && !module.file.starts_with("core/") && !module.file.starts_with("node/")
+    binding.is_hidden && !module.file.starts_with("engine/") && !module.file.starts_with("node/")
 }
 
 fn find_interface(library: &Library) -> Interface {
@@ -205,7 +205,7 @@ fn the_list_of_the_public_interface_is_up_to_date() {
     assert!(
         old == new,
         "added: {:#?}\nremoved: {:#?}\nA released item stays forever, unless it is hidden and newer than 944dcee0. If users need the change, run this test with UPDATE_EXPECT=1 to \
-         rewrite {LIST}. Otherwise use pub(crate), rumormill_core::internal or a hidden method.",
+         rewrite {LIST}. Otherwise use pub(crate), rumormill_engine::internal or a hidden method.",
         new.difference(&old).collect::<Vec<_>>(),
         old.difference(&new).collect::<Vec<_>>()
     );
@@ -294,7 +294,7 @@ fn the_three_preludes_agree() {
         let bindings = &LIBRARY.scopes[&format!("{package}::prelude")];
         bindings.iter().map(|binding| binding.name.as_str()).collect()
     };
-    assert_eq!(names_in("rumormill_core"), names_in("rumormill"));
+    assert_eq!(names_in("rumormill_engine"), names_in("rumormill"));
     assert!(names_in("rumormill_node").is_subset(&names_in("rumormill")));
 }
 
@@ -308,11 +308,11 @@ fn the_list_has_all_that_users_can_reach_and_nothing_else() {
         mod kinds { #[non_exhaustive] pub enum Kind { Round { radius: u8 } } pub struct Unused; }";
 
     let library = library_of(&[
-        ("core/src/lib.rs", "pub mod shapes; pub mod internal { pub fn secret() {} }"),
-        ("core/src/shapes.rs", shapes),
+        ("engine/src/lib.rs", "pub mod shapes; pub mod internal { pub fn secret() {} }"),
+        ("engine/src/shapes.rs", shapes),
         (
             "src/lib.rs",
-            "pub mod shapes { #[doc(hidden)] pub use rumormill_core::shapes::Quad; pub use rumormill_core::shapes::{Draw, Square}; }",
+            "pub mod shapes { #[doc(hidden)] pub use rumormill_engine::shapes::Quad; pub use rumormill_engine::shapes::{Draw, Square}; }",
         ),
     ]);
 

@@ -33,7 +33,7 @@ fn parts_below(heading: &str) -> Vec<Part> {
 
 /// Returns the path of a file within its package. The files of the tracer keep their folder.
 fn within_package(file: &str) -> &str {
-    ["src/", "core/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
+    ["src/", "engine/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
 }
 
 /// Returns the part to which a file belongs.
@@ -49,9 +49,9 @@ fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
 }
 
 /// Returns whether a path is one of the two in `tokio/` that we cannot follow, and that stay clear of its
-/// layers: the prelude of the core, and a path that a macro writes into the modules below its own.
+/// layers: the prelude of the engine, and a path that a macro writes into the modules below its own.
 fn is_beyond_resolver(file: &str, path: &[String]) -> bool {
-    let is_prelude = file.starts_with("tokio/") && path == ["rumormill_core", "prelude", "*"];
+    let is_prelude = file.starts_with("tokio/") && path == ["rumormill_engine", "prelude", "*"];
     is_prelude || (file.ends_with("/os/libc_functions.rs") && path[0] == "super")
 }
 
@@ -103,14 +103,14 @@ fn files_import_only_from_lower_layers_and_their_own_line() {
 fn the_parts_of_a_run_import_only_from_lower_layers() {
     let parts = parts_below("## The parts of a run");
     assert_eq!(parts.len(), 4, "{parts:?}");
-    let violations = violations(&LIBRARY, &parts, "core/src/run/");
+    let violations = violations(&LIBRARY, &parts, "engine/src/run/");
     assert!(violations.is_empty(), "{violations:#?}");
 }
 
 #[test]
 fn the_parts_of_a_diagram_import_only_from_lower_layers() {
     let parts = parts_below("### The parts of a diagram");
-    let violations = violations(&LIBRARY, &parts, "core/src/watch/selection/");
+    let violations = violations(&LIBRARY, &parts, "engine/src/watch/selection/");
     assert!(violations.is_empty(), "{violations:#?}");
 }
 
@@ -154,12 +154,12 @@ fn every_form_of_import_is_seen() {
     let parts = parse_table("2  high\n1  low\n1  other\n0  base");
     let violations_of = |code: &str| {
         let library = library_of(&[
-            ("core/src/lib.rs", "pub mod base; pub mod other; pub use other::Thing as Renamed;"),
-            ("core/src/base.rs", "pub struct Id;"),
-            ("core/src/other.rs", "pub struct Thing;"),
+            ("engine/src/lib.rs", "pub mod base; pub mod other; pub use other::Thing as Renamed;"),
+            ("engine/src/base.rs", "pub struct Id;"),
+            ("engine/src/other.rs", "pub struct Thing;"),
             (
                 "src/lib.rs",
-                "mod high; mod low; use rumormill_core::base; pub mod facade { pub use crate::high::run; }",
+                "mod high; mod low; use rumormill_engine::base; pub mod facade { pub use crate::high::run; }",
             ),
             ("src/high.rs", "pub fn run() {}"),
             ("src/low.rs", code),
@@ -170,13 +170,13 @@ fn every_form_of_import_is_seen() {
     for code in [
         "use crate::{base::Id, high::{run as go}};",
         "use super::high::run;",
-        "use rumormill_core::other::Thing;",
-        "use rumormill_core::Renamed;",
+        "use rumormill_engine::other::Thing;",
+        "use rumormill_engine::Renamed;",
         "use crate::facade::run;",
         "use crate::facade; fn f() { facade::run() }",
         "fn f() { use crate::{high::run}; }",
         "fn f() { println!(\"{:?}\", crate::high::run()) }",
-        "mod inner { fn f(_: Vec<rumormill_core::Renamed>) {} }",
+        "mod inner { fn f(_: Vec<rumormill_engine::Renamed>) {} }",
         "#[cfg(test)] mod tests {} use crate::high;",
         "use crate::missing::Thing;",
         "use crate::facade::*;",
@@ -221,8 +221,8 @@ fn the_two_packages_have_no_module_name_twice() {
         names
     };
 
-    let core = modules_of("rumormill_core::");
+    let engine = modules_of("rumormill_engine::");
     let outer = modules_of("rumormill::");
-    assert!(core.contains("sim") && outer.contains("cli"), "{core:?} {outer:?}");
-    assert!(core.is_disjoint(&outer), "{:?}", core.intersection(&outer).collect::<Vec<_>>());
+    assert!(engine.contains("sim") && outer.contains("cli"), "{engine:?} {outer:?}");
+    assert!(engine.is_disjoint(&outer), "{:?}", engine.intersection(&outer).collect::<Vec<_>>());
 }

@@ -15,7 +15,7 @@ pub(crate) type ItemId = usize;
 #[derive(Default)]
 pub(crate) struct Library {
     pub(crate) items: Vec<Item>,
-    /// The names in each module, by its full path, such as `rumormill_core::node`.
+    /// The names in each module, by its full path, such as `rumormill_engine::node`.
     pub(crate) scopes: BTreeMap<String, Vec<Binding>>,
     /// Every path in the code: imports, types, expressions and macros.
     pub(crate) mentions: Vec<Mention>,
@@ -84,7 +84,7 @@ impl Library {
         let start = match first.as_str() {
             "crate" => module.split("::").next().unwrap(),
             "rumormill"
-            | "rumormill_core"
+            | "rumormill_engine"
             | "rumormill_hosts"
             | "rumormill_linux"
             | "rumormill_node"

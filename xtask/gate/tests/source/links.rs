@@ -90,7 +90,7 @@ fn files_named_in_the_pages_exist() {
         let paths = quoted.filter(|it| {
             [
                 "src/",
-                "core/src/",
+                "engine/src/",
                 "linux/src/",
                 "node/src/",
                 "tests/it/",

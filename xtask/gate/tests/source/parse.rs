@@ -17,7 +17,7 @@ pub(crate) fn parse_library(read: Read<'_>) -> Library {
     let mut parser = Parser { read, library: Library::default(), impls: Vec::new() };
     for (name, file) in [
         ("rumormill_node", "node/src/lib.rs"),
-        ("rumormill_core", "core/src/lib.rs"),
+        ("rumormill_engine", "engine/src/lib.rs"),
         ("rumormill_linux", "linux/src/lib.rs"),
         ("rumormill_protocols", "protocols/src/lib.rs"),
         ("rumormill_tokio", "tokio/src/lib.rs"),

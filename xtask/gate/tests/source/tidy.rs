@@ -31,7 +31,7 @@ pub(crate) fn list_files(folder: &str) -> Vec<String> {
 /// Returns the paths of all Rust files, except those of released versions, which never change.
 pub(crate) fn list_rust_files() -> Vec<String> {
     let folders =
-        "src ambient core linux node protocols tests benches examples template tokio xtask".split(' ');
+        "src ambient core engine linux node protocols tests benches examples template tokio xtask".split(' ');
     let files = folders.flat_map(list_files);
     files.filter(|file| file.ends_with(".rs") && !file.starts_with("tests/released/")).collect()
 }
@@ -41,16 +41,16 @@ pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
     list_files(folder).into_iter().map(|file| (file.clone(), crate::read(&file).unwrap())).collect()
 }
 
-/// Returns the sources of the library: those of the package for users, and those of `core`, `linux`, `node`
+/// Returns the sources of the library: those of the package for users, and those of `engine`, `linux`, `node`
 /// and the two packages in `tokio`.
 pub(crate) fn library() -> BTreeMap<String, String> {
-    let folders = ["src", "core/src", "linux/src", "node/src", "tokio/src", "tokio/hosts/src"];
+    let folders = ["src", "engine/src", "linux/src", "node/src", "tokio/src", "tokio/hosts/src"];
     folders.into_iter().flat_map(sources).collect()
 }
 
 /// Returns the path of a file of the library within its package.
 fn module_path(file: &str) -> &str {
-    ["src/", "core/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
+    ["src/", "engine/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
 }
 
 /// Returns whether a file only contains tests of another file.
@@ -77,7 +77,7 @@ fn the_simulator_does_not_use_json_or_protocols() {
 
 #[test]
 fn there_are_no_leftovers() {
-    for folder in ["src", "core/src", "linux/src", "node", "tests", "benches", "examples"] {
+    for folder in ["src", "engine/src", "linux/src", "node", "tests", "benches", "examples"] {
         for (file, text) in sources(folder) {
             for word in
                 ["todo!(", "unimplemented!(", "dbg!(", "TODO", "FIXME", "XXX", "#[ignore]", "allow(dead_code"]

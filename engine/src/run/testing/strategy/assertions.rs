@@ -43,7 +43,7 @@ impl Storms {
     /// This is a whole property test:
     ///
     /// ```
-    /// # use rumormill_core as rumormill;
+    /// # use rumormill_engine as rumormill;
     /// # use rumormill::protocol::gossip::Gossip as MyNode;
     /// # const SCENARIO: &str = r#"{ "name": "x", "nodes": 3, "protocol": { "gossip": {} },
     /// #     "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } } }"#;

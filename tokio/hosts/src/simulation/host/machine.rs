@@ -3,8 +3,8 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::DataLoss;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::DataLoss;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{offer_sync_timer, pin_calls};
 use rumormill_node::internal::streams::{

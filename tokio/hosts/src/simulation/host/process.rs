@@ -7,7 +7,7 @@ use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_core::base::rounded::format_span;
+use rumormill_engine::base::rounded::format_span;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{count_calls, may_stop};
 use rumormill_node::node::Call;

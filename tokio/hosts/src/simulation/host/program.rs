@@ -7,8 +7,8 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::base::rounded::format_span;
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::rounded::format_span;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{end_process, wake_tasks};
 use rumormill_node::internal::{DetachedContext, PanicSite, log_queue};

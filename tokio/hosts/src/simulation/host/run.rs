@@ -8,9 +8,9 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
 use rumormill_ambient::internal::{report_clock_loops_with, route_system_calls_with};
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::{has_abandoned_run, spare_work};
-use rumormill_core::workload::HistoryIndex;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::{has_abandoned_run, spare_work};
+use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::count_calls;
 use rumormill_node::time::{Span, Time};

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
-use rumormill_core::base::rounded::{format_span, format_time};
+use rumormill_engine::base::rounded::{format_span, format_time};
 use rumormill_node::node::Call;
 use rumormill_node::time::Time;
 use rumormill_tokio::internal::HostRuntime;

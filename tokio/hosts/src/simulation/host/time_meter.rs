@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rumormill_ambient::internal::read_real_clock;
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::internal::tcp::{Packet, PacketType};
 

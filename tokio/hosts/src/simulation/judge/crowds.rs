@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use rumormill_core::prelude::*;
+use rumormill_engine::prelude::*;
 use rumormill_node::rng::Stream;
 
 use super::workload::{History, Request};

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::prelude::*;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::workload::{Event, Events, History, REQUEST_TIMEOUT, Response};

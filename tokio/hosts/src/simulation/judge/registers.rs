@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_core::base::id::ClientId;
-use rumormill_core::internal::hosts::cite_sources;
-use rumormill_core::node::Rejection;
-use rumormill_core::prelude::*;
-use rumormill_core::workload::lin_kv::{LinKv, Request, Response};
-use rumormill_core::workload::{Entry, HistoryIndex, Reason};
+use rumormill_engine::base::id::ClientId;
+use rumormill_engine::internal::hosts::cite_sources;
+use rumormill_engine::node::Rejection;
+use rumormill_engine::prelude::*;
+use rumormill_engine::workload::lin_kv::{LinKv, Request, Response};
+use rumormill_engine::workload::{Entry, HistoryIndex, Reason};
 
 use super::workload::{Event, Events, Execution, History, Reading, Success, find_success};
 

@@ -4,9 +4,9 @@
 
 use std::ops::Range;
 
-use rumormill_core::internal::Forgivable;
-use rumormill_core::prelude::*;
-use rumormill_core::workload::FaultPeriod;
+use rumormill_engine::internal::Forgivable;
+use rumormill_engine::prelude::*;
+use rumormill_engine::workload::FaultPeriod;
 
 use super::closings::Recency;
 use super::workload::{Event, Events, History, Response, Unknown};

@@ -6,10 +6,10 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::panic::Location;
 
-use rumormill_core::internal::RecoveryPlan;
-use rumormill_core::internal::hosts::HOST_WORKLOAD;
-use rumormill_core::prelude::*;
-use rumormill_core::workload::HistoryIndex;
+use rumormill_engine::internal::RecoveryPlan;
+use rumormill_engine::internal::hosts::HOST_WORKLOAD;
+use rumormill_engine::prelude::*;
+use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::rng::Stream;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

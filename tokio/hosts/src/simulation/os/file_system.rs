@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use libc::{EBADF, EEXIST, EINVAL, ENOTDIR};
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::fs::{self, File, Metadata};
 use rumormill_node::internal::files::report_failed_read;
 

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use libc::{EAGAIN, ENOTCONN, ENOTSOCK, EPERM};
-use rumormill_core::internal::write_without_lock;
+use rumormill_engine::internal::write_without_lock;
 use rumormill_node::NodeId;
 use rumormill_node::internal::ambient_values_at;
 use rumormill_node::internal::files::count_calls;

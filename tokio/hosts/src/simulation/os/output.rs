@@ -5,8 +5,8 @@ use std::fmt::Display;
 use std::os::fd::RawFd;
 use std::sync::Arc;
 
-use rumormill_core::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
-use rumormill_core::text::printable;
+use rumormill_engine::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
+use rumormill_engine::text::printable;
 use rumormill_node::NodeId;
 use rumormill_node::time::Time;
 use rumormill_tokio::internal::is_aborting;

@@ -6,7 +6,7 @@
 use std::cell::Cell;
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 
 use super::current::{has_worked_for_host, is_in_host, with_kernel};
 use crate::simulation::session::sharing::Sharing;

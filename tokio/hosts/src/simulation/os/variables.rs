@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{CStr, CString};
 use std::sync::Mutex;
 
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 
 #[derive(Default)]
 pub(crate) struct Variables(BTreeMap<Vec<u8>, Option<&'static CStr>>);

@@ -1,10 +1,10 @@
 //! Warns of a pass that has tried little, and says what makes a slow test faster.
 //! It counts faults and steps, because one run may have a hundred times as many as another.
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::IS_OPTIMISED;
-use rumormill_core::internal::hosts::{Allowance, HostSearch};
-use rumormill_core::text::format_thousands;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::IS_OPTIMISED;
+use rumormill_engine::internal::hosts::{Allowance, HostSearch};
+use rumormill_engine::text::format_thousands;
 
 use super::scenarios::to_plan;
 use crate::simulation::session::Session;

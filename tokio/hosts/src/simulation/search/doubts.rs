@@ -1,9 +1,9 @@
 //! The warnings for unknown outcomes whose cause is doubtful. Each shows a shrunk run.
 
-use rumormill_core::internal::Forgivable;
-use rumormill_core::internal::hosts::{FailingRun, HostSearch, ShrunkRun};
-use rumormill_core::scenario::Scenario;
-use rumormill_core::sim::fault::FaultKind;
+use rumormill_engine::internal::Forgivable;
+use rumormill_engine::internal::hosts::{FailingRun, HostSearch, ShrunkRun};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::FaultKind;
 use rumormill_node::ratio::Rate;
 
 use super::scenarios::forbid;

@@ -2,9 +2,9 @@
 
 use std::ops::{ControlFlow, Range};
 
-use rumormill_core::base::thread_pool::run_in_order;
-use rumormill_core::internal::hosts::{Allowance, SearchEnd, run_quietly};
-use rumormill_core::run::of;
+use rumormill_engine::base::thread_pool::run_in_order;
+use rumormill_engine::internal::hosts::{Allowance, SearchEnd, run_quietly};
+use rumormill_engine::run::of;
 
 use super::long_outages::try_outages;
 use super::report::{Report, TestError};

@@ -1,12 +1,12 @@
 //! Finds the call that would excuse a failure. It is advised only if the run passes with it.
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::{Forgivable, count_forgiven};
-use rumormill_core::run::{Summary, of};
-use rumormill_core::scenario::Scenario;
-use rumormill_core::sim::deviations::Deviation;
-use rumormill_core::sim::fault::FaultKind;
-use rumormill_core::workload::Verdict;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::{Forgivable, count_forgiven};
+use rumormill_engine::run::{Summary, of};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::workload::Verdict;
 
 use super::scenarios::with_remedy;
 use crate::simulation::host::machine::Machine;

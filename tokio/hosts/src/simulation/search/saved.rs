@@ -4,9 +4,9 @@ use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
-use rumormill_core::internal::retest::list_saved_failures;
-use rumormill_core::run::{of, read};
+use rumormill_engine::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
+use rumormill_engine::internal::retest::list_saved_failures;
+use rumormill_engine::run::{of, read};
 use rumormill_node::time::Span;
 use rumormill_tokio::internal::MAX_LAG;
 use serde_json::{Value, json};

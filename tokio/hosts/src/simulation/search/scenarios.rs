@@ -3,11 +3,11 @@
 //! A hunt measures how long a failover takes. Most tests of hosts have none, and their timeouts are unknown,
 //! so the seeds have several paces instead.
 
-use rumormill_core::internal::hosts::HOST_WORKLOAD;
-use rumormill_core::internal::plan::{IdleCost, SEEDS_PER_CYCLE, Scenarios};
-use rumormill_core::internal::{Forgivable, OpenSettings, with_random_rare_paths};
-use rumormill_core::run::{of, read};
-use rumormill_core::scenario::Scenario;
+use rumormill_engine::internal::hosts::HOST_WORKLOAD;
+use rumormill_engine::internal::plan::{IdleCost, SEEDS_PER_CYCLE, Scenarios};
+use rumormill_engine::internal::{Forgivable, OpenSettings, with_random_rare_paths};
+use rumormill_engine::run::{of, read};
+use rumormill_engine::scenario::Scenario;
 use rumormill_node::time::Span;
 use rumormill_tokio::internal::MAX_LAG;
 use serde_json::{Value, json};
@@ -20,7 +20,7 @@ use crate::simulation::session::Session;
 use crate::simulation::session::remedy::Remedy;
 use crate::{Fault, NetworkFault};
 
-pub(super) const PROTOCOL: &str = rumormill_core::internal::hosts::HOST_PROTOCOL;
+pub(super) const PROTOCOL: &str = rumormill_engine::internal::hosts::HOST_PROTOCOL;
 
 /// The usual times between two faults, in milliseconds. Only the last pace has long outages.
 const PACES: [u64; 4] = [1_000, 100, 300, 3_000];

@@ -5,14 +5,14 @@ use std::any::Any;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use rumormill_core::base::rounded::{format_span, format_time};
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::cluster::{Cluster, Sent};
-use rumormill_core::internal::hosts::{explain, print_note, run_quietly};
-use rumormill_core::run::{catch_node_panic, of};
-use rumormill_core::scenario::Scenario;
-use rumormill_core::text::printable;
-use rumormill_core::workload::Verdict;
+use rumormill_engine::base::rounded::{format_span, format_time};
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::cluster::{Cluster, Sent};
+use rumormill_engine::internal::hosts::{explain, print_note, run_quietly};
+use rumormill_engine::run::{catch_node_panic, of};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::text::printable;
+use rumormill_engine::workload::Verdict;
 use rumormill_node::node::Node as _;
 use rumormill_node::time::Span;
 

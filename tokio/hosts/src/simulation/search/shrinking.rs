@@ -4,9 +4,9 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::hosts::{FailingRun, ShrunkRun, print_note};
-use rumormill_core::run::of;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::hosts::{FailingRun, ShrunkRun, print_note};
+use rumormill_engine::run::of;
 
 use super::remedies::advise;
 use super::report::{Lack, TestError};

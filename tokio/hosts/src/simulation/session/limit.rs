@@ -1,6 +1,6 @@
 //! The limits of the simulator. Correct code may reach one, so each ends the test without a verdict.
 
-use rumormill_core::text::format_thousands;
+use rumormill_engine::text::format_thousands;
 use rumormill_node::ByteSize;
 
 /// Maximum size of the files of a host. They are kept in memory, several times for each run.

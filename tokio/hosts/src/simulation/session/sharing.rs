@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use rumormill_core::text::printable;
+use rumormill_engine::text::printable;
 
 use super::linked_crates::is_linked;
 

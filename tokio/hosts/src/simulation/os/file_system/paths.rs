@@ -13,7 +13,7 @@ use std::os::unix::fs::DirEntryExt as _;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
 
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::fs;
 use rumormill_node::hash::stable_hash;
 

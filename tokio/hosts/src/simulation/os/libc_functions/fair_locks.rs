@@ -9,7 +9,7 @@ use std::sync::Mutex;
 
 use parking_lot_core::{DEFAULT_PARK_TOKEN, DEFAULT_UNPARK_TOKEN, park, unpark_one};
 use rumormill_ambient::internal::replace_clocks;
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::internal::ambient_values_at;
 use rumormill_node::time::Time;
 

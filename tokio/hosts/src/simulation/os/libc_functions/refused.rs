@@ -5,7 +5,7 @@ use std::mem::MaybeUninit;
 use std::ptr::null_mut;
 
 use libc::{EPERM, mode_t, nfds_t, off_t, pollfd};
-use rumormill_core::internal::write_without_lock;
+use rumormill_engine::internal::write_without_lock;
 
 use super::{Nullable, Opaque, Path, is_ours, on_files, refuse};
 use crate::simulation::os::current::{is_in_host, with_kernel};

@@ -3,7 +3,7 @@
 use std::backtrace::Backtrace;
 use std::sync::OnceLock;
 
-use rumormill_core::internal::hosts::list_callers_in;
+use rumormill_engine::internal::hosts::list_callers_in;
 
 use crate::simulation::os::current::OutsideHost;
 

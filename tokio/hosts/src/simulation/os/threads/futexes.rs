@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::time::Span;
 
 use super::activity::{Activity, OutsideWait, RunningHandler};

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use libc::pthread_t;
 use rumormill_ambient::internal::replace_clocks;
-use rumormill_core::internal::write_without_lock;
-use rumormill_core::text::format_count;
+use rumormill_engine::internal::write_without_lock;
+use rumormill_engine::text::format_count;
 use rumormill_node::internal::files::{self, Root};
 use rumormill_node::node::AmbientValues;
 

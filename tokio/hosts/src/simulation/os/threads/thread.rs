@@ -5,7 +5,7 @@ use std::mem::ManuallyDrop;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::node::AmbientValues;
 
 use super::activity::Activity;

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
-use rumormill_core::base::thread_pool::lock;
-use rumormill_core::internal::hosts::list_callers_in;
+use rumormill_engine::base::thread_pool::lock;
+use rumormill_engine::internal::hosts::list_callers_in;
 
 use super::Finding;
 

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use rumormill_core::base::thread_pool::lock;
+use rumormill_engine::base::thread_pool::lock;
 
 use super::Finding;
 
