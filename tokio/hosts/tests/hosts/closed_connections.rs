@@ -167,10 +167,13 @@ fn add_datagram_service(sim: &mut Sim, refuses: fn(Duration, Duration) -> bool) 
     let server = rule_out_faults(sim).host::<()>("db", async move || {
         let socket = UdpSocket::bind("0.0.0.0:7").await?;
         let started_at = Instant::now();
+        let mut last_request = None;
         loop {
-            let idle_since = Instant::now();
             let (_, client) = socket.recv_from(&mut [0]).await?;
-            let is_refused = refuses(idle_since.elapsed(), started_at.elapsed());
+            // The session begins with the first request.
+            let idle_time =
+                last_request.replace(Instant::now()).map_or(Duration::ZERO, |time| time.elapsed());
+            let is_refused = refuses(idle_time, started_at.elapsed());
             socket.send_to(&[if is_refused { REFUSED } else { SERVED }], client).await?;
         }
     });

@@ -35,6 +35,7 @@ mod races;
 mod real_changes;
 mod real_files;
 mod refusals;
+mod register_log;
 mod remedies;
 mod reports;
 mod retests;

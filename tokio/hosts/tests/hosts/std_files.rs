@@ -15,6 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Mutex;
 use tokio::task::{spawn_blocking, spawn_local};
 
+use crate::register_log::{open_log, to_record};
 use crate::sabotage::{assert_finds, assert_passes};
 use crate::store::{Bug, add_clients};
 use crate::{SECOND, assert_says, create_real_folder, new_test, run_on_host};
@@ -85,7 +86,7 @@ async fn answer(
             if moment == Moment::BeforeSync {
                 shown.set(value);
             }
-            log.write_u64(value).await?;
+            log.write_all(&to_record(value)).await?;
             log.sync_all().await?;
             shown.set(value);
         }
@@ -96,12 +97,9 @@ async fn answer(
 /// Adds a server that appends each value to a log, and shows it to readers from some moment on.
 fn add_log_store(sim: &mut Sim, moment: Moment) {
     let server = sim.files(Files::EXT4).host::<()>("db", async move || {
-        let log = tokio::fs::File::options().create(true).append(true).open("log").await?;
-        log.sync_all().await?;
-        let last = fs::read("log")?.as_chunks().0.last().map_or(0, |bytes| u64::from_be_bytes(*bytes));
-
+        let (log, last) = open_log()?;
         let shown = Rc::new(Cell::new(last));
-        let log = Rc::new(Mutex::new(log));
+        let log = Rc::new(Mutex::new(tokio::fs::File::from_std(log)));
         let listener = TcpListener::bind("0.0.0.0:80").await?;
         loop {
             spawn_local(answer(listener.accept().await?.0, Rc::clone(&shown), Rc::clone(&log), moment));
@@ -135,7 +133,7 @@ async fn append_and_answer(mut stream: TcpStream, latest: Rc<Mutex<u64>>, finish
             // The answer must wait for this call, but not for those that the server does not await.
             fs::write("busy", "")?;
             let mut log = tokio::fs::File::from_std(File::options().append(true).open("log")?);
-            log.write_u64(value).await?;
+            log.write_all(&to_record(value)).await?;
             match finish {
                 Finish::Nothing => {}
                 Finish::Flush => log.flush().await?,
@@ -152,9 +150,7 @@ async fn append_and_answer(mut stream: TcpStream, latest: Rc<Mutex<u64>>, finish
 
 fn add_appending_store(sim: &mut Sim, finish: Finish, fault: Fault) {
     let server = sim.files(Files::EXT4).host::<()>("db", async move || {
-        File::options().create(true).append(true).open("log")?.sync_all()?;
-        let last = fs::read("log")?.as_chunks().0.last().map_or(0, |bytes| u64::from_be_bytes(*bytes));
-
+        let (_, last) = open_log()?;
         let latest = Rc::new(Mutex::new(last));
         let listener = TcpListener::bind("0.0.0.0:80").await?;
         loop {

@@ -1,6 +1,5 @@
 //! Bugs between threads and tasks that a search must find, and the right systems next to them.
 
-use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
@@ -12,6 +11,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::{spawn_blocking, spawn_local};
 
+use crate::register_log::{open_log, to_record};
 use crate::sabotage::{assert_finds, assert_passes};
 use crate::store::{Bug, add_clients};
 use crate::threads::on_thread;
@@ -23,14 +23,6 @@ pub(crate) enum Moment {
     Queued,
     BeforeSync,
     AfterSync,
-}
-
-/// Opens the log of a register, and returns it with its last value.
-fn open_log() -> io::Result<(File, u64)> {
-    let log = File::options().create(true).append(true).open("log")?;
-    log.sync_all()?;
-    let last = fs::read("log")?.as_chunks().0.last().map_or(0, |bytes| u64::from_be_bytes(*bytes));
-    Ok((log, last))
 }
 
 /// Answers each number with what `call` returns for it.
@@ -57,7 +49,7 @@ pub(crate) fn add_log_thread(sim: &mut Sim, moment: Moment, faults: &[Fault]) {
         let (jobs, queue) = mpsc::channel::<(u64, oneshot::Sender<()>)>();
         thread::spawn(move || -> io::Result<()> {
             for (value, done) in queue {
-                log.write_all(&value.to_be_bytes())?;
+                log.write_all(&to_record(value))?;
                 if moment == Moment::AfterSync {
                     log.sync_data()?;
                 }
@@ -107,7 +99,7 @@ pub(crate) fn add_closure_store(sim: &mut Sim, moment: Moment) {
                 if moment == Moment::BeforeSync {
                     of_closure.1.store(value, Ordering::Relaxed);
                 }
-                log.write_all(&value.to_be_bytes())?;
+                log.write_all(&to_record(value))?;
                 log.sync_data().map(|()| of_closure.1.store(value, Ordering::Relaxed))
             };
             if value > 0 {
