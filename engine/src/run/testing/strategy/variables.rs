@@ -1,7 +1,7 @@
 //! The two variables of proptest that all tests obey, also in a build without that crate.
 //! They choose which runs are made, and never what happens in one.
 
-use std::hash::{BuildHasher as _, RandomState};
+use std::hash::BuildHasher as _;
 use std::num::NonZeroU32;
 use std::str::FromStr;
 
@@ -20,7 +20,7 @@ pub(super) fn read_cases_variable() -> Option<u32> {
 #[expect(clippy::disallowed_types, reason = "each test tries other runs")]
 pub fn choose_test_seed() -> u64 {
     read_number("PROPTEST_RNG_SEED", "whole number of 64 bits")
-        .unwrap_or_else(|| RandomState::new().hash_one(0))
+        .unwrap_or_else(|| std::hash::RandomState::new().hash_one(0))
 }
 
 /// Returns the first seed of a cycle. By default that cycle follows from the seed of the test.
@@ -34,7 +34,6 @@ fn to_cycle(test_seed: u64) -> u32 {
 }
 
 /// Reads a variable. As in proptest, an invalid value only gets a note, which says what is `expected`.
-#[expect(clippy::disallowed_methods, reason = "no run can see these variables")]
 fn read_number<T: FromStr>(name: &str, expected: &str) -> Option<T> {
     let value = std::env::var_os(name)?;
     let number = value.to_str().and_then(|text| text.parse().ok());
