@@ -187,7 +187,7 @@ fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
     let retest = |folder| run("ONE_SEARCH_FOLDER", folder);
 
     assert_says(&search(json!("1s")), 0, &["note: `storm` passed 3 cases with", "does not try skew"]);
-    assert_says(&retest("failures"), 0, &["1 passed"]);
+    assert_says(&retest("failures"), 0, &["1 passed", "note: failures: there is no saved failure"]);
     assert_says(&retest("failure"), 101, &["nothing is tested"]);
 
     assert_says(&search(Value::Null), 101, &["FAIL", "saved", "assert_all_fixed::<Gossip>(\"failures\")"]);

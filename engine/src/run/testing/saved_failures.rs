@@ -64,8 +64,8 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 /// ```
 ///
 /// Tests and commands save their failures in `failures/`, so each of them is then a regression test.
-/// That folder need not exist yet. If you have several types of nodes, move the files of each into a folder
-/// of its own.
+/// While that folder has none, the test passes with a note. If you have several types of nodes, move the
+/// files of each into a folder of its own.
 ///
 /// # Panics
 /// - If `assert_fixed` would for any file. The message explains the first one, and names the others.
@@ -79,11 +79,12 @@ pub fn assert_all_fixed<N: Node<Workload: Workload>>(folder: impl AsRef<Path>) {
 /// Retests the files of a folder. The error is the message with which the test fails.
 fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
     let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
-    if entries.is_empty() && !is_default_folder(folder) {
-        return Err(format!(
-            "{}: there is no saved failure (*.json), so nothing is tested",
-            folder.display()
-        ));
+    if entries.is_empty() {
+        let text = format!("{}: there is no saved failure (*.json), so nothing is tested", folder.display());
+        if !is_default_folder(folder) {
+            return Err(text);
+        }
+        print_note(&text);
     }
 
     let paths: Result<Vec<_>, _> = entries.into_iter().collect();

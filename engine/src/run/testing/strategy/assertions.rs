@@ -162,7 +162,7 @@ impl Storms {
         let cases = lock(&self.cases);
         let name = printable(&self.template.scenario.name);
         let mut text = format!("`{name}` passed {}", format_count(cases.tally.runs, "case"));
-        text += &format!(" with {}", format_count(cases.walk_count, "walk"));
+        text += &format!(" with {}", format_count(cases.walk_count, "short run"));
 
         if cases.tally.unknown > 0 {
             text += &format!(", but {} had no verdict", format_count(cases.tally.unknown, "case"));

@@ -103,7 +103,8 @@ impl StepCounts {
                 &format!("; a host had at most {}", format_count(self.max_open_count as u64, "open step"));
         }
         if self.restart_count > 0 {
-            text += &format!("; `main` failed {}", format_count(self.restart_count, "time"));
+            let times = format_count(self.restart_count, "time");
+            text += &format!("; `main` failed {times}, as `.restart()` or a disk error allows");
         }
         text
     }
