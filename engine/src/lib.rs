@@ -98,12 +98,11 @@
 //! | test a library that you use | [`library`] |
 #![cfg_attr(
     not(feature = "proptest"),
-    expect(
-        dead_code,
-        unreachable_pub,
-        unused_imports,
-        reason = "some items serve only the modules that this build lacks"
-    )
+    expect(dead_code, reason = "some items serve only the modules that this build lacks")
+)]
+#![cfg_attr(
+    not(feature = "full"),
+    expect(unreachable_pub, unused_imports, reason = "this build lacks the modules that need them")
 )]
 
 #[doc(hidden)]
