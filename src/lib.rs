@@ -245,7 +245,7 @@ pub mod prelude {
 }
 
 // Each module below has two lists: the items that the docs show, and the hidden ones. Re-exporting the whole
-// module of the core would show both, because rustdoc ignores `doc(hidden)` on the re-exports of another
+// module of the engine would show both, because rustdoc ignores `doc(hidden)` on the re-exports of another
 // crate. `tests/public-interface.txt` lists all that these modules export.
 
 /// The interface between a protocol and its host.

@@ -1,6 +1,6 @@
 //! Reads SQL, Redis and HTTP in the packets of traced programs, and follows requests through their tiers.
 //!
-//! The observers of the core know no protocol, so commands create them here, with a reader. Nothing in this
+//! The observers of the engine know no protocol, so commands create them here, with a reader. Nothing in this
 //! module can change a verdict or a digest.
 
 use std::io::Write;

@@ -1,4 +1,4 @@
-//! Makes the first runs of a hunt, and the plan that follows from them. The core chooses the trials, as it
+//! Makes the first runs of a hunt, and the plan that follows from them. The engine chooses the trials, as it
 //! does for tests. A hunt of programs may add one that counts the reads of the clock.
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.

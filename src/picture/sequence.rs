@@ -2,7 +2,7 @@
 //! time.
 //!
 //! This module only draws.
-//! The rows are selected by `watch::selection` in the core, so it also works for traces.
+//! The rows are selected by `watch::selection` in the engine, so it also works for traces.
 
 use std::fmt::Write as _;
 

@@ -1,6 +1,6 @@
 //! Integration tests that call code in `src/`: the registry, the parser of options, reports and sweeps.
 //!
-//! Each edit of `src/` compiles them again, so a test that needs only the core or the program belongs to
+//! Each edit of `src/` compiles them again, so a test that needs only the engine or the program belongs to
 //! `tests/it/`.
 #![allow(
     clippy::unwrap_used,

@@ -1,5 +1,5 @@
 //! What a `#[test]` calls: a cluster under manual control, assertions, and a strategy for property tests.
-//! Nothing else in the core depends on it.
+//! Nothing else in the engine depends on it.
 
 pub(crate) mod assertions;
 pub mod cluster;

@@ -1,4 +1,4 @@
-//! What the rest of the core needs to know about the faults that only the hosts of programs carry out.
+//! What the rest of the engine needs to know about the faults that only the hosts of programs carry out.
 //!
 //! Other modules match them all with [`program_fault`], and ask this one.
 //! So a new kind needs no change there.

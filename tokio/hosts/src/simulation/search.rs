@@ -1,4 +1,4 @@
-//! The stages of a test: saved failures, runs without faults, the core's search, and the rules for a pass.
+//! The stages of a test: saved failures, runs without faults, the engine's search, and the rules for a pass.
 
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};

@@ -11,7 +11,7 @@ use crate::workload::problem_kind::ProblemKind;
 /// quotes, or else the last warning or error, or else the last line.
 pub(super) fn find_fatal_line(events: &Events<'_>) -> Option<Position> {
     let Events { focus, entries, usual_latency, .. } = events;
-    // Only an ended process, or a kind that the core does not define, can have such a line. The other kinds
+    // Only an ended process, or a kind that the engine does not define, can have such a line. The other kinds
     // are those of judges and of nodes in Rust.
     if !matches!(ProblemKind::from_kind(focus.problem.as_ref()?), None | Some(ProblemKind::ProcessEnded)) {
         return None;

@@ -21,7 +21,7 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 
 /// Why a test has not passed.
 pub(super) enum TestError {
-    /// A run has failed. The core has written its problem, its diagram and its files.
+    /// A run has failed. The engine has written its problem, its diagram and its files.
     Failure(String),
     /// A run has had this problem, but not when it was repeated.
     UnrepeatedFailure(String),
