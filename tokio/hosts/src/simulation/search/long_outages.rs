@@ -69,14 +69,8 @@ pub(super) fn try_outages(
         return Ok(OutageResult::RuledOut);
     }
 
-    let (total_events, overtime) = match budget {
-        Budget::Cases(count) => (EVENTS_PER_CASE * u64::from(count), budget),
-        Budget::Seconds(seconds) => {
-            (EVENTS_PER_SECOND * u64::from(seconds), Budget::Seconds(seconds / OVERTIME_DIVISOR))
-        }
-        _ => (MIN_EVENT_LIMIT, budget),
-    };
-    let allowance = Allowance::start(overtime);
+    let total_events = to_event_budget(budget);
+    let allowance = Allowance::start(to_overtime(budget));
     let max_events = total_events.max(MIN_EVENT_LIMIT);
     let lengths = list_affordable_lengths(session, search, max_events, allowance)?;
 
@@ -99,6 +93,23 @@ pub(super) fn try_outages(
         }
     }
     Ok(outage_result)
+}
+
+/// Returns the number of events after which no further run begins.
+fn to_event_budget(budget: Budget) -> u64 {
+    match budget {
+        Budget::Cases(count) => EVENTS_PER_CASE * u64::from(count),
+        Budget::Seconds(seconds) => EVENTS_PER_SECOND * u64::from(seconds),
+        _ => MIN_EVENT_LIMIT,
+    }
+}
+
+/// Returns the budget that these runs get after the search has spent that of the test.
+fn to_overtime(budget: Budget) -> Budget {
+    match budget {
+        Budget::Seconds(seconds) => Budget::Seconds(seconds / OVERTIME_DIVISOR),
+        _ => budget,
+    }
 }
 
 /// Makes a short run without steps, and returns those `LENGTHS` in which hosts that are as busy stay within

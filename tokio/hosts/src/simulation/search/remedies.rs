@@ -34,17 +34,21 @@ pub(super) fn advise(session: &Session, scenario: &Scenario) {
 }
 
 /// Returns whether a run has a fault after which a peer may never hear of a request, or of a reset.
+/// That holds for any nemesis, for a lost packet, a crash or a wipe, and for each fault that is not known to
+/// keep packets.
 fn may_lose_packets(scenario: &Scenario) -> bool {
+    use Deviation::{Crash, Lose, Wipe};
+
+    scenario.nemesis.is_some()
+        || scenario.faults.iter().any(|fault| !keeps_packets(&fault.fault))
+        || scenario.deviations.iter().any(|deviation| matches!(deviation, Lose(_) | Crash(_) | Wipe(_)))
+}
+
+/// Returns whether, despite this fault, a peer gets each packet or else a reset.
+fn keeps_packets(kind: &FaultKind) -> bool {
     use FaultKind::{ClockStep, FullDisk, Kill, Pause, Reset, Skew, Split};
 
-    let is_harmless = |kind: &FaultKind| {
-        matches!(kind, Pause(_) | Kill(_) | Skew(_) | ClockStep(_) | FullDisk(_) | Reset(_) | Split(_))
-    };
-    let is_loss =
-        |it: &Deviation| matches!(it, Deviation::Lose(_) | Deviation::Crash(_) | Deviation::Wipe(_));
-    scenario.nemesis.is_some()
-        || !scenario.faults.iter().all(|fault| is_harmless(&fault.fault))
-        || scenario.deviations.iter().any(is_loss)
+    matches!(kind, Pause(_) | Kill(_) | Skew(_) | ClockStep(_) | FullDisk(_) | Reset(_) | Split(_))
 }
 
 /// Returns whether a run has reached its end without a problem or a warning. A shrunk run often has no step

@@ -132,48 +132,80 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
     }
 
     let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
-    for fault in NetworkFault::ALL.into_iter().filter(|fault| !outline.faults.contains(fault)) {
-        if allowed_then.contains(&json!(fault.as_kind())) && needs_fault(file, fault, outline) {
+    for fault in NetworkFault::ALL {
+        let is_newly_forbidden =
+            allowed_then.contains(&json!(fault.as_kind())) && !outline.faults.contains(&fault);
+        if is_newly_forbidden && needs_fault(file, fault, outline) {
             return Some(format!("the test no longer allows its fault `NetworkFault::{fault:?}`"));
         }
     }
 
-    for step in file["operations"].as_array()?.iter().map(|operation| &operation["request"]["type"]) {
-        if step != END_OF_RUN
-            && !outline.roles.iter().flat_map(|role| role.steps.keys()).any(|name| step == name)
-        {
+    for operation in file["operations"].as_array()? {
+        let step = &operation["request"]["type"];
+        if step != END_OF_RUN && !has_step(outline, step) {
             return Some(format!("the test no longer has the step {step}"));
         }
     }
     None
 }
 
+/// Returns whether some role of the test has a step with this name.
+fn has_step(outline: &Outline, step: &Value) -> bool {
+    outline.roles.iter().any(|role| role.steps.keys().any(|name| step == name))
+}
+
 /// Returns whether a saved run has something that only a fault of this kind could cause in the test.
 fn needs_fault(file: &Value, kind: NetworkFault, outline: &Outline) -> bool {
-    let list = |key: &str| file[key].as_array().into_iter().flatten();
-    let has_deviation = |name: &str| list("deviations").any(|deviation| !deviation[name].is_null());
-    let has = |pointer: &str| list("faults").any(|fault| fault["fault"].pointer(pointer).is_some());
-    let has_path = |name: &str| !file["protocol"][PROTOCOL]["@rare_paths"][name].is_null();
-    let is_long = |fault: &Value| {
-        serde_json::from_value(fault["for"].clone()).is_ok_and(|length: Span| length > LONGEST_SHORT_OUTAGE)
-    };
-
-    // Both of these make packets late.
-    let allows_delays =
-        [NetworkFault::Partition, NetworkFault::Slow].iter().any(|it| outline.faults.contains(it));
-    let needs_delays = has_deviation("delay") && !allows_delays;
-
     match kind {
-        NetworkFault::Partition => has("/partition") || has("/cut") || has("/hold") || needs_delays,
-        NetworkFault::LongOutage => list("faults").any(is_long),
-        NetworkFault::Flaky => {
-            has("/link/loss") || has("/link/duplicate") || has_deviation("lose") || has_deviation("duplicate")
+        NetworkFault::Partition => {
+            has_fault(file, &["/partition", "/cut", "/hold"]) || has_forbidden_delay(file, outline)
         }
-        NetworkFault::Slow => has("/link/latency") || needs_delays,
-        NetworkFault::Reset => has("/reset"),
-        NetworkFault::Split => has("/split") || has_path("small buffers") || has_path("split segments"),
-        NetworkFault::SilentDrop => has("/silent_drop"),
+        NetworkFault::LongOutage => has_long_outage(file),
+        NetworkFault::Flaky => {
+            has_fault(file, &["/link/loss", "/link/duplicate"]) || has_deviation(file, &["lose", "duplicate"])
+        }
+        NetworkFault::Slow => has_fault(file, &["/link/latency"]) || has_forbidden_delay(file, outline),
+        NetworkFault::Reset => has_fault(file, &["/reset"]),
+        NetworkFault::Split => {
+            has_fault(file, &["/split"]) || has_rare_path(file, &["small buffers", "split segments"])
+        }
+        NetworkFault::SilentDrop => has_fault(file, &["/silent_drop"]),
         // Other faults cause it, and the retest shows what they do without it.
         NetworkFault::LostReset => false,
     }
+}
+
+/// Returns whether a fault of a saved run has a value at one of these JSON pointers.
+fn has_fault(file: &Value, pointers: &[&str]) -> bool {
+    let is_named = |fault: &Value| pointers.iter().any(|pointer| fault["fault"].pointer(pointer).is_some());
+    list_entries(file, "faults").iter().any(is_named)
+}
+
+/// Returns whether a fault of a saved run lasts longer than [`LONGEST_SHORT_OUTAGE`].
+fn has_long_outage(file: &Value) -> bool {
+    let to_length = |fault: &Value| serde_json::from_value::<Span>(fault["for"].clone()).ok();
+    list_entries(file, "faults").iter().filter_map(to_length).any(|length| length > LONGEST_SHORT_OUTAGE)
+}
+
+/// Returns whether a saved run delays a packet, although the test allows neither fault that makes one late.
+fn has_forbidden_delay(file: &Value, outline: &Outline) -> bool {
+    has_deviation(file, &["delay"])
+        && !outline.faults.contains(&NetworkFault::Partition)
+        && !outline.faults.contains(&NetworkFault::Slow)
+}
+
+/// Returns whether a saved run has a deviation of one of these kinds.
+fn has_deviation(file: &Value, kinds: &[&str]) -> bool {
+    let is_named = |deviation: &Value| kinds.iter().any(|kind| !deviation[kind].is_null());
+    list_entries(file, "deviations").iter().any(is_named)
+}
+
+/// Returns whether a saved run has a setting for one of these rare paths.
+fn has_rare_path(file: &Value, names: &[&str]) -> bool {
+    names.iter().any(|name| !file["protocol"][PROTOCOL]["@rare_paths"][name].is_null())
+}
+
+/// Returns the list that a saved run has under this key. A missing one is empty.
+fn list_entries<'a>(file: &'a Value, key: &str) -> &'a [Value] {
+    file[key].as_array().map_or(&[], Vec::as_slice)
 }

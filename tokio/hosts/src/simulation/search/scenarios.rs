@@ -264,29 +264,40 @@ pub(super) fn to_stormy(session: &Session, seed: u64) -> Scenario {
     with_random_rare_paths(Scenario { seed, ..to_scenario(&to_paced(session, pace)) })
 }
 
+/// Returns the JSON of a run whose faults have this interval. Its rate and its length follow from that.
 fn to_paced(session: &Session, interval_millis: u64) -> Value {
-    let outline = &session.outline;
-    let mut faults = outline.faults.clone();
-    if Some(&interval_millis) != PACES.last() {
-        faults.remove(&NetworkFault::LongOutage);
-    }
-    faults.remove(&NetworkFault::LostReset);
-    if outline.hosts.len() == 1 {
-        faults.clear();
-    }
-    let mut kinds: Vec<_> = faults.iter().map(|fault| fault.as_kind()).collect();
-    kinds.extend(Fault::ALL.into_iter().filter(|fault| outline.allows(*fault)).map(Fault::as_kind));
-
     let interval = Span::from_millis(interval_millis);
     let rate = STEPS_PER_INTERVAL / interval.as_secs_f64();
     let mut json = to_json(session, rate, Span::from_millis(INTERVALS_PER_RUN * interval_millis));
     json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
     json["protocol"][PROTOCOL]["max_lag"] = json!(MAX_LAG);
+
+    let mut kinds = list_nemesis_kinds(session, interval_millis);
     if !kinds.is_empty() {
         kinds.extend(["swarm", "reactive"]);
         json["nemesis"] = json!({ "kinds": kinds, "interval": interval });
     }
     json
+}
+
+/// Returns the kinds of faults that the test allows, and that a nemesis with this interval can cause.
+/// Only the last of the [`PACES`] has long outages, and a single host has no faults of the network.
+fn list_nemesis_kinds(session: &Session, interval_millis: u64) -> Vec<&'static str> {
+    let outline = &session.outline;
+    let mut network_faults = outline.faults.clone();
+    if Some(&interval_millis) != PACES.last() {
+        network_faults.remove(&NetworkFault::LongOutage);
+    }
+    // No nemesis draws this one, which follows from other faults.
+    network_faults.remove(&NetworkFault::LostReset);
+    if outline.hosts.len() == 1 {
+        network_faults.clear();
+    }
+
+    let host_faults = Fault::ALL.into_iter().filter(|fault| outline.allows(*fault));
+    let mut kinds: Vec<_> = network_faults.iter().map(|fault| fault.as_kind()).collect();
+    kinds.extend(host_faults.map(Fault::as_kind));
+    kinds
 }
 
 /// Returns the same runs without the disturbances of tasks and streams, which leaves more time for faults.

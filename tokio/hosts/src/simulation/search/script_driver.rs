@@ -63,15 +63,7 @@ pub fn check_script(
 }
 
 fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
-    let sim = test.to_sim();
-    let has_checks = sim.roles.iter().any(|role| !role.checks.is_empty());
-    let has_promises = sim.channels.values().any(|promises| !promises.is_empty());
-    let mut notes = Vec::new();
-    if has_checks || has_promises {
-        notes.push(format!("`{}` is a script, so it has checked no `eventually` and no channel", test.name));
-    }
-    notes.extend(describe_counter_clock());
-    drop(sim);
+    let mut notes = describe_setup(&test);
 
     test.script = Some(plan);
     let session = Session::open(test);
@@ -85,6 +77,21 @@ fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
     Ok(notes)
 }
 
+/// Returns the notes that are known before a script runs: what it leaves unchecked, and a warning of clocks.
+fn describe_setup(test: &Test) -> Vec<String> {
+    let sim = test.to_sim();
+    let has_checks = sim.roles.iter().any(|role| !role.checks.is_empty());
+    let has_promises = sim.channels.values().any(|promises| !promises.is_empty());
+
+    let mut notes = Vec::new();
+    if has_checks || has_promises {
+        notes.push(format!("`{}` is a script, so it has checked no `eventually` and no channel", test.name));
+    }
+    notes.extend(describe_counter_clock());
+    notes
+}
+
+/// Makes the run of a script. The error is the report of any end but a pass.
 fn run_and_report(session: &Session) -> Result<(), TestError> {
     let started_at = Instant::now();
     let scenario = to_script(session);
@@ -103,24 +110,35 @@ fn run_and_report(session: &Session) -> Result<(), TestError> {
         Ok(End::Failure) => None,
         Err(panic) => Some(to_text(&*panic)),
     };
+    Err(report_failure(session, scenario, driver, panic_text, started_at))
+}
 
+/// Repeats the failed run of a script in order to draw it, unless that run has taken too long.
+/// There is no `driver` if a host has panicked while the cluster started.
+fn report_failure(
+    session: &Session,
+    scenario: Scenario,
+    driver: Option<Driver>,
+    panic_text: Option<String>,
+    started_at: Instant,
+) -> TestError {
     let first_failure = lock(&session.first_failure).take();
     let text = first_failure.clone().or(panic_text).unwrap_or_default();
     let waiting_rows = driver.as_ref().map(Driver::describe_hang).unwrap_or_default();
     if started_at.elapsed() >= MAX_DRAWN_RUN {
-        return Err(TestError::UndrawnScript { problem: text, waiting_rows });
+        return TestError::UndrawnScript { problem: text, waiting_rows };
     }
     if started_at.elapsed() >= SLOW_RUN {
         print_note(&format!("`{}` is drawing a failure: {}", session.test.name, printable(&text)));
     }
 
-    // A host may panic while the cluster starts. Then the script has changed nothing.
+    // Without a driver, the script has added nothing to the scenario.
     let scenario = driver.map_or(scenario, Driver::into_scenario);
     let summary = of::<Machine>().run_for(&scenario, &[]);
     if summary.verdict == Verdict::Fail && *lock(&session.first_failure) == first_failure {
-        Err(TestError::Failure(explain(of::<Machine>(), &scenario, &summary) + &waiting_rows))
+        TestError::Failure(explain(of::<Machine>(), &scenario, &summary) + &waiting_rows)
     } else {
-        Err(TestError::UnrepeatedScript(text))
+        TestError::UnrepeatedScript(text)
     }
 }
 
