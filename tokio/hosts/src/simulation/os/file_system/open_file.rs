@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use libc::{EBADF, EINVAL, O_ACCMODE, O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_TRUNC, O_WRONLY};
-use rumormill_node::fs::{File, Metadata};
+use rumormill_node::fs::{File, Metadata, OpenOptions};
 use rumormill_node::internal::files::evict_pages;
 
 use super::range_locks::RangeLocks;
@@ -23,30 +23,48 @@ pub(crate) struct OpenFile {
     pub(super) range_locks: Arc<Mutex<RangeLocks>>,
 }
 
+/// Returns whether `flags` has all bits of `wanted`.
+fn has_flags(flags: i32, wanted: i32) -> bool {
+    flags & wanted == wanted
+}
+
+/// Returns whether these flags ask for appending, and also allow writes.
+fn is_appending(flags: i32) -> bool {
+    has_flags(flags, O_APPEND) && flags & O_ACCMODE != O_RDONLY
+}
+
+/// Returns the options for the flags of open(2). They cannot both append and truncate, so the caller
+/// truncates in that case.
+fn to_options(flags: i32) -> OpenOptions {
+    let access = flags & O_ACCMODE;
+    let creates = has_flags(flags, O_CREAT);
+    let truncates = has_flags(flags, O_TRUNC);
+
+    let mut options = File::options();
+    options.read(access != O_WRONLY);
+    // The disk creates and truncates only what it opens for writing.
+    options.write(access != O_RDONLY || creates || truncates);
+    options.create(creates).create_new(has_flags(flags, O_CREAT | O_EXCL));
+    options.append(is_appending(flags)).truncate(truncates && !is_appending(flags));
+    options
+}
+
 impl OpenFile {
+    /// Opens a file on the disk of a host, as open(2) does with these flags.
     pub(super) fn open(own: &OwnPath, flags: i32) -> FileResult<OpenFile> {
-        let has = |flag: i32| flags & flag == flag;
-        if has(O_CREAT | libc::O_DIRECTORY) {
+        if has_flags(flags, O_CREAT | libc::O_DIRECTORY) {
             return Err(EINVAL.into());
         }
-
-        // The disk creates and truncates only what it opens for writing.
-        let access = flags & O_ACCMODE;
-        let appends = has(O_APPEND) && access != O_RDONLY;
-        let mut options = File::options();
-        options.read(access != O_WRONLY).write(access != O_RDONLY || has(O_CREAT) || has(O_TRUNC));
-        options.create(has(O_CREAT)).create_new(has(O_CREAT | O_EXCL));
-        options.append(appends).truncate(has(O_TRUNC) && !appends);
-
-        if has(libc::O_DIRECTORY) && !File::open(&own.on_disk)?.metadata()?.is_dir() {
+        if has_flags(flags, libc::O_DIRECTORY) && !File::open(&own.on_disk)?.metadata()?.is_dir() {
             return Err(libc::ENOTDIR.into());
         }
-        let file = options.open(&own.on_disk)?;
+
+        let file = to_options(flags).open(&own.on_disk)?;
         // A new file must not count as truncated, because ext4 writes those back sooner.
-        if has(O_TRUNC) && appends && file.metadata()?.len() > 0 {
+        if has_flags(flags, O_TRUNC) && is_appending(flags) && file.metadata()?.len() > 0 {
             file.set_len(0)?;
         }
-        if has(libc::O_DIRECT) {
+        if has_flags(flags, libc::O_DIRECT) {
             evict_pages(&file.metadata()?);
         }
         Ok(OpenFile { file, path: own.absolute.clone(), flags, range_locks: Arc::default() })

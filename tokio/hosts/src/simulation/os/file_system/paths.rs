@@ -109,19 +109,7 @@ impl Resolver<'_> {
             Position::System(file) => Place::System(file),
         };
 
-        // `components` leaves out these endings, with which a path must lead to a folder.
-        let bytes = whole.as_os_str().as_bytes();
-        let last_part = bytes.rsplit(|byte| *byte == b'/').find(|part| !part.is_empty()).unwrap_or_default();
-        let end = match &mut place {
-            Place::Real(path) => path,
-            Place::Own(own) => &mut own.on_disk,
-            Place::System(_) => return Ok(place),
-        };
-        if last_part == b"." || last_part == b".." {
-            end.push(".");
-        } else if bytes.ends_with(b"/") {
-            end.push("");
-        }
+        keep_folder_ending(whole, &mut place);
         Ok(place)
     }
 
@@ -222,6 +210,7 @@ impl Resolver<'_> {
         list_on_disk(Path::new(DISK_TOP), |name| unfold(name, &prefix))
     }
 
+    /// Returns what a host sees in a real folder: its own entries, and real ones that no host has created.
     fn list_real(&self, folder: &Path) -> FileResult<Contents> {
         let mut entries = self.list_own_in_real(folder)?;
         if folder == Path::new(PROCESSES) {
@@ -229,10 +218,7 @@ impl Resolver<'_> {
         }
         let mut is_all_real = entries.is_empty();
 
-        let mut real_entries = std::fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
-        real_entries.retain(|entry| to_process_id(&entry.path()).is_none());
-        real_entries.sort_by_cached_key(std::fs::DirEntry::file_name);
-        for entry in real_entries {
+        for entry in read_sorted_entries(folder)? {
             let path = entry.path();
             let file_type = entry.file_type()?;
             let kind = match self.find_view(&path, || Ok(to_real_entry(&path, file_type)))? {
@@ -278,4 +264,30 @@ fn list_on_disk(folder: &Path, to_name: impl Fn(&OsStr) -> Option<OsString>) -> 
 fn unfold(name: &OsStr, prefix: &[u8]) -> Option<OsString> {
     let name = OsStr::from_bytes(name.as_bytes().strip_prefix(prefix)?);
     (!name.to_string_lossy().contains(FOLDED_SLASH)).then(|| name.to_owned())
+}
+
+/// Gives a place the `/`, `/.` or `/..` at the end of its path, as a `/` or a `/.`.
+/// Such a path must lead to a folder, but `Path::components` does not show that.
+fn keep_folder_ending(whole: &Path, place: &mut Place) {
+    let resolved = match place {
+        Place::Real(path) => path,
+        Place::Own(own) => &mut own.on_disk,
+        Place::System(_) => return,
+    };
+
+    let bytes = whole.as_os_str().as_bytes();
+    let last_part = bytes.rsplit(|byte| *byte == b'/').find(|part| !part.is_empty()).unwrap_or_default();
+    if last_part == b"." || last_part == b".." {
+        resolved.push(".");
+    } else if bytes.ends_with(b"/") {
+        resolved.push("");
+    }
+}
+
+/// Returns the entries of a real folder by name, without the folders of real processes.
+fn read_sorted_entries(folder: &Path) -> std::io::Result<Vec<std::fs::DirEntry>> {
+    let mut entries = std::fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
+    entries.retain(|entry| to_process_id(&entry.path()).is_none());
+    entries.sort_by_cached_key(std::fs::DirEntry::file_name);
+    Ok(entries)
 }

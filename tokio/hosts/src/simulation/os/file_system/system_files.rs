@@ -140,35 +140,55 @@ fn rewrite_status_line(identity: Identity, line: &str) -> String {
 /// Returns the text of each file that does not belong to a process.
 fn list_machine_files(host: Ipv4Addr) -> BTreeMap<PathBuf, String> {
     let mut files = BTreeMap::new();
-    let mut add = |folder: &str, name: &str, text: &dyn std::fmt::Display| {
-        files.insert(Path::new(folder).join(name), format!("{text}\n"));
+    let mut add = |folder: &str, name: &str, text: String| {
+        files.insert(Path::new(folder).join(name), text + "\n");
     };
 
-    add(PROCESSES, "cpuinfo", &(0..CORE_COUNT).map(describe_core).collect::<Vec<_>>().join("\n"));
+    let cores: Vec<_> = (0..CORE_COUNT).map(describe_core).collect();
+    add(PROCESSES, "cpuinfo", cores.join("\n"));
     for name in ["online", "possible", "present"] {
-        add("/sys/devices/system/cpu", name, &describe_core_range());
+        add("/sys/devices/system/cpu", name, describe_core_range());
     }
 
     let [interfaces, control_group] = REPLACED_FOLDERS;
-    add(control_group, "cgroup.controllers", &"cpuset cpu memory");
-    add(control_group, "cpu.max", &"max 100000");
-    add(control_group, "cpuset.cpus.effective", &describe_core_range());
-    add(control_group, "memory.max", &"max");
-    add(control_group, "memory.current", &0);
-
+    for (name, text) in list_control_group_files() {
+        add(control_group, name, text);
+    }
     for interface in Interface::ALL {
         let folder = format!("{interfaces}/{}", interface.name());
-        let address = interface.hardware_address(host).map(|byte| format!("{byte:02x}"));
-        add(&folder, "address", &address.join(":"));
-        add(&folder, "carrier", &1);
-        add(&folder, "flags", &format!("{:#x}", (interface.flags() & !libc::IFF_RUNNING as u32) as u16));
-        add(&folder, "ifindex", &interface.index());
-        add(&folder, "mtu", &interface.mtu_bytes());
-        add(&folder, "operstate", &interface.operational_state().1);
-        add(&folder, "tx_queue_len", &QUEUE_LENGTH);
-        add(&folder, "type", &interface.hardware_type());
+        for (name, text) in list_interface_files(interface, host) {
+            add(&folder, name, text);
+        }
     }
     files
+}
+
+/// Returns the names and texts of the files of a control group that has all cores, and no limits.
+fn list_control_group_files() -> Vec<(&'static str, String)> {
+    vec![
+        ("cgroup.controllers", "cpuset cpu memory".to_owned()),
+        ("cpu.max", "max 100000".to_owned()),
+        ("cpuset.cpus.effective", describe_core_range()),
+        ("memory.max", "max".to_owned()),
+        ("memory.current", "0".to_owned()),
+    ]
+}
+
+/// Returns the names and texts of the files in the folder of an interface.
+fn list_interface_files(interface: Interface, host: Ipv4Addr) -> Vec<(&'static str, String)> {
+    let address = interface.hardware_address(host).map(|byte| format!("{byte:02x}"));
+    let flags = (interface.flags() & !libc::IFF_RUNNING as u32) as u16;
+    let (_, state_name) = interface.operational_state();
+    vec![
+        ("address", address.join(":")),
+        ("carrier", "1".to_owned()),
+        ("flags", format!("{flags:#x}")),
+        ("ifindex", interface.index().to_string()),
+        ("mtu", interface.mtu_bytes().to_string()),
+        ("operstate", state_name.to_owned()),
+        ("tx_queue_len", QUEUE_LENGTH.to_string()),
+        ("type", interface.hardware_type().to_string()),
+    ]
 }
 
 fn describe_core_range() -> String {

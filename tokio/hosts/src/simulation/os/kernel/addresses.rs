@@ -225,11 +225,11 @@ impl Kernel {
         can_leave && ip.is_ipv4() && !is_for_many(ip) && self.find_node(ip).is_none()
     }
 
+    /// Returns the host that a socket reaches at an address, and the two addresses of its packets.
     pub(super) fn find_route(&mut self, key: SocketKey, address: SocketAddr) -> Errno<Route> {
         let (mut target, node) = self.locate(key, address)?;
-        let socket = &self.sockets[&key];
         let node = node.ok_or(ENETUNREACH)?;
-        if target.is_ipv4() && socket.is_only_v6() {
+        if target.is_ipv4() && self.sockets[&key].is_only_v6() {
             return Err(ENETUNREACH);
         }
 
@@ -239,26 +239,37 @@ impl Kernel {
             IpAddr::V4(_) | IpAddr::V6(_) => {}
         }
 
-        let owner = self.session.outline.port_owners.get(&target.port()).copied();
-        if let Some(owner) = owner.filter(|it| *it != self.me && (target.ip().is_loopback() || *it == node)) {
+        // A port that another host owns leads to that host, both on loopback and at the owner's address.
+        if let Some(&owner) = self.session.outline.port_owners.get(&target.port())
+            && owner != self.me
+            && (target.ip().is_loopback() || owner == node)
+        {
             self.socket_mut(key).aliases.insert(target.port(), target.ip());
             let target = self.to_address(owner, target.port());
             return Ok(Route { node: owner, source: self.host().ip, target });
         }
 
-        let source = match socket.local.filter(|local| !local.ip().is_unspecified()) {
-            Some(local) if node != self.me && self.is_owned(self.to_address(self.me, local.port())) => {
-                self.host().ip
-            }
-            Some(local) if local.ip().is_loopback() && node != self.me => {
-                self.session.add_hint(Hint::LocalListener(self.host().name, local));
-                return Err(EINVAL);
-            }
-            Some(local) => local.ip(),
-            None if node == self.me => to_local_source(target.ip()),
-            None => self.host().ip,
-        };
+        let source = self.choose_source(key, node, target.ip())?;
         Ok(Route { node, source, target })
+    }
+
+    /// Returns the source address of the packets that a socket sends to `target` on the host `node`.
+    /// A socket that is bound to loopback reaches other hosts only from a port that its host owns.
+    fn choose_source(&self, key: SocketKey, node: NodeId, target: IpAddr) -> Errno<IpAddr> {
+        let is_remote = node != self.me;
+        let bound = self.sockets[&key].local.filter(|local| !local.ip().is_unspecified());
+        let Some(local) = bound else {
+            return Ok(if is_remote { self.host().ip } else { to_local_source(target) });
+        };
+
+        if is_remote && self.is_owned(self.to_address(self.me, local.port())) {
+            return Ok(self.host().ip);
+        }
+        if is_remote && local.ip().is_loopback() {
+            self.session.add_hint(Hint::LocalListener(self.host().name, local));
+            return Err(EINVAL);
+        }
+        Ok(local.ip())
     }
 
     pub(crate) fn bind(&mut self, fd: RawFd, address: Address) -> Errno<()> {

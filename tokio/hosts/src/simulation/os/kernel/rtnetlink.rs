@@ -103,31 +103,52 @@ impl<'a> Request<'a> {
         }
     }
 
+    /// Returns the datagrams that answer this request. A host may read its tables, but not change them.
     fn answer(&self, port: u32, host: Ipv4Addr) -> Vec<Vec<u8>> {
-        let is_ignored = self.flags & libc::NLM_F_REQUEST == 0
-            || i32::from(self.kind) < libc::NLMSG_MIN_TYPE
-            || self.body().is_empty();
-        let result = match self.kind {
-            _ if is_ignored => Ok(None),
-            kind if kind & VERB_MASK != RTM_GETLINK & VERB_MASK => Err(libc::EPERM),
-            _ if self.flags & libc::NLM_F_DUMP != 0 => return self.answer_dump(port, host),
-            RTM_GETLINK => self.find_link().map(|interface| Some(describe_link(interface, host))),
-            RTM_GETROUTE => self.find_route(host).map(|route| Some(describe_route(route))),
+        if self.is_ignored() {
+            return Vec::from_iter(self.acknowledge(port));
+        }
+        let is_read = self.kind & VERB_MASK == RTM_GETLINK & VERB_MASK;
+        if !is_read {
+            return vec![self.encode_error(libc::EPERM, port)];
+        }
+        if self.flags & libc::NLM_F_DUMP != 0 {
+            return self.answer_dump(port, host);
+        }
+
+        let found = match self.kind {
+            RTM_GETLINK => self.find_link().map(|interface| describe_link(interface, host)),
+            RTM_GETROUTE => self.find_route(host).map(describe_route),
             _ => Err(libc::EOPNOTSUPP),
         };
-
-        // An error quotes the whole request. An acknowledgement is the error 0, and quotes only its header.
-        let report = |error: i32, quote: &[u8], flags: i32| {
-            Reply::new(libc::NLMSG_ERROR as u16, &[&(-error).to_ne_bytes(), quote]).encode(flags, self, port)
+        let mut answers = match found {
+            Ok(reply) => vec![reply.encode(0, self, port)],
+            Err(error) => return vec![self.encode_error(error, port)],
         };
-        let mut answers = match result {
-            Ok(reply) => reply.iter().map(|reply| reply.encode(0, self, port)).collect::<Vec<_>>(),
-            Err(error) => return vec![report(error, self.whole, 0)],
-        };
-        if self.flags & libc::NLM_F_ACK != 0 {
-            answers.push(report(0, &self.whole[..HEADER_BYTES], libc::NLM_F_CAPPED));
-        }
+        answers.extend(self.acknowledge(port));
         answers
+    }
+
+    /// Returns whether this message has no effect: it is no request, is a control message, or has no body.
+    fn is_ignored(&self) -> bool {
+        self.flags & libc::NLM_F_REQUEST == 0
+            || i32::from(self.kind) < libc::NLMSG_MIN_TYPE
+            || self.body().is_empty()
+    }
+
+    /// Returns the datagram of an error, which quotes the whole request.
+    fn encode_error(&self, error: i32, port: u32) -> Vec<u8> {
+        Reply::new(libc::NLMSG_ERROR as u16, &[&(-error).to_ne_bytes(), self.whole]).encode(0, self, port)
+    }
+
+    /// Returns the acknowledgement, if one is asked for. It is the error 0, and quotes only the header.
+    fn acknowledge(&self, port: u32) -> Option<Vec<u8>> {
+        if self.flags & libc::NLM_F_ACK == 0 {
+            return None;
+        }
+        let reply =
+            Reply::new(libc::NLMSG_ERROR as u16, &[&0_i32.to_ne_bytes(), &self.whole[..HEADER_BYTES]]);
+        Some(reply.encode(libc::NLM_F_CAPPED, self, port))
     }
 
     /// Returns a datagram with all rows of a table, if it has any, and one that marks the end.
