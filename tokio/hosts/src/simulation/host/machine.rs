@@ -113,6 +113,23 @@ impl Machine {
         }
     }
 
+    /// Spawns the task of a step. The step is skipped if the run has failed, if this host has no process, or
+    /// if that does not admit it.
+    fn begin_or_skip_step(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        let is_admitted = !self.run.has_failed.get()
+            && self.program.as_ref().is_some_and(|program| program.process.admit(request));
+        if !is_admitted {
+            ctx.reply(call, Response::Skipped);
+            return;
+        }
+
+        let begins_flood = self.run.causes.borrow_mut().note_step(ctx.host_time());
+        if begins_flood {
+            ctx.note(format_args!("a flood begins: over {FLOOD_STEPS} steps within {FLOOD_TIME}"));
+        }
+        self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
+    }
+
     /// Passes on the datagrams and the effects of the tasks, each after the calls on files that precede it.
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(program) = &self.program else { return };
@@ -239,6 +256,18 @@ impl Machine {
         }
     }
 
+    /// Begins the end of the run. The call gets its answer at once if this host has ended, and else later.
+    fn accept_final_call(&mut self, call: Call, ctx: &mut Context<'_, Self>) {
+        self.run.begin_ending(ctx.host_time());
+        self.final_calls.push(call);
+        ctx.set_timer(Timer::Report, REPORT_DELAY);
+
+        self.begin_ending(ctx);
+        if self.has_ended(ctx.me()) {
+            self.answer_final_calls(ctx);
+        }
+    }
+
     fn answer_final_calls(&mut self, ctx: &mut Context<'_, Self>) {
         for call in std::mem::take(&mut self.final_calls) {
             ctx.reply(call, self.to_final_response(ctx.me(), ctx.host_time()));
@@ -333,24 +362,11 @@ impl Node for Machine {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         self.run.begin_handler(ctx.me());
         if request.step == END_OF_RUN {
-            self.run.begin_ending(ctx.host_time());
-            self.final_calls.push(call);
-            ctx.set_timer(Timer::Report, REPORT_DELAY);
-            self.begin_ending(ctx);
-            if self.has_ended(ctx.me()) {
-                self.answer_final_calls(ctx);
-            }
+            self.accept_final_call(call, ctx);
         } else if let Some(script) = self.run.sim.script.clone() {
             self.run_tasks(ctx, super::script_tasks::to_handler(script, request, call));
-        } else if !self.run.has_failed.get()
-            && self.program.as_ref().is_some_and(|program| program.process.admit(request))
-        {
-            if self.run.causes.borrow_mut().note_step(ctx.host_time()) {
-                ctx.note(format_args!("a flood begins: over {FLOOD_STEPS} steps within {FLOOD_TIME}"));
-            }
-            self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
         } else {
-            ctx.reply(call, Response::Skipped);
+            self.begin_or_skip_step(request, call, ctx);
         }
     }
 

@@ -59,9 +59,8 @@ impl Program {
     /// Calls `spawn` inside the runtime, runs the tasks and the threads, and sets the timer for their next
     /// turn.
     pub(super) fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
-        let max_length =
-            if self.process.run.has_plain_order { Span::ZERO } else { self.process.find_max_lag() };
-        self.begin_handler(max_length, ctx);
+        let max_lag = if self.process.run.has_plain_order { Span::ZERO } else { self.process.find_max_lag() };
+        self.begin_handler(max_lag, ctx);
 
         let mut spawn = Some(spawn);
         let deliver = &mut || {
@@ -70,7 +69,9 @@ impl Program {
                 spawn(Rc::clone(&self.process));
             }
         };
-        let mut lags = Lags { max_length, begun: Span::ZERO };
+
+        // The handler must end even if a task panics, so that panic is judged afterwards.
+        let mut lags = Lags { max_length: max_lag, begun: Span::ZERO };
         let scope = HostScope::enter(&self.kernel);
         let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, &mut lags, ctx)));
         drop(scope);
@@ -80,12 +81,17 @@ impl Program {
             self.judge_panic(panic, ctx.me());
             None
         });
+        self.check_socket_loop();
+        self.set_timer(delay, ctx);
+    }
+
+    /// Panics at the place of a loop that has kept using a socket in vain, if the kernel has seen one.
+    fn check_socket_loop(&self) {
         if let Some(caller) = lock(&self.kernel).looping_caller.take() {
             let text = "a loop keeps using a socket that gives or takes no data. Look for a read of 0 bytes, \
                 or an error, that does not end it";
             PanicSite { place: caller, stack: None }.forward(text);
         }
-        self.set_timer(delay, ctx);
     }
 
     /// Gives the kernel what it needs of a handler, in which a thread may lag for at most this time.

@@ -114,14 +114,15 @@ impl Faults {
 fn may_affect(faults: &[&Fault], step: &Range<Time>, requests: &[Time]) -> bool {
     let Some(start) = faults.iter().map(|fault| fault.period.start).min() else { return false };
     let end = faults.iter().map(|fault| fault.period.end).fold(start, Time::max);
-    let next_request = requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min();
-    let noticed_at = next_request.unwrap_or(end);
-
     if end >= step.end {
         return true;
     }
 
+    // The hosts get as long as the faults have lasted, and a fixed time in addition.
+    let next_request = requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min();
+    let noticed_at = next_request.unwrap_or(end);
     let is_recovering = step.end.since(noticed_at) < RECOVERY_TIME + end.since(start);
+
     let may_have_lost =
         faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start);
     is_recovering || may_have_lost

@@ -20,8 +20,8 @@ use super::variant::read_variant;
 use crate::error::{Details, Error};
 use crate::names::intern;
 use crate::role::END_OF_RUN;
-use crate::simulation::session::Session;
 use crate::simulation::session::remedy::Remedy;
+use crate::simulation::session::{Outline, Session};
 
 /// Number of ids that are shuffled together. Values that grow with time would hide the bugs of code that
 /// breaks ties by value.
@@ -286,6 +286,26 @@ impl AsRef<Load> for Settings {
     }
 }
 
+/// Returns each step of each host.
+fn list_steps(outline: &Outline) -> Vec<(NodeId, &'static str)> {
+    let mut steps = Vec::new();
+    for (node, host) in (0..).map(NodeId).zip(&outline.hosts) {
+        steps.extend(outline.roles[host.role].steps.keys().map(|step| (node, *step)));
+    }
+    steps
+}
+
+/// Gives each operation an id, and a random one of the `choices` with the client of its host.
+fn assign_steps(operations: &mut [Operation<Request>], choices: &[(NodeId, &'static str)], rng: &mut Stream) {
+    let ids = draw_ids(operations.len(), rng);
+    for (operation, id) in operations.iter_mut().zip(ids) {
+        let (node, step) = rng.pick_one(choices);
+        operation.node = node;
+        operation.client.0 = node.0;
+        operation.request = Request { step, id };
+    }
+}
+
 /// Draws consecutive ids from a random one on, and shuffles them in groups.
 fn draw_ids(count: usize, rng: &mut Stream) -> Vec<u64> {
     let mut ids: Vec<u64> = (1 + rng.below(FIRST_ID_BOUND)..).take(count).collect();
@@ -340,10 +360,7 @@ impl Workload for Steps {
     /// The settings may then group the operations into bursts, and add a crowd.
     fn draw(settings: &Settings, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         let outline = &Session::find(&settings.test).outline;
-        let mut choices = Vec::new();
-        for (node, host) in (0..).map(NodeId).zip(&outline.hosts) {
-            choices.extend(outline.roles[host.role].steps.keys().map(|step| (node, *step)));
-        }
+        let mut choices = list_steps(outline);
         if choices.is_empty() {
             return Vec::new();
         }
@@ -354,13 +371,7 @@ impl Workload for Steps {
         let crowd = settings.crowd.map(|size| insert_crowd(&mut operations, size)).unwrap_or_default();
 
         let mut rng = Key::new(key.stream().next_word(), "steps").stream();
-        let ids = draw_ids(operations.len(), &mut rng);
-        for (operation, id) in operations.iter_mut().zip(ids) {
-            let (node, step) = rng.pick_one(&choices);
-            operation.node = node;
-            operation.client.0 = node.0;
-            operation.request = Request { step, id };
-        }
+        assign_steps(&mut operations, &choices, &mut rng);
 
         if settings.has_bursts {
             form_bursts(&mut operations, &choices, &mut rng);

@@ -25,24 +25,43 @@ pub(crate) fn is_linked(name: &str) -> bool {
     LINKED_CRATES.contains(&name)
 }
 
-/// Returns the names in the symbol table of the test program, as in elf(5). A stripped one has none.
+/// A number in the header of a 64-bit ELF file or of one of its sections, as in elf(5).
+struct Field {
+    offset: u64,
+    byte_count: usize,
+}
+
+impl Field {
+    /// Reads it from the header that begins at this position of a file.
+    fn read(&self, file: &File, header: u64) -> Option<u64> {
+        let mut bytes = [0; 8];
+        file.read_exact_at(&mut bytes[..self.byte_count], header + self.offset).ok()?;
+        Some(u64::from_le_bytes(bytes))
+    }
+}
+
+/// Returns the names in the symbol table of the test program. A stripped one has none.
 fn read_symbol_names() -> Option<Vec<u8>> {
+    const E_SHOFF: Field = Field { offset: 0x28, byte_count: 8 };
+    const E_SHNUM: Field = Field { offset: 0x3C, byte_count: 2 };
+    const SH_TYPE: Field = Field { offset: 0x04, byte_count: 4 };
+    const SH_OFFSET: Field = Field { offset: 0x18, byte_count: 8 };
+    const SH_SIZE: Field = Field { offset: 0x20, byte_count: 8 };
+    const SH_LINK: Field = Field { offset: 0x28, byte_count: 4 };
     const SECTION_BYTES: u64 = 64;
     const SHT_SYMTAB: u64 = 2;
 
     let program = File::open("/proc/self/exe").ok()?;
-    let read_number = |position: u64, length: usize| {
-        let mut bytes = [0; 8];
-        program.read_exact_at(&mut bytes[..length], position).ok().map(|()| u64::from_le_bytes(bytes))
-    };
+    let first_section = E_SHOFF.read(&program, 0)?;
+    let section_count = E_SHNUM.read(&program, 0)?;
+    let locate_section = |index: u64| first_section + index * SECTION_BYTES;
 
-    // These are the fields `e_shoff`, `e_shnum`, `sh_type`, `sh_link`, `sh_size` and `sh_offset`.
-    let first_section = read_number(0x28, 8)?;
-    let mut sections = (0..read_number(0x3C, 2)?).map(|index| first_section + index * SECTION_BYTES);
-    let symbols = sections.find(|section| read_number(section + 0x04, 4) == Some(SHT_SYMTAB))?;
-    let strings = first_section + read_number(symbols + 0x28, 4)? * SECTION_BYTES;
+    // The section of the symbols has a link to that of their names.
+    let mut sections = (0..section_count).map(locate_section);
+    let symbols = sections.find(|section| SH_TYPE.read(&program, *section) == Some(SHT_SYMTAB))?;
+    let strings = locate_section(SH_LINK.read(&program, symbols)?);
 
-    let mut names = vec![0; read_number(strings + 0x20, 8)? as usize];
-    program.read_exact_at(&mut names, read_number(strings + 0x18, 8)?).ok()?;
+    let mut names = vec![0; SH_SIZE.read(&program, strings)? as usize];
+    program.read_exact_at(&mut names, SH_OFFSET.read(&program, strings)?).ok()?;
     Some(names)
 }

@@ -100,35 +100,65 @@ impl RealPaths {
         }
     }
 
+    /// Returns the real paths that may have affected the hosts, grouped by the reason.
     pub(super) fn list_findings(&self) -> Vec<Finding> {
         let records = lock(&self.records);
-        let select = |is_chosen: &dyn Fn(&Path, &Record) -> bool| -> Vec<&Path> {
-            let all = records.iter().map(|(path, record)| (Path::new(path), record));
-            all.filter(|(path, record)| is_chosen(path, record)).map(|(path, _)| path).collect()
-        };
+        let data_folders = self.find_data_folders(&records);
 
-        // The working folder and its parents have the files of the project, so they do not count.
-        let own_entries = select(&|_, record| record.view == View::Own);
-        let mut data_folders: BTreeSet<_> = own_entries.into_iter().filter_map(Path::parent).collect();
-        data_folders.extend(select(&|_, record| record.is_wanted));
-        data_folders.retain(|folder| !self.top.starts_with(folder));
+        let mut leftover_files = Vec::new();
+        let mut other_files = Vec::new();
+        let mut removed_folders = Vec::new();
+        let mut changed_paths = Vec::new();
+        let mut leftover_folders = Vec::new();
+        for (path, record) in records.iter() {
+            let path = Path::new(path);
+            let is_in_data_folder = path.parent().is_some_and(|folder| data_folders.contains(folder));
+            match record.view {
+                View::Real(RealEntry::File) if is_in_data_folder => leftover_files.push(path),
+                View::Real(RealEntry::File) if !self.is_system_file(path) => other_files.push(path),
+                View::RemovedFolder => removed_folders.push(path),
+                View::Real(_) | View::Own => {}
+            }
 
-        let files = select(&|_, record| record.view == View::Real(RealEntry::File));
-        let (leftovers, mut others): (Vec<_>, Vec<_>) =
-            files.into_iter().partition(|file| file.parent().is_some_and(|it| data_folders.contains(it)));
-        others.retain(|file| file.starts_with(&self.top) || !is_in_any(file, &SYSTEM_FOLDERS));
-        let folders = select(&|path, record| {
-            data_folders.contains(path) && (record.is_wanted || path.starts_with(&self.top))
-        });
+            if record.has_changed {
+                changed_paths.push(path);
+            }
+            if data_folders.contains(path) && (record.is_wanted || path.starts_with(&self.top)) {
+                leftover_folders.push(path);
+            }
+        }
 
         let findings = [
-            self.to_finding(Finding::LeftoverFiles, leftovers),
-            self.to_finding(Finding::ChangedPaths, select(&|_, record| record.has_changed)),
-            self.to_finding(Finding::RemovedFolders, select(&|_, record| record.view == View::RemovedFolder)),
-            self.to_finding(Finding::OtherFiles, others),
-            self.to_finding(Finding::LeftoverFolders, folders),
+            self.to_finding(Finding::LeftoverFiles, leftover_files),
+            self.to_finding(Finding::ChangedPaths, changed_paths),
+            self.to_finding(Finding::RemovedFolders, removed_folders),
+            self.to_finding(Finding::OtherFiles, other_files),
+            self.to_finding(Finding::LeftoverFolders, leftover_folders),
         ];
         findings.into_iter().flatten().collect()
+    }
+
+    /// Returns the real folders in which a host has created an entry, or which one has tried to create.
+    fn find_data_folders<'a>(&self, records: &'a BTreeMap<OsString, Record>) -> BTreeSet<&'a Path> {
+        let mut folders = BTreeSet::new();
+        for (path, record) in records {
+            let path = Path::new(path);
+            if record.view == View::Own {
+                folders.extend(path.parent());
+            }
+            if record.is_wanted {
+                folders.insert(path);
+            }
+        }
+
+        // The working folder and its parents have the files of the project, so they do not count.
+        folders.retain(|folder| !self.top.starts_with(folder));
+        folders
+    }
+
+    /// Returns whether a file is in one of the [`SYSTEM_FOLDERS`], and not below the working folder.
+    fn is_system_file(&self, path: &Path) -> bool {
+        is_in_any(path, &SYSTEM_FOLDERS) && !path.starts_with(&self.top)
     }
 
     /// Returns a finding unless there is no path. Paths below the working folder become relative.
