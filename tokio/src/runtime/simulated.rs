@@ -166,16 +166,8 @@ impl Simulated {
             .enable_time()
             .start_paused(true)
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
-            .unhandled_panic(panic_rules.to_policy())
-            .on_before_task_poll(|task| begin_poll(task.id(), task.spawned_at()))
-            .on_after_task_poll(|task| {
-                order::end_poll(task.id());
-                end_poll();
-            })
-            .on_task_terminate(|task| {
-                tasks::note_end(task.id());
-                check_blocking_task(task.spawned_at());
-            });
+            .unhandled_panic(panic_rules.to_policy());
+        observe_tasks(&mut builder);
         control_threads(&mut builder, &shared);
         if let Some(sockets) = &shared.sockets {
             (sockets.enable_io)(&mut builder);
@@ -257,8 +249,8 @@ impl Simulated {
         Some(Span::from_millis(1))
     }
 
-    /// Calls `begin`, and runs the tasks in a drawn style. Returns the time until there is more work, or else
-    /// leaves a lag.
+    /// Calls `begin`, and runs the tasks in a drawn style. Returns the time until there is more work.
+    /// If tasks lag instead, it sets `self.lag` and returns `None`.
     fn take_turn(&mut self, mut turn: Turn<'_>, begin: &mut dyn FnMut()) -> Option<Duration> {
         if turn.max_lag.is_zero() {
             return self.poll_tasks(Order::Usual, begin);
@@ -268,36 +260,43 @@ impl Simulated {
         let earlier = self.lag.take();
         let style = rng.pick_one(self.list_styles(earlier));
         let length = rng.span(MIN_LAG, turn.max_lag);
-        let now = self.now;
 
-        let gathering_end = match (style, earlier) {
-            (Style::Gather, Some(lag)) => Some(lag.until).filter(|until| now < *until),
-            (Style::Gather, None) => self.ask_for_lag(&mut turn, length),
-            (Style::Usual | Style::Shuffle | Style::Hold, _) => None,
-        };
-        if let Some(until) = gathering_end {
+        // If all tasks lag, the input is delivered, but nothing is polled.
+        if style == Style::Gather
+            && let Some(until) = self.find_end_of_lag(earlier, &mut turn, length)
+        {
             self.tick(0, begin);
             self.lag = Some(Lag { task: None, until });
             return None;
         }
 
-        let held_lag = earlier.filter(|lag| lag.task.is_some());
-        let order = match style {
-            Style::Usual | Style::Gather => Order::Usual,
-            Style::Shuffle => Order::Shuffled(rng),
-            Style::Hold => held_lag.and_then(|lag| lag.task).map_or_else(|| Order::seek(rng), Order::hold),
+        let earlier_hold = earlier.filter(|lag| lag.task.is_some());
+        let order = match (style, earlier_hold.and_then(|lag| lag.task)) {
+            (Style::Usual | Style::Gather, _) => Order::Usual,
+            (Style::Shuffle, _) => Order::Shuffled(rng),
+            (Style::Hold, Some(task)) => Order::hold(task),
+            (Style::Hold, None) => Order::seek(rng),
         };
         let sleep = self.poll_tasks(order, begin);
-        let task = order::find_held_task();
-        if task.is_none() || sleep != Some(Duration::ZERO) {
+        let held_task = order::find_held_task();
+        if held_task.is_none() || sleep != Some(Duration::ZERO) {
             return sleep;
         }
 
-        self.lag = match held_lag {
-            Some(lag) => Some(lag).filter(|lag| now < lag.until),
-            None => self.ask_for_lag(&mut turn, length).map(|until| Lag { task, until }),
+        // The held task is still ready. It lags if it may, and otherwise goes on now.
+        let Some(until) = self.find_end_of_lag(earlier_hold, &mut turn, length) else {
+            return self.poll_tasks(Order::Usual, &mut || {});
         };
-        if self.lag.is_some() { None } else { self.poll_tasks(Order::Usual, &mut || {}) }
+        self.lag = earlier_hold.or(Some(Lag { task: held_task, until }));
+        None
+    }
+
+    /// Returns the end of the `earlier` lag, unless it is over. Without one, it asks for a new lag.
+    fn find_end_of_lag(&mut self, earlier: Option<Lag>, turn: &mut Turn<'_>, length: Span) -> Option<Time> {
+        match earlier {
+            Some(lag) => (self.now < lag.until).then_some(lag.until),
+            None => self.ask_for_lag(turn, length),
+        }
     }
 
     /// Returns the end of a lag of this length, if it is granted.
@@ -489,6 +488,20 @@ fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
     LAST_TASK.set(Some(spawned_at));
     tasks::note_poll(id, spawned_at);
     order::begin_poll(id, || BUDGET.unwrap_or(0));
+}
+
+/// Makes a runtime report the beginning and the end of each poll, and the end of each task.
+fn observe_tasks(builder: &mut Builder) {
+    builder
+        .on_before_task_poll(|task| begin_poll(task.id(), task.spawned_at()))
+        .on_after_task_poll(|task| {
+            order::end_poll(task.id());
+            end_poll();
+        })
+        .on_task_terminate(|task| {
+            tasks::note_end(task.id());
+            check_blocking_task(task.spawned_at());
+        });
 }
 
 /// Returns the budget of a task, if it can be lowered, and if the clock stands still while a task sleeps.

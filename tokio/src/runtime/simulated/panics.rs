@@ -278,17 +278,21 @@ fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
             note_task_panic(text);
             false
         }
-        Phase::InTask(_) | Phase::InInnerPanic(_) | Phase::InScheduler => {
-            let is_shutting_down = PANIC_TEXT.with_borrow(Option::is_some);
-            if is_shutting_down && text == LAST_PANIC {
-                PHASE.set(Phase::Aborting);
-                // A test would lose what `eprintln!` has written.
-                _ = writeln!(std::io::stderr(), "{ABORT_REMEDY}");
-            }
-            is_shutting_down
-        }
+        Phase::InTask(_) | Phase::InInnerPanic(_) | Phase::InScheduler => filter_shutdown_panic(text),
         Phase::Panicked | Phase::Crashing | Phase::Aborting => true,
     }
+}
+
+/// Returns whether a panic only follows that of a task, which holds if the text of one has been kept.
+/// If Rust is about to abort because of it, this prints the remedy.
+fn filter_shutdown_panic(text: &str) -> bool {
+    let is_shutting_down = PANIC_TEXT.with_borrow(Option::is_some);
+    if is_shutting_down && text == LAST_PANIC {
+        PHASE.set(Phase::Aborting);
+        // A test would lose what `eprintln!` has written.
+        _ = writeln!(std::io::stderr(), "{ABORT_REMEDY}");
+    }
+    is_shutting_down
 }
 
 /// Notes the panic of a closure or a thread. Only the allocator tells whether that catches it.
