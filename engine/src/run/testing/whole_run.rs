@@ -61,14 +61,26 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     tracer.result(summary.ended, &to_result(scenario, &summary));
     trace.end_with(&tracer.finish().map(|lines| lines.0.take()).unwrap_or_default());
 
+    let path = to_whole_run_path(scenario, &summary);
+    let text_rows = text.write("events", "", &path.with_extension("txt"));
+    let trace_rows = write_trace(trace, &path.with_extension("jsonl"));
+    let capture_rows = write_capture(capture, &path.with_extension("pcapng"));
+    text_rows + &trace_rows + &capture_rows
+}
+
+/// Returns the path, without an extension, that depends only on the scenario and on how its run fails.
+fn to_whole_run_path(scenario: &Scenario, summary: &Summary) -> PathBuf {
     let hash = hash_of(&(scenario.to_concise_json(), summary.fingerprint(scenario))) as u32;
-    let path = to_run_path(&scenario.name, &format!("{hash:08x}"));
-    let mut rows = text.write("events", "", &path.with_extension("txt"));
-    rows += &trace.write("trace", "rumormill view ", &path.with_extension("jsonl"));
+    to_run_path(&scenario.name, &format!("{hash:08x}"))
+}
+
+/// Writes the trace of a run, and returns the rows of a report that name the file.
+fn write_trace(trace: RunFile, path: &Path) -> String {
+    let mut rows = trace.write("trace", "rumormill view ", path);
     if !is_installed("rumormill") {
         rows += &format!("          (to get this command: {})\n", describe_installation());
     }
-    rows + &write_capture(capture, &path.with_extension("pcapng"))
+    rows
 }
 
 /// Writes the packets of a run, if it has any, and returns the rows of a report that name the file.

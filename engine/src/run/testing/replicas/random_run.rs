@@ -81,9 +81,49 @@ struct Style {
     ending: Ending,
 }
 
+/// The kinds of steps that the test offers, and that a run does not omit.
+struct UsedKinds {
+    has_updates: bool,
+    has_duplicates: bool,
+    has_rounds: bool,
+    syncs: Vec<usize>,
+    reloads: Vec<usize>,
+}
+
+impl UsedKinds {
+    fn new(subject: &Subject, omitted: &BTreeSet<StepKind>) -> UsedKinds {
+        let is_kept = |kind: StepKind| !omitted.contains(&kind);
+        let has_updates = subject.updates.is_some() && is_kept(StepKind::Update);
+        let syncs = list_methods(subject.syncs.len(), StepKind::Sync, omitted);
+        UsedKinds {
+            has_updates,
+            has_duplicates: has_updates && subject.allows_duplicates && is_kept(StepKind::Duplicate),
+            has_rounds: !syncs.is_empty() && subject.has_rounds && is_kept(StepKind::SingleRound),
+            syncs,
+            reloads: list_methods(subject.reloads.len(), StepKind::Reload, omitted),
+        }
+    }
+
+    /// Lets `pick` choose the weight of each kind in a run of this length. An unused kind gets 0.
+    fn pick_weights(&self, length: u32, pick: &mut impl FnMut(&[u64]) -> u64) -> [(Choice, u64); 7] {
+        // In a long run, only edits and updates get more frequent.
+        let scale = u64::from(length.div_ceil(DENSE_LENGTH));
+        let sync_weights: &[u64] = if self.has_updates { &[1, 0, 2, 5] } else { &[3, 1, 2, 5] };
+        [
+            (Choice::Edit, 6 * scale),
+            (Choice::Update, pick(&[6, 0, 2, 10]) * scale * u64::from(self.has_updates)),
+            (Choice::Duplicate, pick(&[1, 0, 0, 2]) * scale * u64::from(self.has_duplicates)),
+            (Choice::Sync, pick(sync_weights) * u64::from(!self.syncs.is_empty())),
+            (Choice::Round, pick(&[3, 0, 0, 8]) * u64::from(self.has_rounds)),
+            (Choice::Reload, pick(&[1, 0]) * u64::from(!self.reloads.is_empty())),
+            (Choice::Read, pick(&[0, 0, 2, 6])),
+        ]
+    }
+}
+
 impl Style {
     /// Draws a style. A third of the short runs are plain: they omit no kind of edit by chance, and take the
-    /// first value of each list below.
+    /// first value of each list from which others pick.
     fn draw(subject: &Subject, length: u32, known: &[FailedSteps], rng: &mut Stream) -> Style {
         let is_long = length > DENSE_LENGTH;
         let is_plain = !is_long && rng.below(3) == 0;
@@ -97,41 +137,25 @@ impl Style {
             omitted.insert(rng.pick_one(&[StepKind::Update, StepKind::SingleRound]));
         }
 
-        // The run has the kinds of steps that the test offers, and that are not omitted.
-        let syncs = list_methods(subject.syncs.len(), StepKind::Sync, &omitted);
-        let reloads = list_methods(subject.reloads.len(), StepKind::Reload, &omitted);
-        let has_updates = subject.updates.is_some() && !omitted.contains(&StepKind::Update);
-        let has_duplicates =
-            has_updates && subject.allows_duplicates && !omitted.contains(&StepKind::Duplicate);
-        let has_rounds = !syncs.is_empty() && subject.has_rounds && !omitted.contains(&StepKind::SingleRound);
-        let ending = draw_ending(subject, has_updates, &syncs, rng);
+        let kinds = UsedKinds::new(subject, &omitted);
+        let ending = draw_ending(subject, &kinds, rng);
 
-        // In a long run, only edits and updates get more frequent. An interval of 0 stands for none.
         let mut pick = |values: &[u64]| if is_plain { values[0] } else { rng.pick_one(values) };
-        let scale = u64::from(length.div_ceil(DENSE_LENGTH));
-        let sync_weights: &[u64] = if has_updates { &[1, 0, 2, 5] } else { &[3, 1, 2, 5] };
         let key_counts: &[u64] =
             if is_long { &[3, 64, 256, 4_096, 4_096] } else { &[4, 1, 2, 2, 3, 8, 4_096, 4_096, 4_096] };
+        // An interval of 0 stands for none.
         let catch_up_intervals: &[u64] = if is_long { &[0, 32] } else { &[0, 0, 0, 4] };
         Style {
             replica_count: pick(&[3, 2, 2, 3, 4]) as usize,
             key_count: (pick(key_counts) as u32).min(subject.max_key_count),
             stay_tenths: pick(&[0, 5, 8]),
-            weights: [
-                (Choice::Edit, 6 * scale),
-                (Choice::Update, pick(&[6, 0, 2, 10]) * scale * u64::from(has_updates)),
-                (Choice::Duplicate, pick(&[1, 0, 0, 2]) * scale * u64::from(has_duplicates)),
-                (Choice::Sync, pick(sync_weights) * u64::from(!syncs.is_empty())),
-                (Choice::Round, pick(&[3, 0, 0, 8]) * u64::from(has_rounds)),
-                (Choice::Reload, pick(&[1, 0]) * u64::from(!reloads.is_empty())),
-                (Choice::Read, pick(&[0, 0, 2, 6])),
-            ],
+            weights: kinds.pick_weights(length, &mut pick),
             catch_up_interval: Some(pick(catch_up_intervals)).filter(|interval| *interval > 0),
             has_slow_link: pick(&[1, 1, 0]) == 1,
-            view_check: draw_view_check(length, has_updates, rng),
+            view_check: draw_view_check(length, &kinds, rng),
             omitted,
-            syncs,
-            reloads,
+            syncs: kinds.syncs,
+            reloads: kinds.reloads,
             ending,
         }
     }
@@ -150,10 +174,10 @@ impl Style {
 }
 
 /// Draws what follows each step. Half of the short runs read the view, and compare it if that is cheap.
-fn draw_view_check(length: u32, has_updates: bool, rng: &mut Stream) -> ViewCheck {
+fn draw_view_check(length: u32, kinds: &UsedKinds, rng: &mut Stream) -> ViewCheck {
     if length > DENSE_LENGTH || rng.below(2) == 0 {
         ViewCheck::Nothing
-    } else if has_updates && length <= MAX_COMPARED_LENGTH {
+    } else if kinds.has_updates && length <= MAX_COMPARED_LENGTH {
         ViewCheck::Comparison
     } else {
         ViewCheck::Read
@@ -194,9 +218,9 @@ fn list_methods(count: usize, to_kind: fn(usize) -> StepKind, omitted: &BTreeSet
 }
 
 /// Draws one of the ways to spread edits that the run has. If it has none, it takes the first of the test.
-fn draw_ending(subject: &Subject, has_updates: bool, syncs: &[usize], rng: &mut Stream) -> Ending {
-    let mut endings: Vec<Ending> = syncs.iter().copied().map(Ending::Sync).collect();
-    if has_updates {
+fn draw_ending(subject: &Subject, kinds: &UsedKinds, rng: &mut Stream) -> Ending {
+    let mut endings: Vec<Ending> = kinds.syncs.iter().copied().map(Ending::Sync).collect();
+    if kinds.has_updates {
         endings.push(Ending::Updates);
     }
     if endings.is_empty() { subject.first_ending() } else { rng.pick_one(&endings) }

@@ -143,25 +143,33 @@ fn name_edits(diagram: &StepDiagram<'_>, edits: &[Label]) -> String {
 }
 
 /// Returns a line for each of two views. Long ones are shown from just before their first difference.
-fn describe_views(failure: &FailedSteps, [first, second]: [&CitedView; 2]) -> String {
-    let common_count = first.text.chars().zip(second.text.chars()).take_while(|(a, b)| a == b).count();
-    let is_long = [first, second].iter().any(|view| view.text.chars().count() > MAX_CHARS);
-    let skipped_count = if is_long { common_count.saturating_sub(CONTEXT_CHARS) } else { 0 };
+fn describe_views(failure: &FailedSteps, views: [&CitedView; 2]) -> String {
+    let skipped_count = count_skipped_chars(&views[0].text, &views[1].text);
+    let dots = if skipped_count > 0 { ".." } else { "" };
 
-    let replicas = [first, second].map(|view| failure.rows[view.row].step.at);
-    let places = if replicas[0] == replicas[1] {
-        [format!("{} before", replicas[0]), format!("{} after ", replicas[1])]
+    let [first, second] = views.map(|view| failure.rows[view.row].step.at);
+    let labels = if first == second {
+        [format!("{first} before"), format!("{second} after ")]
     } else {
-        replicas.map(|replica| replica.to_string())
+        [first.to_string(), second.to_string()]
     };
 
     let mut text = String::new();
-    for (place, view) in places.iter().zip([first, second]) {
+    for (label, view) in labels.iter().zip(views) {
         let rest: String = view.text.chars().skip(skipped_count).collect();
-        let dots = if skipped_count > 0 { ".." } else { "" };
-        text += &format!("      {place}  {dots}{}\n", printable(&truncate_chars(&rest, MAX_CHARS)));
+        text += &format!("      {label}  {dots}{}\n", printable(&truncate_chars(&rest, MAX_CHARS)));
     }
     text
+}
+
+/// Returns how many characters are left out at the beginning of two views: none if both fit into a line, and
+/// otherwise all that they have in common, except for some context.
+fn count_skipped_chars(first: &str, second: &str) -> usize {
+    if first.chars().count() <= MAX_CHARS && second.chars().count() <= MAX_CHARS {
+        return 0;
+    }
+    let common_count = first.chars().zip(second.chars()).take_while(|(one, other)| one == other).count();
+    common_count.saturating_sub(CONTEXT_CHARS)
 }
 
 /// Returns a row of advice for a failure that is probably a mistake of the test.

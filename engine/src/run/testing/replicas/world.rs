@@ -349,13 +349,7 @@ impl<'a> World<'a> {
             return Ok(());
         }
 
-        // A sync that these replicas have begun goes on.
-        let mut sync = self.open_syncs.remove(&(step.at, peer)).unwrap_or_else(|| OpenSync {
-            session: None,
-            round_count: 0,
-            own_edits: self.knowledge(step.at).complete,
-            peer_edits: self.knowledge(peer.with).complete,
-        });
+        let mut sync = self.resume_or_open_sync(step.at, peer);
         let first = sync.round_count + 1;
         let row = self.begin(step, Detail::Rounds { first, last: first, has_ended: false })?;
 
@@ -378,6 +372,16 @@ impl<'a> World<'a> {
             self.status.begin_step(row);
         }
         Err(BrokenRule::SyncEnds { round_count: max_rounds }.into())
+    }
+
+    /// Takes the unfinished sync of a replica with this peer, or else returns one that has had no round.
+    fn resume_or_open_sync(&mut self, at: ReplicaNumber, peer: Peer) -> OpenSync {
+        self.open_syncs.remove(&(at, peer)).unwrap_or_else(|| OpenSync {
+            session: None,
+            round_count: 0,
+            own_edits: self.knowledge(at).complete,
+            peer_edits: self.knowledge(peer.with).complete,
+        })
     }
 
     /// Calls the user's function for one round, and updates the model. After any round, a replica may have
