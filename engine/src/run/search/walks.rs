@@ -211,6 +211,32 @@ pub struct ChosenWalk {
     pub(super) summary: Option<Summary>,
 }
 
+impl ChosenWalk {
+    /// Returns one that has not failed.
+    fn new(scenario: Scenario, counts: BatchCounts, forgiven: Forgiven) -> ChosenWalk {
+        let BatchCounts { walks: walk_count, faults: fault_count, .. } = counts;
+        ChosenWalk { scenario, walk_count, fault_count, forgiven, failing: None, summary: None }
+    }
+}
+
+/// The totals of a batch of walks so far.
+#[derive(Clone, Copy, Default)]
+struct BatchCounts {
+    walks: u64,
+    /// These include [`START_EVENTS`] for each walk, and the events of whole runs.
+    events: u64,
+    /// These include late messages.
+    faults: u64,
+}
+
+impl BatchCounts {
+    fn add(&mut self, walk: &Walk, screening: &Screening) {
+        self.walks += 1;
+        self.events += START_EVENTS + screening.event_count;
+        self.faults += walk.count_faults() as u64;
+    }
+}
+
 impl Walks {
     /// Prepares walks that replace the nemesis of a scenario, with its kinds of faults and its initial delay.
     /// The number of the batch in its search, from 0, decides their size.
@@ -288,12 +314,10 @@ impl Walks {
         let mut walks = self.clone();
         let mut rarity = Rarity::default();
         let mut best = BestWalk::new(self.idle_cost);
-        let mut event_count = 0;
-        let mut walk_count = 0;
-        let mut fault_count = 0;
+        let mut counts = BatchCounts::default();
 
-        while event_count < self.size.batch_events(self.idle_cost) {
-            let key = Key::new(self.scenario.seed, "walk").with(walk_count);
+        while counts.events < self.size.batch_events(self.idle_cost) {
+            let key = Key::new(self.scenario.seed, "walk").with(counts.walks);
             let guide = Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX };
             let mut walker = Walker::new(&walks, key, guide);
             let screening = runs.screen_walk(&mut walker)?;
@@ -302,9 +326,7 @@ impl Walks {
             }
 
             let (walk, recipe) = walker.finish();
-            walk_count += 1;
-            event_count += START_EVENTS + screening.event_count;
-            fault_count += walk.count_faults() as u64;
+            counts.add(&walk, &screening);
 
             let (verdict, forgiven) = match screening.verdict {
                 Verdict::Pass => (Verdict::Pass, screening.forgiven),
@@ -315,20 +337,12 @@ impl Walks {
                     let summary = protocol.run_for(&scenario, &[]);
                     if summary.verdict == Verdict::Fail {
                         spare_work();
-                        let forgiven = best.count_all_forgiven();
                         let failing =
                             FailingWalk::new(&walks, recipe, walk.count_faults(), &scenario, &summary);
-                        let summary = Some(summary);
-                        return Some(ChosenWalk {
-                            scenario,
-                            walk_count,
-                            fault_count,
-                            forgiven,
-                            failing,
-                            summary,
-                        });
+                        let chosen = ChosenWalk::new(scenario, counts, best.count_all_forgiven());
+                        return Some(ChosenWalk { failing, summary: Some(summary), ..chosen });
                     }
-                    event_count += summary.counters.events;
+                    counts.events += summary.counters.events;
                     (summary.verdict, count_forgiven(&summary))
                 }
             };
@@ -338,14 +352,7 @@ impl Walks {
         }
 
         let scenario = best.walk.to_scenario(protocol, &self.scenario);
-        Some(ChosenWalk {
-            scenario,
-            walk_count,
-            fault_count,
-            forgiven: best.forgiven_in_others,
-            failing: None,
-            summary: None,
-        })
+        Some(ChosenWalk::new(scenario, counts, best.forgiven_in_others))
     }
 
     /// Notes what a walk has shown about the nodes, so that later walks have faults which suit them.

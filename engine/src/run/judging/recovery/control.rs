@@ -96,13 +96,16 @@ impl NewCluster<'_> {
             }
         }
 
-        // The nodes that were not asked may be followers if any other one is.
-        let count_below = |least: Reply| {
-            let others = replies.values().filter(|reply| **reply >= least).count();
-            if others == nodes.len() { 0 } else { self.course.members.len() - others }
-        };
-        let count = count_below(Reply::Service);
-        Some(Control::Served(Followers { count, silent_count: count_below(Reply::Refusal) }))
+        let count = self.count_worse(nodes, &replies, Reply::Service);
+        let silent_count = self.count_worse(nodes, &replies, Reply::Refusal);
+        Some(Control::Served(Followers { count, silent_count }))
+    }
+
+    /// Returns the number of members whose reply may be worse than `least`.
+    /// That includes those which were not `asked`, unless all asked nodes have given at least that reply.
+    fn count_worse(&self, asked: &[NodeId], replies: &IndexMap<NodeId, Reply>, least: Reply) -> usize {
+        let good_count = replies.values().filter(|reply| **reply >= least).count();
+        if good_count == asked.len() { 0 } else { self.course.members.len() - good_count }
     }
 
     /// Asks all nodes in longer and longer rounds, until one serves or the time for a recovery has passed.

@@ -113,14 +113,7 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
         };
     };
 
-    let mut pace = Pace::default();
-    let mut cost = Cost::default();
-    if (open.interval || open.rate)
-        && let Some(Calibration { calm, slowest, .. }) = calibrate(given, open, trials)
-    {
-        pace = slowest.map(|(_, pace)| pace).unwrap_or_default();
-        cost = calm.measure_cost();
-    }
+    let (pace, cost) = measure_nodes(trials);
 
     let interval = if open.interval { pace.to_unit() } else { nemesis.interval };
     let given_time_limit = if open.time_limit { None } else { find_time_limit(given) };
@@ -144,6 +137,19 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
     let usual = Load::usual(interval, nemesis.delay, given_time_limit, cost);
     let variants = usual.list_variants().map(with_load).into();
     Scenarios { usual: with_load(usual), variants, open, idle_cost: IdleCost::Low, clients: Vec::new() }
+}
+
+/// Returns how slow and how costly the nodes are. Both are defaults if neither the interval nor the rate is
+/// open, or if the nodes cannot be measured.
+fn measure_nodes(trials: &mut ScenarioTrials<'_>) -> (Pace, Cost) {
+    let ScenarioTrials { given, open, .. } = *trials;
+    if (open.interval || open.rate)
+        && let Some(Calibration { calm, slowest, .. }) = calibrate(given, open, trials)
+    {
+        let pace = slowest.map(|(_, pace)| pace).unwrap_or_default();
+        return (pace, calm.measure_cost());
+    }
+    (Pace::default(), Cost::default())
 }
 
 /// Returns the setting of a workload that says how large its data is, with the values that searches also try.

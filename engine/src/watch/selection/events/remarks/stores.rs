@@ -36,6 +36,21 @@ struct Latest {
     write: Option<u64>,
 }
 
+impl Latest {
+    /// Returns whether the key has never been written, or has exactly one possible value.
+    fn is_known(&self) -> bool {
+        self.write.is_none() || self.values.len() == 1
+    }
+
+    /// Returns whether lin-kv could answer a read so: with a possible value, or with none before any write.
+    fn is_shown_by(&self, reply: &Reply) -> bool {
+        match reply {
+            Reply::ReadOk { value } => self.values.contains(value),
+            _ => self.write.is_none(),
+        }
+    }
+}
+
 /// A request to a store.
 struct Question {
     serial: u64,
@@ -96,37 +111,35 @@ pub(crate) fn check_answers(entries: &[Entry]) -> IndexMap<u64, OddAnswer> {
 /// have given it. Equal answers are matched in their order. Returns `None` for any other burst, and if an
 /// answer or the value of a key is unknown.
 fn match_reads(burst: &[(&Question, Latest)]) -> Option<Vec<(u64, OddAnswer)>> {
-    let is_known_read = |(question, latest): &(&Question, Latest)| {
-        matches!(question.ask, Ask::Read { .. })
-            && question.answers.len() == burst.len()
-            && (latest.write.is_none() || latest.values.len() == 1)
-    };
-    if !burst.iter().all(is_known_read) {
-        return None;
+    for (question, latest) in burst {
+        let is_read = matches!(question.ask, Ask::Read { .. });
+        if !is_read || question.answers.len() != burst.len() || !latest.is_known() {
+            return None;
+        }
     }
-
-    let is_fresh = |reply: &Reply, latest: &Latest| match reply {
-        Reply::ReadOk { value } => latest.values.contains(value),
-        _ => latest.write.is_none(),
-    };
 
     // All reads of the burst have the same list of answers. A read first takes the one at its own position.
     let (first, _) = burst.first()?;
-    let pairs = burst.iter().zip(&first.answers);
-    let (mut reads, mut answers): (Vec<_>, Vec<_>) =
-        pairs.filter(|((_, latest), (_, reply))| !is_fresh(reply, latest)).unzip();
+    let mut reads = Vec::new();
+    let mut answers = Vec::new();
+    for ((question, latest), (serial, reply)) in burst.iter().zip(&first.answers) {
+        if !latest.is_shown_by(reply) {
+            reads.push((question, latest));
+            answers.push((*serial, reply));
+        }
+    }
 
-    // Otherwise it takes any other one that is fresh for it.
-    reads.retain(|(_, latest)| {
-        let Some(own) = answers.iter().position(|(_, reply)| is_fresh(reply, latest)) else { return true };
-        answers.remove(own);
-        false
-    });
+    // Otherwise it takes any other one that shows the latest value of its key.
+    let mut stale_reads = Vec::new();
+    for (question, latest) in reads {
+        match answers.iter().position(|(_, reply)| latest.is_shown_by(reply)) {
+            Some(position) => _ = answers.remove(position),
+            None => stale_reads.push(question.to_odd_answer(Remark::Stale(question.service), latest)),
+        }
+    }
 
-    let stale = reads.into_iter().zip(answers).map(|((question, latest), (serial, _))| {
-        (*serial, question.to_odd_answer(Remark::Stale(question.service), latest))
-    });
-    Some(stale.collect())
+    let serials = answers.into_iter().map(|(serial, _)| serial);
+    Some(serials.zip(stale_reads).collect())
 }
 
 /// Returns the requests to seq-kv and lww-kv, each with the answers that may be its own.
