@@ -9,7 +9,7 @@ use expect_test::expect;
 use rumormill::replicas::{Budget, Order, Replicas, Update};
 use rumormill::rng::Stream;
 use serde::{Deserialize, Serialize};
-use support::{CommandOutput, Workspace, assert_says, choose_size, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, choose_size, fixed_command, manual};
 
 mod correct;
 
@@ -36,9 +36,13 @@ impl Child {
     }
 
     fn run_seed(&self, variant: &str, seed: u64) -> CommandOutput {
+        self.run_with_variables(variant, &[("PROPTEST_RNG_SEED", &seed.to_string())])
+    }
+
+    fn run_with_variables(&self, variant: &str, variables: &[(&str, &str)]) -> CommandOutput {
         let mut command = fixed_command(std::env::current_exe().unwrap());
         command.current_dir(self.workspace.path(""));
-        command.envs([("VARIANT", variant), ("PROPTEST_RNG_SEED", &seed.to_string())]);
+        command.env("VARIANT", variant).envs(variables.iter().copied());
         if variant == "endless" {
             command.env("RUMORMILL_HANDLER_LIMIT", "300ms");
         }
@@ -210,6 +214,25 @@ fn a_saved_failure_is_retested_first() {
         std::fs::write(path, text.replace(old, new)).unwrap();
         assert_says(&child.rerun("fixed"), FAILED, &["replica-failures/map/run_", error, "remove it"]);
     }
+}
+
+#[test]
+fn the_workflow_of_the_guide_repeats_its_search_and_keeps_the_failure() {
+    let child = Child::new("the_workflow_of_the_guide_repeats_its_search_and_keeps_the_failure", |rule| {
+        map().pull(merge_by(rule)).assert_pass_within(Budget::Cases(1));
+    });
+    let blocks = manual::parse_blocks(&manual::read("docs/guides/ci.md"));
+    let workflow = &blocks.iter().find(|block| block.text.contains("cargo test")).unwrap().text;
+    let step = workflow.lines().find_map(|line| line.trim().strip_prefix("- run: ")).unwrap();
+    let variables: Vec<_> = step.split(' ').filter_map(|word| word.split_once('=')).collect();
+
+    let passed = child.run_with_variables("correct", &variables);
+    assert_says(&passed, 0, &["`map` passed 20 cases"]);
+    assert_eq!(child.run_with_variables("correct", &variables).stderr, passed.stderr);
+
+    assert_says(&child.run_with_variables("theirs always wins", &variables), FAILED, &["give two views"]);
+    let mut artifacts = workflow.lines().filter_map(|line| line.trim().strip_prefix("**/"));
+    assert!(artifacts.any(|folder| child.workspace.path(folder).join("map").is_dir()), "{workflow}");
 }
 
 #[test]

@@ -4,10 +4,10 @@ use support::{CommandOutput, TRACING, Workspace, root, skip_without};
 
 use super::run;
 
-/// Returns the guide's code block in this language.
+/// Returns the guide's last code block in this language. The first workflow is the one for Rust crates.
 fn listing(language: &str) -> String {
     let page = std::fs::read_to_string(root().join("docs/guides/ci.md")).unwrap();
-    let (_, rest) = page.split_once(&format!("```{language}\n")).unwrap();
+    let (_, rest) = page.rsplit_once(&format!("```{language}\n")).unwrap();
     rest.split_once("```").unwrap().0.to_owned()
 }
 
