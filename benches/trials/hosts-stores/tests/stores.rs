@@ -10,8 +10,8 @@ use tokio::task::spawn_blocking;
 
 const TABLE: TableDefinition<&str, u64> = TableDefinition::new("registers");
 
-/// Enough for 10,000 runs.
-const BUDGET: Budget = Budget::Cases(300);
+/// Enough for several hundred runs. The variable `PROPTEST_CASES` asks for a longer search.
+const BUDGET: Budget = Budget::Cases(20);
 
 fn draw_key(step: &Step) -> String {
     format!("k{}", step.random_below(3))

@@ -96,7 +96,7 @@ fn passes() {
 }
 
 #[test]
-#[ignore = "the run with the seed 0 does not repeat, for a reason that we have not found"]
+#[ignore = "iroh orders its connections by their addresses in memory, so the run with the seed 0 may differ"]
 fn repeats() {
     assert_repeats(|| new_test("iroh-gossip-repeats", Variant::Rejoins));
 }
