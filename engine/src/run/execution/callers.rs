@@ -9,7 +9,7 @@ const MAX_CALLERS: usize = 10;
 const MAX_CALLERS_PER_CRATE: usize = 2;
 
 /// Returns the innermost functions that belong to the user or to a library, with their lines if the build has
-/// any. `stack` is the text of a `Backtrace`.
+/// any. `stack` is a result of `format_stack`.
 pub fn list_callers_in(stack: &str) -> Vec<String> {
     // A frame is a line "12: function", which a line "at file:line" may follow.
     let mut lines = stack.lines().map(str::trim).peekable();

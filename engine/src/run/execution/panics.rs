@@ -9,7 +9,7 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
-use rumormill_node::internal::{PanicFilter, PanicSite};
+use rumormill_node::internal::{PanicFilter, PanicSite, format_stack};
 
 use super::callers::list_callers_in;
 use crate::base::hash::IndexMap;
@@ -170,7 +170,7 @@ pub(super) fn locate_described_panic() -> Option<String> {
 /// Returns the functions that have led to that panic, if it has begun in `std` or in a library.
 pub(crate) fn list_callers_of_described_panic() -> Vec<String> {
     let stack = DESCRIBED_AT.with_borrow(|site| site.as_ref()?.stack.clone());
-    stack.map(|stack| list_callers_in(&stack.to_string())).unwrap_or_default()
+    stack.map(|stack| list_callers_in(&format_stack(&stack))).unwrap_or_default()
 }
 
 /// Returns the most frequent type among the latest messages.

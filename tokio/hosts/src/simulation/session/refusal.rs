@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use rumormill_engine::internal::hosts::list_callers_in;
 use rumormill_engine::text::{format_thousands, printable};
+use rumormill_node::internal::format_stack;
 
 use super::remedy::Remedy;
 use super::sharing::Finding;
@@ -182,7 +183,7 @@ impl Refusal {
 
 /// Returns the innermost functions on the stack of this thread that belong to the user or to a library.
 pub(crate) fn list_callers() -> Vec<String> {
-    list_callers_in(&Backtrace::force_capture().to_string())
+    list_callers_in(&format_stack(&Backtrace::force_capture()))
 }
 
 /// Something that correct code may do, but that often explains a failure.

@@ -4,19 +4,20 @@ use std::backtrace::Backtrace;
 use std::sync::OnceLock;
 
 use rumormill_engine::internal::hosts::list_callers_in;
+use rumormill_node::internal::format_stack;
 
 use crate::simulation::os::current::OutsideHost;
 
 /// Parts of the names of the functions that initialise a static once. futures-timer has one of its own.
 const STATIC_INITIALISERS: [&str; 5] =
-    ["::once::", "::once_lock::", "::lazy_lock::", "once_cell::imp::", "futures_timer::"];
+    ["::once::", "::once_lock::", "::lazy_lock::", "once_cell::imp", "futures_timer::"];
 
 /// The same for the functions in which a thread spins or waits while a lock is taken, or a cell is
 /// initialised.
 const LOCK_WAITS: [&str; 7] = [
     "_contended",
     "::once::",
-    "once_cell::imp::",
+    "once_cell::imp",
     "parking_lot::raw_",
     "parking_lot_core::spinwait",
     "parking_lot_core::word_lock",
@@ -54,7 +55,7 @@ impl CallSite {
     fn find_names(&self) -> &Names {
         let _outside = OutsideHost::begin();
         self.names.get_or_init(|| {
-            let stack = self.stack.to_string();
+            let stack = format_stack(&self.stack);
             let has_any = |names: &[&str]| names.iter().any(|name| stack.contains(name));
             Names {
                 callers: list_callers_in(&stack),

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use rumormill_engine::base::thread_pool::lock;
 use rumormill_engine::internal::hosts::list_callers_in;
+use rumormill_node::internal::format_stack;
 
 use super::Finding;
 
@@ -24,7 +25,7 @@ const SIGNAL_WAITS: [&str; 5] = [
     "thread::Thread>::park",
 ];
 /// The same for locks. Those may be taken within the functions above, or use them.
-const LOCK_WAITS: [&str; 3] = ["lock_contended", "lock_slow", "once_cell::imp::initialize_or_wait"];
+const LOCK_WAITS: [&str; 3] = ["lock_contended", "lock_slow", "::initialize_or_wait"];
 
 /// The crates whose functions say nothing about the purpose of a wait.
 const SYNC_CRATES: [&str; 2] = ["crossbeam", "parking_lot"];
@@ -89,7 +90,7 @@ impl Handoffs {
 
     /// Returns the functions in which a host has first dealt with an outside thread.
     pub(crate) fn list_first_callers(&self) -> Vec<String> {
-        self.first_of_host.get().map(|stack| list_callers_in(&stack.to_string())).unwrap_or_default()
+        self.first_of_host.get().map(|stack| list_callers_in(&format_stack(stack))).unwrap_or_default()
     }
 
     /// Returns the real time for which a host should still wait for an outside thread.
@@ -108,7 +109,7 @@ impl Handoffs {
     pub(super) fn find_outside_thread(&self) -> Option<Finding> {
         let stacks = std::mem::take(&mut *lock(&self.stacks));
         stacks.into_iter().find_map(|((wake_up, _), Sample { host, stack })| {
-            let stack = stack.to_string();
+            let stack = format_stack(&stack);
             if wake_up != WakeUp::EventLoop && !is_waiting_for_signal(&stack) {
                 return None;
             }

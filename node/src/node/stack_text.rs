@@ -1,0 +1,120 @@
+//! The text of a backtrace, in which each Rust function has a path, whatever the profile of the build.
+//!
+//! With `debug = "line-tables-only"`, a frame has only the last part of its name, such as `poll<T>`, and its
+//! file. Reports and refusals recognise crates by their paths, so those are restored from the files.
+
+use std::backtrace::Backtrace;
+use std::path::{Path, PathBuf};
+
+/// The folders of the simulator's packages in a checkout, with their crates. Elsewhere, the folder of a
+/// package is taken to be named after it. So `tokio/` counts as tokio, which reports hide, too.
+const OWN_PACKAGES: [(&str, &str); 4] = [
+    ("ambient", "rumormill_ambient"),
+    ("engine", "rumormill_engine"),
+    ("node", "rumormill_node"),
+    ("tokio/hosts", "rumormill_hosts"),
+];
+
+/// Returns a line "12: function" for each frame, which a line "at file:line" may follow.
+pub fn format_stack(stack: &Backtrace) -> String {
+    // The standard library prints the files below this folder with relative paths.
+    let working_folder = std::env::current_dir().unwrap_or_default();
+    restore_paths(&stack.to_string(), &working_folder)
+}
+
+fn restore_paths(stack: &str, working_folder: &Path) -> String {
+    let mut lines: Vec<String> = stack.lines().map(str::to_owned).collect();
+    for index in 1..lines.len() {
+        let Some((file, _)) = lines[index].trim().strip_prefix("at ").and_then(|it| it.split_once(".rs:"))
+        else {
+            continue;
+        };
+        let module = guess_module(&working_folder.join(file));
+        if let Some(frame) = restore_path(&lines[index - 1], &module) {
+            lines[index - 1] = frame;
+        }
+    }
+    lines.join("\n")
+}
+
+/// Returns the frame with the module before its function, unless the function has a path.
+fn restore_path(frame: &str, module: &str) -> Option<String> {
+    let (number, function) = frame.split_once(": ")?;
+    let name = function.split('<').next()?;
+    if name.is_empty() || name.contains("::") {
+        return None;
+    }
+
+    // As in a symbol, only the destructor of a type keeps its generic arguments.
+    let name = if name == "drop_in_place" { function } else { name };
+    Some(format!("{number}: {module}::{name}"))
+}
+
+/// Returns the module that Cargo's usual layout gives a file, which is named without `.rs`.
+fn guess_module(file: &Path) -> String {
+    let parts: Vec<_> = file.iter().map(|part| part.to_string_lossy()).collect();
+    let is_target_folder = |part: &str| ["src", "tests", "examples", "benches"].contains(&part);
+    let Some(target_folder) = parts.iter().rposition(|part| is_target_folder(part)) else {
+        return parts.last().map(ToString::to_string).unwrap_or_default();
+    };
+
+    // A test, an example or a benchmark is a crate that is named after its file or folder.
+    let mut path = Vec::new();
+    if parts[target_folder] == "src" {
+        let package: PathBuf = file.iter().take(target_folder).collect();
+        path.push(guess_crate(&package));
+    }
+    let modules = parts[target_folder + 1..].iter().map(ToString::to_string);
+    path.extend(modules.filter(|module| !["lib", "main", "mod"].contains(&module.as_str())));
+    path.join("::")
+}
+
+/// Returns the crate of the package in this folder, such as `once_cell` for `once_cell-1.21.3`.
+fn guess_crate(package: &Path) -> String {
+    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
+    if let Some((_, name)) = OWN_PACKAGES.iter().find(|(folder, _)| checkout.join(folder) == package) {
+        return (*name).to_owned();
+    }
+
+    let folder = package.file_name().unwrap_or_default().to_string_lossy();
+    let words: Vec<&str> = folder.split('-').take_while(|word| !word.contains('.')).collect();
+    words.join("_")
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    fn restore(function: &str, file: &str) -> String {
+        let stack =
+            restore_paths(&format!("7: {function}\n    at {file}:12:5"), Path::new("/home/my-service"));
+        stack.lines().next().unwrap().strip_prefix("7: ").unwrap().to_owned()
+    }
+
+    #[test]
+    fn a_bare_name_gets_the_path_of_its_file() {
+        let own_file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/node.rs");
+        for (function, file, expected) in [
+            ("poll<app::Task>", "/r/src/i/tokio-1.55.1/src/task/core.rs", "tokio::task::core::poll"),
+            ("new", "/r/src/i/futures-timer-3.0.3-rc.1/src/native/mod.rs", "futures_timer::native::new"),
+            ("drop_in_place<a::B>", "/rustc/5/library/core/src/ptr/mod.rs", "core::ptr::drop_in_place<a::B>"),
+            ("{async_fn#0}", "./src/lib.rs", "my_service::{async_fn#0}"),
+            ("{closure#0}", "./tests/faults.rs", "faults::{closure#0}"),
+            ("start", "./node/src/log.rs", "node::log::start"),
+            ("start", own_file, "rumormill_node::node::start"),
+        ] {
+            assert_eq!(restore(function, file), expected);
+        }
+    }
+
+    #[test]
+    fn full_names_and_functions_of_c_stay() {
+        for (function, file) in [
+            ("app::Store::get", "./src/other.rs"),
+            ("<app::Store as core::ops::Drop>::drop", "./src/lib.rs"),
+            ("start_thread", "./nptl/pthread_create.c"),
+        ] {
+            assert_eq!(restore(function, file), function);
+        }
+    }
+}
