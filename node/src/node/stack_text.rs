@@ -4,10 +4,10 @@
 //! file. Reports and refusals recognise crates by their paths, so those are restored from the files.
 
 use std::backtrace::Backtrace;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The folders of the simulator's packages in a checkout, with their crates. Elsewhere, the folder of a
-/// package is taken to be named after it. So `tokio/` counts as tokio, which reports hide, too.
+/// package is taken to be named after it. Frames in `tokio/` count as tokio's, so reports omit them.
 const OWN_PACKAGES: [(&str, &str); 4] = [
     ("ambient", "rumormill_ambient"),
     ("engine", "rumormill_engine"),
@@ -50,22 +50,26 @@ fn restore_path(frame: &str, module: &str) -> Option<String> {
     Some(format!("{number}: {module}::{name}"))
 }
 
-/// Returns the module that Cargo's usual layout gives a file, which is named without `.rs`.
+/// Returns the module that Cargo's usual layout gives a file. `file` has no extension.
 fn guess_module(file: &Path) -> String {
-    let parts: Vec<_> = file.iter().map(|part| part.to_string_lossy()).collect();
-    let is_target_folder = |part: &str| ["src", "tests", "examples", "benches"].contains(&part);
-    let Some(target_folder) = parts.iter().rposition(|part| is_target_folder(part)) else {
-        return parts.last().map(ToString::to_string).unwrap_or_default();
+    let is_target_folder =
+        |folder: &&Path| ["src", "tests", "examples", "benches"].iter().any(|name| folder.ends_with(name));
+    let Some(target_folder) = file.ancestors().skip(1).find(is_target_folder) else {
+        return to_name(file);
     };
 
+    let parts = file.iter().skip(target_folder.iter().count());
+    let mut path: Vec<String> = parts.map(|part| part.to_string_lossy().into_owned()).collect();
+
     // A test, an example or a benchmark is a crate that is named after its file or folder.
-    let mut path = Vec::new();
-    if parts[target_folder] == "src" {
-        let package: PathBuf = file.iter().take(target_folder).collect();
-        path.push(guess_crate(&package));
+    if target_folder.ends_with("src")
+        && let Some(package) = target_folder.parent()
+    {
+        path.insert(0, guess_crate(package));
     }
-    let modules = parts[target_folder + 1..].iter().map(ToString::to_string);
-    path.extend(modules.filter(|module| !["lib", "main", "mod"].contains(&module.as_str())));
+    if path.len() > 1 && ["lib", "main", "mod"].iter().any(|name| file.ends_with(name)) {
+        path.pop();
+    }
     path.join("::")
 }
 
@@ -76,8 +80,24 @@ fn guess_crate(package: &Path) -> String {
         return (*name).to_owned();
     }
 
-    let folder = package.file_name().unwrap_or_default().to_string_lossy();
-    let words: Vec<&str> = folder.split('-').take_while(|word| !word.contains('.')).collect();
+    let name = to_name(package);
+    let parent = package.parent().unwrap_or(package);
+    if parent.parent().is_some_and(|folder| folder.ends_with("git/checkouts")) {
+        // Cargo keeps a repository in NAME-HASH/COMMIT.
+        let repository = to_name(parent);
+        repository.rsplit_once('_').map_or(name, |(name, _hash)| name.to_owned())
+    } else if ["alloc", "core", "std"].contains(&name.as_str()) && !parent.ends_with("library") {
+        // A member of a workspace must not pass for the standard library.
+        format!("{}_{name}", to_name(parent))
+    } else {
+        name
+    }
+}
+
+/// Returns the last part of a path as an identifier, without a version.
+fn to_name(path: &Path) -> String {
+    let last_part = path.file_name().unwrap_or_default().to_string_lossy();
+    let words: Vec<&str> = last_part.split('-').take_while(|word| !word.contains('.')).collect();
     words.join("_")
 }
 
@@ -88,7 +108,7 @@ mod tests {
     fn restore(function: &str, file: &str) -> String {
         let stack =
             restore_paths(&format!("7: {function}\n    at {file}:12:5"), Path::new("/home/my-service"));
-        stack.lines().next().unwrap().strip_prefix("7: ").unwrap().to_owned()
+        stack.lines().find_map(|line| line.strip_prefix("7: ")).expect("the frame stays").to_owned()
     }
 
     #[test]
@@ -101,6 +121,10 @@ mod tests {
             ("{async_fn#0}", "./src/lib.rs", "my_service::{async_fn#0}"),
             ("{closure#0}", "./tests/faults.rs", "faults::{closure#0}"),
             ("start", "./node/src/log.rs", "node::log::start"),
+            ("check", "./src/store/tests.rs", "my_service::store::tests::check"),
+            ("check", "./tests/main.rs", "main::check"),
+            ("get", "./core/src/lib.rs", "my_service_core::get"),
+            ("now", "/r/git/checkouts/quanta-5d1c/ab12/src/lib.rs", "quanta::now"),
             ("start", own_file, "rumormill_node::node::start"),
         ] {
             assert_eq!(restore(function, file), expected);

@@ -9,6 +9,7 @@ use rumormill_node::internal::format_stack;
 use crate::simulation::os::current::OutsideHost;
 
 /// Parts of the names of the functions that initialise a static once. futures-timer has one of its own.
+/// With only line tables, the module `imp` of once_cell appears as `imp_std` or `imp_pl`.
 const STATIC_INITIALISERS: [&str; 5] =
     ["::once::", "::once_lock::", "::lazy_lock::", "once_cell::imp", "futures_timer::"];
 
