@@ -3,6 +3,7 @@
 use rumormill::run::{Summary, assert_fixed, assert_seeds_pass, of, read};
 use rumormill::workload::Verdict;
 use serde_json::{Value as Json, json};
+use support::is_quick;
 
 use super::failure_of;
 use super::map::{Map, put, run_map, to_scenario};
@@ -79,7 +80,11 @@ fn the_failure_is_shrunk_drawn_saved_and_retested() {
 
     let saved = printed_scenario(&message);
     assert!(failure_of(|| assert_fixed::<Map>(&saved)).contains("depends on the order"));
-    assert_fixed::<Map>(&saved.replace("theirs_wins_tie", "right"));
+
+    // A fix must pass up to 1,000 variations, which is slow without the optimiser.
+    if !is_quick() {
+        assert_fixed::<Map>(&saved.replace("theirs_wins_tie", "right"));
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{assert_fixed, assert_seeds_pass, of};
 use rumormill::strategy::{Storm, storms};
 use rumormill::workload::Verdict;
-use support::fixed_command;
+use support::{fixed_command, is_quick};
 
 use super::*;
 
@@ -68,7 +68,11 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     assert!(
         failure_of(|| assert_fixed::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(&scenario)).starts_with(explanation)
     );
-    assert_fixed::<OrSet<RIGHT>>(&scenario);
+
+    // A fix must pass up to 1,000 variations, which is slow without the optimiser.
+    if !is_quick() {
+        assert_fixed::<OrSet<RIGHT>>(&scenario);
+    }
 }
 
 #[test]
