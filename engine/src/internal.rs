@@ -166,6 +166,7 @@ pub mod warnings {
 pub mod hosts {
     pub use crate::base::host_ip::to_host_ip;
     pub use crate::run::execution::callers::list_callers_in;
+    pub use crate::run::execution::stack_text::format_stack;
     pub use crate::run::testing::determinism::{Repetition, repeat_run};
     pub use crate::run::testing::notes::print_note;
     pub use crate::run::testing::strategy::host_failures::ShrunkRun;

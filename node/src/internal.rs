@@ -26,7 +26,6 @@ pub use crate::node::roles::layout::{
     HostFaults, RoleLayout, find_host_faults, find_role_disk, list_diskless_nodes, list_nodes_of_role,
     show_to_handlers, to_host_layout,
 };
-pub use crate::node::stack_text::format_stack;
 pub use crate::node::stdio::sleeper::offer_sleep;
 #[cfg(feature = "fs")]
 pub use crate::node::volume;

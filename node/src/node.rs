@@ -53,7 +53,6 @@ pub(crate) mod roles;
 pub mod service;
 mod settings;
 pub mod solo;
-pub(crate) mod stack_text;
 #[doc(hidden)]
 pub mod stdio;
 #[doc(hidden)]

@@ -5,5 +5,6 @@ pub(crate) mod build;
 pub(crate) mod callers;
 pub(crate) mod panics;
 pub(crate) mod run_to_end;
+pub(crate) mod stack_text;
 pub(crate) mod supervision;
 pub(crate) mod trace_header;

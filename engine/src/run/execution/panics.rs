@@ -9,9 +9,10 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
-use rumormill_node::internal::{PanicFilter, PanicSite, format_stack};
+use rumormill_node::internal::{PanicFilter, PanicSite};
 
 use super::callers::list_callers_in;
+use super::stack_text::format_stack;
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::text::format_count;

@@ -8,7 +8,7 @@ use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::task::{Context, Poll};
 
-use rumormill_node::internal::{PanicFilter, PanicSite, format_stack};
+use rumormill_node::internal::{PanicFilter, PanicSite};
 use tokio::runtime::UnhandledPanic;
 use tokio::task::{Id, try_id};
 
@@ -90,7 +90,7 @@ impl TaskPanic {
     /// names on the stack do, so it stays unnoticed in a program without symbols.
     fn is_in_destructor(&self) -> bool {
         const NAMES: [&str; 3] = ["::set_stage", "::drop_future_or_output", "::cancel_task"];
-        let stack = format_stack(&self.stack);
+        let stack = self.stack.to_string();
         let mut frames = stack.lines().filter(|frame| frame.contains("tokio::runtime::task::"));
         frames.any(|frame| {
             let drops_stage = frame.contains("::Stage<") && frame.contains("ptr::drop_");

@@ -23,6 +23,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("a plural in the sentence of a user's check", &["ies"]),
     ("the types of datagrams in traces", &["udp"]),
     ("a path in the source of a user's program", &["cli::main"]),
+    ("folders in the paths of source files", &["src", "library"]),
     ("the prefix of temporary files", &["tmp"]),
     ("the unit of --budget", &["runs", "run"]),
     (

@@ -5,9 +5,8 @@ use std::net::SocketAddr;
 use std::panic::Location;
 use std::path::PathBuf;
 
-use rumormill_engine::internal::hosts::list_callers_in;
+use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
 use rumormill_engine::text::{format_thousands, printable};
-use rumormill_node::internal::format_stack;
 
 use super::remedy::Remedy;
 use super::sharing::Finding;

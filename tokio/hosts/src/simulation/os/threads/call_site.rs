@@ -3,8 +3,7 @@
 use std::backtrace::Backtrace;
 use std::sync::OnceLock;
 
-use rumormill_engine::internal::hosts::list_callers_in;
-use rumormill_node::internal::format_stack;
+use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
 
 use crate::simulation::os::current::OutsideHost;
 

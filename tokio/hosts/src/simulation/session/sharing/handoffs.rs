@@ -10,8 +10,7 @@ use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
 use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::hosts::list_callers_in;
-use rumormill_node::internal::format_stack;
+use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
 
 use super::Finding;
 

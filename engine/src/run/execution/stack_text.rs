@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn a_bare_name_gets_the_path_of_its_file() {
-        let own_file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/node.rs");
+        let own_file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/run.rs");
         for (function, file, expected) in [
             ("poll<app::Task>", "/r/src/i/tokio-1.55.1/src/task/core.rs", "tokio::task::core::poll"),
             ("new", "/r/src/i/futures-timer-3.0.3-rc.1/src/native/mod.rs", "futures_timer::native::new"),
@@ -125,7 +125,7 @@ mod tests {
             ("check", "./tests/main.rs", "main::check"),
             ("get", "./core/src/lib.rs", "my_service_core::get"),
             ("now", "/r/git/checkouts/quanta-5d1c/ab12/src/lib.rs", "quanta::now"),
-            ("start", own_file, "rumormill_node::node::start"),
+            ("start", own_file, "rumormill_engine::run::start"),
         ] {
             assert_eq!(restore(function, file), expected);
         }
