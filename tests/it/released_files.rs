@@ -12,11 +12,12 @@ use std::process::Output;
 use rumormill::sim::ENGINE;
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
+mod replicas;
 #[path = "../released/restore.rs"]
 mod restore;
 mod rust_nodes;
 
-use restore::restore_folder;
+use restore::{read_engine, restore_folder};
 
 /// A release with its files and results.
 struct Release {
@@ -37,6 +38,19 @@ fn list_releases() -> Vec<PathBuf> {
     folders
 }
 
+/// Returns the folders of the releases that have this engine or a later one.
+fn list_releases_since(engine: u32) -> Vec<PathBuf> {
+    let mut releases = list_releases();
+    releases.retain(|release| read_engine(release) >= engine);
+    assert!(!releases.is_empty());
+    releases
+}
+
+/// Returns the folder of the release that `add.sh` is registering, if any.
+fn find_new_release() -> Option<PathBuf> {
+    std::env::var_os("RELEASE").map(PathBuf::from)
+}
+
 /// Returns all releases, or at the quick size only the newest.
 fn choose_releases() -> Vec<Release> {
     let mut folders = list_releases();
@@ -45,12 +59,6 @@ fn choose_releases() -> Vec<Release> {
         folders = folders.into_iter().max_by_key(|folder| read_engine(folder)).into_iter().collect();
     }
     folders.iter().map(|folder| release(folder)).collect()
-}
-
-/// Returns the engine of the release in a folder.
-fn read_engine(folder: &Path) -> u32 {
-    let text = std::fs::read_to_string(folder.join("opened.tsv")).unwrap();
-    text.lines().next().unwrap().strip_prefix("engine\t").unwrap().parse().unwrap()
 }
 
 fn release(folder: &Path) -> Release {
@@ -301,6 +309,30 @@ fn merged_hunts_keep_what_they_have_forgiven() {
 
     let merged = release.run("merge forgiven-hunt-1 forgiven-hunt-2 --out forgiven --json");
     assert_eq!(count_lost_writes(CommandOutput::new(merged).json()), stored);
+}
+
+#[test]
+fn merged_hunts_keep_their_warnings_and_count_them_by_kind() {
+    let release = release_named("87641aff");
+    let list_warnings = |hunt: serde_json::Value| hunt["warnings"].as_array().unwrap().clone();
+    let shards = [1, 2].map(|shard| release.read(&format!("warned-hunt-{shard}/hunt.json")));
+    let stored: Vec<_> =
+        shards.iter().flat_map(|text| list_warnings(serde_json::from_str(text).unwrap())).collect();
+
+    let merged = release.run("merge warned-hunt-1 warned-hunt-2 --out warned --json");
+    let merged = list_warnings(CommandOutput::new(merged).json());
+    assert_eq!((stored.len(), merged.len()), (4, 2), "{stored:?}\n{merged:?}");
+    for warning in &merged {
+        let same_kind = stored.iter().filter(|stored| stored["kind"] == warning["kind"]);
+        assert_eq!(warning["runs"], same_kind.map(|stored| stored["runs"].as_u64().unwrap()).sum::<u64>());
+    }
+
+    // A shard of today must give these warnings the same kinds.
+    let today = release.run("hunt warned.json --nemesis pause --seeds 0..4 --json");
+    let list_kinds = |warnings: &[serde_json::Value]| -> Vec<_> {
+        warnings.iter().map(|warning| warning["kind"].clone()).collect()
+    };
+    assert_eq!(list_kinds(&list_warnings(CommandOutput::new(today).json())), list_kinds(&merged));
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn scripts_written_for_a_release_keep_working() {
 }
 
 /// Files and folders of a release, without which some promise would be unchecked.
-const PARTS: [&str; 5] = ["files", "shared.tsv", "opened.tsv", "surface.txt", "api.rs"];
+const PARTS: [&str; 4] = ["files", "shared.tsv", "opened.tsv", "surface.txt"];
 /// The release that is older than the promise about commands and code.
 const FIRST: &str = "c4fe1c9";
 
@@ -84,8 +84,6 @@ fn every_release_is_registered_completely() {
         return;
     }
 
-    let modules = root().join("tests/released/4655519/crate/tests/released.rs");
-    let modules = std::fs::read_to_string(modules).unwrap();
     let mut missing = Vec::new();
     let mut count = 0;
     for release in releases() {
@@ -93,10 +91,6 @@ fn every_release_is_registered_completely() {
         let parts = if name == FIRST { &PARTS[..3] } else { &PARTS[..] };
         let absent = parts.iter().filter(|part| !release.join(part).exists());
         missing.extend(absent.map(|part| format!("tests/released/{name}/{part}")));
-        if name != FIRST && !modules.contains(&format!("mod api_{name};")) {
-            missing.push(format!("mod api_{name}; in tests/released/4655519/crate/tests/released.rs"));
-        }
-
         count += 1;
     }
 
@@ -119,12 +113,8 @@ fn releases() -> Vec<PathBuf> {
 
 /// Returns the folder of the release with the highest engine among those that have a script.
 fn find_newest_release() -> PathBuf {
-    let read_engine = |release: &PathBuf| -> u32 {
-        let text = std::fs::read_to_string(release.join("opened.tsv")).unwrap();
-        text.lines().next().unwrap().strip_prefix("engine\t").unwrap().parse().unwrap()
-    };
     let with_script = releases().into_iter().filter(|release| release.join("surface/script.sh").exists());
-    with_script.max_by_key(read_engine).unwrap()
+    with_script.max_by_key(|release| restore::read_engine(release)).unwrap()
 }
 
 /// Lists what today's program accepts and writes.

@@ -6,7 +6,7 @@ trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $name is 
 [[ $# = 1 && $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
 cd "$(dirname "$0")/../.."
 release=tests/released/$1
-for part in files shared.tsv opened.tsv surface.txt api.rs tokio_api.rs hosts_api.rs; do
+for part in files shared.tsv opened.tsv surface.txt; do
   [ ! -e "$release/$part" ] || { echo "$release/$part exists: a release is registered once" >&2; exit 1; }
 done
 staged=$(mktemp -d) scratch=$(mktemp -d)
@@ -18,20 +18,13 @@ cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
 RELEASE=$staged cargo test --locked --test library released_surface
-RELEASE=$staged cargo test --locked --test it released_files::rust_nodes
+RELEASE=$staged cargo test --locked --test it -- released_files::rust_nodes released_files::replicas
 RELEASE=$staged test_tokio
-python3 tests/released/api.py "$staged"
 
 mkdir -p "$release"
 cp -r "$staged/." "$release"
 chmod 755 "$release"
 python3 tests/released/deduplicate.py "$release"
-# The compiler checks api.rs as a module of this test.
-sed -i "0,/^mod node;/s||#[cfg(target_os = \"linux\")]\n#[path = \"../../../$1/api.rs\"]\nmod api_$1;\nmod node;|" \
-  tests/released/4655519/crate/tests/released.rs
-cargo check --locked --package released-4655519 --tests
-printf '#[rustfmt::skip]\n#[path = "../../../tests/released/%s/tokio_api.rs"]\nmod api_%s;\n' "$1" "$1" >> tokio/tests/released/interface.rs
-printf '#[rustfmt::skip]\n#[path = "../../../../tests/released/%s/hosts_api.rs"]\nmod api_%s;\n' "$1" "$1" >> tokio/hosts/tests/released/interface.rs
 test_tokio
 cargo test --locked --test it --test library released_
 du -sh "$release"

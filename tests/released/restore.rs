@@ -1,4 +1,4 @@
-//! Copies a folder of a release as it was written, including the files that are stored elsewhere.
+//! Reads a release: its engine, and its folders as they were written, with the files that are stored elsewhere.
 //! The tests of several packages include this module. `README.md` says which files are shared.
 
 use std::fs;
@@ -21,6 +21,12 @@ pub(crate) fn restore_folder(release: &Path, folder: &str, to: &Path) {
     }
 
     assert!(to.read_dir().is_ok_and(|mut entries| entries.next().is_some()), "{release:?} has no {folder}");
+}
+
+/// Returns the engine of the release in a folder.
+pub(crate) fn read_engine(release: &Path) -> u32 {
+    let text = fs::read_to_string(release.join("opened.tsv")).unwrap();
+    text.lines().next().unwrap().strip_prefix("engine\t").unwrap().parse().unwrap()
 }
 
 fn copy_folder(from: &Path, to: &Path) {

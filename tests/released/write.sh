@@ -232,6 +232,18 @@ cat > wiped.json << 'END'
 END
 for part in 1 2; do run hunt wiped.json --nemesis pause --seeds 0..4 --shard $part/2 --out forgiven-hunt-$part; done
 grep -q '"lost_writes":' forgiven-hunt-1/hunt.json
+# A hunt with warnings of two kinds: a fault has no effect, and a node has no region.
+cat > warned.json << 'END'
+{
+  "format": 1, "name": "warned", "nodes": 3, "protocol": { "g-set": {} }, "workload": { "g-set": { "time_limit": "2s" } }, "settle": "3s",
+  "regions": { "nodes": { "eu": ["n0"], "us": ["n1"] }, "within": "1ms", "between": "20ms" },
+  "faults": [{ "at": "100ms", "for": "1ms", "fault": { "partition": [["n0"], ["rest"]] } }]
+}
+END
+for part in 1 2; do
+  run hunt warned.json --nemesis pause --seeds 0..16 --shard $part/2 --out warned-hunt-$part
+  grep -q 'is in no region' warned-hunt-$part/hunt.json
+done
 # A graph and a matrix: as files beside their scenarios, and copied into saved ones.
 printf 'source,target,latency_ms\nOslo,Rome,21\nRome,Lima,105\nLima,Apia,80\n' > links.csv
 printf 'round trip (ms),east,west\neast,2,70\nwest,72,3\n' > round-trips.csv
@@ -310,7 +322,7 @@ open run saved/tolerates.json
 open merge walk-hunt --out walk-hunt-again
 for file in walk-hunt/failures/*.json; do open regress "$file"; done
 for file in system/*.toml; do open check "$file"; done
-for name in hunt system-hunt passed-hunt known-hunt known-role-hunt known-requests-hunt thin-hunt forgiven-hunt; do open merge $name-1 $name-2 --out $name; done
+for name in hunt system-hunt passed-hunt known-hunt known-role-hunt known-requests-hunt thin-hunt forgiven-hunt warned-hunt; do open merge $name-1 $name-2 --out $name; done
 for name in graph matrix; do
   open run saved/$name.json
   open sweep $name.json --seeds 0..2 --out $name

@@ -6,7 +6,7 @@
 
 use std::io::{self, Cursor};
 use std::panic::catch_unwind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use proptest::test_runner::{Config, RngSeed, TestCaseError, TestCaseResult, TestRunner};
 use rumormill::data_folder::DataFolder;
@@ -21,12 +21,15 @@ use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, Value};
 use serde_json::{Value as Json, json};
 
-use super::{last_answer, list_releases, read_engine, restore_folder};
+use super::{find_new_release, last_answer, list_releases_since, read_engine, restore_folder};
 
 /// The data folder of the served node, within the folder of a release.
 const DATA: &str = "files/served-files";
 /// The working directory of the failing tests, within the folder of a release.
 const TESTS: &str = "files/rust-tests";
+
+/// The first engine whose release has these files.
+const FIRST_ENGINE: u32 = 11;
 
 const SCENARIO: &str = r#"{
     "name": "store", "nodes": 1, "protocol": { "store": {} },
@@ -96,7 +99,7 @@ fn a_served_node_starts_with_the_files_that_a_release_has_stored() {
         return;
     }
 
-    for release in list_releases_with_these_files() {
+    for release in list_releases_since(FIRST_ENGINE) {
         let data = tempfile::tempdir().unwrap();
         restore_folder(&release, DATA, data.path());
         assert_eq!(add_and_read(data.path(), "new"), json!(["old", "new"]), "{release:?}");
@@ -111,7 +114,7 @@ fn a_saved_failure_of_files_fails_until_the_node_syncs() {
         return;
     }
 
-    for release in list_releases_with_these_files() {
+    for release in list_releases_since(FIRST_ENGINE) {
         let directory = tempfile::tempdir().unwrap();
         restore_folder(&release, TESTS, directory.path());
         let folder = directory.path().join("failures");
@@ -140,7 +143,7 @@ fn a_saved_failure_of_a_property_still_fails_only_that_property() {
         return;
     }
 
-    for release in list_releases_with_these_files() {
+    for release in list_releases_since(FIRST_ENGINE) {
         let directory = tempfile::tempdir().unwrap();
         restore_folder(&release, TESTS, directory.path());
         let folder = directory.path().join("failures/.property");
@@ -163,19 +166,6 @@ fn check_availability(summary: &Summary) -> TestCaseResult {
         0 => Ok(()),
         _ => Err(TestCaseError::fail("the node has missed a request")),
     }
-}
-
-/// Returns the folder of the release that `add.sh` is registering, if any.
-fn find_new_release() -> Option<PathBuf> {
-    std::env::var_os("RELEASE").map(PathBuf::from)
-}
-
-/// Returns the folders of the releases since 944dcee0, which is also the first with hosts.
-fn list_releases_with_these_files() -> Vec<PathBuf> {
-    let mut releases = list_releases();
-    releases.retain(|release| release.join("hosts_api.rs").exists());
-    assert!(!releases.is_empty());
-    releases
 }
 
 /// Serves the node until it has added an element, and returns all its elements.

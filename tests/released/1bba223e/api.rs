@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0<N: rumormill::node::Node>(a0: Box<rumormill::sim::FileOperation>) -> rumormill::node::QueuedEffect<N> { rumormill::node::QueuedEffect::File(a0) }
 fn f1<Own: rumormill::process::Judge>(a0: &Own, a1: &rumormill::scenario::Scenario, a2: rumormill::process::Observed, a3: ()) -> rumormill::run::Summary { <Own as rumormill::process::Judge>::judge_with_grace(a0, a1, a2, loop {}) }

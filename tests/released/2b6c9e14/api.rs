@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0(a0: Option<rumormill::cluster::BitRate>, a1: Option<rumormill::cluster::BitRate>, a2: rumormill::time::Span, a3: bool) -> rumormill::cluster::Bandwidth { rumormill::cluster::Bandwidth { node: a0, between_regions: a1, queue: a2, share: a3 } }
 fn f1(a0: rumormill::time::Span, a1: rumormill::time::Time) -> rumormill::cluster::ConditionNotMet { rumormill::cluster::ConditionNotMet { limit: a0, at: a1 } }

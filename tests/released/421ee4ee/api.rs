@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0(a0: &'static str) -> rumormill::data_folder::DataError { rumormill::data_folder::DataError::MissingMethod { type_name: a0 } }
 fn f1(a0: &mut rumormill::node::AmbientValues) { let _: &mut Option<rumormill::scenario::Date> = &mut a0.start_date; }

@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0<Own: rumormill_tokio::AsyncNode>(a0: Own) -> impl Sized + Sized + 'static { a0 }
 fn f1<Own: rumormill_tokio::AsyncNode>() -> &'static str { <Own as rumormill_tokio::AsyncNode>::ABOUT }

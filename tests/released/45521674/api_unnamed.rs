@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0(a0: &mut rumormill::explore::Part) { fn has(_: &(impl Sized)) {} has(&(*a0.failures.iter_mut().next().unwrap())); }
 fn f1(a0: &mut rumormill::explore::Part) { let _: &mut rumormill::explore::Class = &mut (*a0.failures.iter_mut().next().unwrap()).class; }

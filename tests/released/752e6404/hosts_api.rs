@@ -1,6 +1,6 @@
 //! Uses every documented item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0() -> rumormill_hosts::Fault { rumormill_hosts::Fault::ClockSkew }
 fn f1() -> rumormill_hosts::Fault { rumormill_hosts::Fault::ClockStep }

@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0(a0: &rumormill::epidemic::Setting, a1: u64, a2: u64, a3: usize, a4: &std::sync::atomic::AtomicBool, a5: impl FnMut(u64)) -> Result<rumormill::epidemic::monte_carlo::Trials, rumormill::epidemic::monte_carlo::Refusal> { rumormill::epidemic::monte_carlo::trials_with_progress(a0, a1, a2, a3, a4, a5) }
 fn f1(a0: u32) -> rumormill::explore::LeftOut { rumormill::explore::LeftOut::UnfinishedRuns(a0) }

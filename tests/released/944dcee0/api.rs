@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0<P: AsRef<std::path::Path>, Q: AsRef<std::path::Path>>(a0: P, a1: Q) -> std::io::Result<u64> { rumormill::fs::copy::<P, Q>(a0, a1) }
 fn f1<P: AsRef<std::path::Path>>(a0: P) -> std::io::Result<()> { rumormill::fs::create_dir::<P>(a0) }

@@ -1,6 +1,6 @@
 //! Uses every public item of the library as it was released, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0<'own, N, Own: rumormill::node::ClusterState<N>>(a0: &'own Own, a1: rumormill::NodeId) -> Option<&'own dyn std::any::Any> { <Own as rumormill::node::ClusterState<N>>::running_in_any_role(a0, a1) }
 const _: () = {

@@ -1,6 +1,6 @@
 //! Uses the hidden items that api.rs of this release lacks, so that the compiler names those that are gone or changed.
 //! If a line fails, change the library, not this file: `#[doc(hidden)] pub use` keeps an old name, and a function that
-//! calls the new one keeps an old signature. Written by tests/released/api.py.
+//! calls the new one keeps an old signature.
 
 fn f0() -> clap::builder::Command { rumormill::cli::command() }
 fn f1(a0: rumormill::topology::Topology, a1: &rumormill::epidemic::Setting, a2: u64, a3: u64, a4: usize, a5: &std::sync::atomic::AtomicBool, a6: impl FnMut(u64)) -> Result<rumormill::epidemic::monte_carlo::Trials, rumormill::epidemic::monte_carlo::Refusal> { rumormill::epidemic::monte_carlo::watched_on(a0, a1, a2, a3, a4, a5, a6) }

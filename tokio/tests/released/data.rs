@@ -14,10 +14,13 @@ use serde_json::{Value as Json, json};
 #[path = "../../../tests/released/restore.rs"]
 mod restore;
 
-use restore::restore_folder;
+use restore::{read_engine, restore_folder};
 
 /// The data folder, within the folder of a release.
 const DATA: &str = "files/served-async";
+
+/// The first engine whose release has async nodes.
+const FIRST_ENGINE: u32 = 10;
 
 /// A node that stores each value, and responds with all that it has. Its durable state must keep its type.
 struct Journal(Host<Journal>);
@@ -72,7 +75,7 @@ fn a_served_node_starts_with_the_data_that_a_release_has_stored() {
     let mut count = 0;
     for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released").read_dir().unwrap() {
         let release = release.unwrap().path();
-        if !release.join("tokio_api.rs").exists() {
+        if !release.is_dir() || read_engine(&release) < FIRST_ENGINE {
             continue;
         }
 

@@ -18,12 +18,15 @@ use tokio::net::{TcpListener, TcpStream};
 #[path = "../../../../tests/released/restore.rs"]
 mod restore;
 
-use restore::restore_folder;
+use restore::{read_engine, restore_folder};
 
 use crate::clocks_disks_channels;
 
 /// The working directory of the failing tests, within the folder of a release.
 const TESTS: &str = "files/hosts";
+
+/// The first engine whose release has hosts.
+const FIRST_ENGINE: u32 = 11;
 
 /// The request that reads. Any other number is written.
 pub(crate) const READ: u64 = 0;
@@ -96,7 +99,7 @@ fn list_failing_tests(release: &Path) -> Vec<FailingTest> {
 fn run_failing_test(test: Test, directory: &Path) -> String {
     // This changes the whole process, whose other tests use no real file.
     std::env::set_current_dir(directory).unwrap();
-    let result = catch_unwind(AssertUnwindSafe(|| test.seed(1).assert_pass_within(Budget::Cases(100))));
+    let result = catch_unwind(AssertUnwindSafe(|| test.assert_pass_within(Budget::Cases(100))));
     *result.unwrap_err().downcast().unwrap()
 }
 
@@ -107,16 +110,31 @@ fn keep_trace(message: &str, directory: &Path) {
     std::fs::copy(trace, directory.join("traces").join(trace.file_name().unwrap())).unwrap();
 }
 
+/// Saves a failure of the test with this index. A test may have further bugs, so this tries seeds until one
+/// shows its symptom.
+fn save_failure(release: &Path, index: usize) {
+    let directory = release.join(TESTS);
+    for seed in 1..=20 {
+        let FailingTest { test, symptom } = list_failing_tests(release).swap_remove(index);
+        // If the clock cut shrinking short, a retest would continue it.
+        let message = run_failing_test(limit_shrinking(test.seed(seed), u32::MAX.into()), &directory);
+        if message.contains(symptom) {
+            return keep_trace(&message, &directory);
+        }
+
+        let saved = message.lines().find_map(|line| line.strip_prefix("  saved   ")).unwrap();
+        std::fs::remove_file(saved).unwrap();
+    }
+    panic!("no seed shows the symptom of test {index}");
+}
+
 #[test]
 fn failures_that_a_release_has_saved_still_fail() {
     if let Some(release) = std::env::var_os("RELEASE") {
-        let directory = Path::new(&release).join(TESTS);
-        std::fs::create_dir_all(&directory).unwrap();
-        for FailingTest { test, symptom } in list_failing_tests(Path::new(&release)) {
-            // If the clock cut shrinking short, the retest below would continue it.
-            let message = run_failing_test(limit_shrinking(test, u64::MAX), &directory);
-            assert!(message.contains(symptom) && message.contains("\n  saved   "), "{message}");
-            keep_trace(&message, &directory);
+        let release = Path::new(&release);
+        std::fs::create_dir_all(release.join(TESTS)).unwrap();
+        for index in 0..list_failing_tests(release).len() {
+            save_failure(release, index);
         }
         return;
     }
@@ -124,7 +142,7 @@ fn failures_that_a_release_has_saved_still_fail() {
     let mut count = 0;
     for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").read_dir().unwrap() {
         let release = release.unwrap().path();
-        if !release.join("hosts_api.rs").exists() {
+        if !release.is_dir() || read_engine(&release) < FIRST_ENGINE {
             continue;
         }
 
@@ -135,7 +153,7 @@ fn failures_that_a_release_has_saved_still_fail() {
         // Only a retest has the row `file`: if the test ignored its file, the search would save another one.
         // A retest also tries other timing, so it finds the bug with another engine, too.
         for FailingTest { test, symptom } in list_failing_tests(&release) {
-            let message = run_failing_test(test, &copy);
+            let message = run_failing_test(test.seed(1), &copy);
             assert!(message.contains(symptom) && message.contains("\n  file    "), "{release:?}: {message}");
         }
         count += 1;
