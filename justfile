@@ -15,9 +15,13 @@ check:
 gate *STAGES:
     .ci/run {{STAGES}}
 
-# the quick tests, or some: just test --test it lin_kv
+# the quick tests with those of hosts, or some of the main workspace: just test --test it lin_kv
 test *ARGUMENTS:
-    cargo test {{ARGUMENTS}}
+    cargo test {{ARGUMENTS}} && if [ -z "{{ARGUMENTS}}" ]; then cd tokio && CARGO_TARGET_DIR=../target/tokio cargo test; fi
+
+# the tests of hosts and async nodes, or some: just hosts --test hosts sockets
+hosts *ARGUMENTS:
+    cd tokio && CARGO_TARGET_DIR=../target/tokio cargo test {{ARGUMENTS}}
 
 # the long tests, or some: just long sockets
 long *NAMES:

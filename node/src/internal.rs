@@ -46,8 +46,8 @@ pub mod files {
         calls::{Call, CallTiming},
         faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
         hosting::{
-            RunningSync, end_process, evict_pages, is_over_limit, may_stop, report_failed_read, stall,
-            to_inode,
+            RunningSync, end_process, evict_pages, has_synced, is_over_limit, may_stop, report_failed_read,
+            stall, to_inode,
         },
     };
 }

@@ -27,8 +27,6 @@ crate::identifiers! {
         Exit = "exits",
         /// A run has failed because wipes have destroyed every copy of some data.
         TotalLoss = "total_losses",
-        /// A step of a simulated host has failed long after the last fault.
-        LateError = "late_errors",
         /// A step of a simulated host has failed, and only a wrong clock can be the cause.
         ClockError = "clock_errors",
     }
@@ -36,7 +34,7 @@ crate::identifiers! {
 
 impl Forgivable {
     /// The kinds that often point to a bug, so that a pass shows a run with each.
-    pub const ILLUSTRATED: [Forgivable; 2] = [Forgivable::LateError, Forgivable::ClockError];
+    pub const ILLUSTRATED: [Forgivable; 1] = [Forgivable::ClockError];
 
     /// Returns the kind of the writes whose loss a judge forgives in this run.
     pub(super) fn of_lost_writes(context: &RunContext<'_>) -> Forgivable {
@@ -53,7 +51,6 @@ impl Forgivable {
             Forgivable::Outage => ("outage", " that lasted to the end of its run"),
             Forgivable::Exit => ("exit", " because of a fault"),
             Forgivable::TotalLoss => ("run", " in which wipes destroyed every copy"),
-            Forgivable::LateError => ("unknown outcome", " long after the last fault"),
             Forgivable::ClockError => ("unknown outcome", " with no cause but a wrong clock"),
         };
         format_count(count, noun) + rest

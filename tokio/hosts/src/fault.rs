@@ -7,8 +7,10 @@ pub enum Fault {
     /// The tasks stop for a while, but the kernel still acknowledges data. Hosts have this by default.
     Pause,
     /// The process is killed, and starts again. Its connections close, and its files stay.
+    /// Hosts that sync a file have this by default.
     Kill,
     /// The machine loses power, and starts again. Its peers are not told, and unsynced data may be lost.
+    /// Hosts that sync a file have this by default.
     Crash,
     /// The wall clock is up to 5 s wrong, and all clocks and timers run at half to twice the correct speed.
     /// [`Role::max_clock_drift`](crate::Role::max_clock_drift) narrows that range.

@@ -15,12 +15,16 @@ use rumormill_node::internal::RESERVED_TYPES;
 use rumormill_node::ratio::Rate;
 
 use crate::names::{assert_plain, intern};
+use crate::script::MAX_TIME_LIMIT;
 use crate::{Fault, Result, Step};
 
 /// The name of the checks.
 pub(crate) const EVENTUALLY: &str = "eventually";
 /// The name of the final request.
 pub(crate) const END_OF_RUN: &str = "end-of-run";
+
+/// Time after the faults for which steps may still fail. TCP retransmits far sooner.
+pub(crate) const DEFAULT_RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 const SAME_TYPE: &str = "all closures of a role have the same type of state";
 
@@ -45,6 +49,9 @@ pub(crate) struct RolePlan {
     pub(crate) steps: Vec<Action>,
     pub(crate) checks: Vec<Action>,
     pub(crate) faults: BTreeSet<Fault>,
+    /// Those of `without_faults`, which not even a sync implies.
+    pub(crate) ruled_out_faults: BTreeSet<Fault>,
+    pub(crate) recovery_time: Duration,
     /// The speeds that a skew may give their clocks.
     pub(crate) clock_rates: RangeInclusive<Rate>,
     pub(crate) timeout: Option<Duration>,
@@ -84,6 +91,8 @@ impl RolePlan {
             steps: Vec::new(),
             checks: Vec::new(),
             faults: BTreeSet::from([Fault::Pause]),
+            ruled_out_faults: BTreeSet::new(),
+            recovery_time: DEFAULT_RECOVERY_TIME,
             clock_rates: to_rate(0.5)..=to_rate(2.0),
             timeout: None,
             restarts: false,
@@ -164,7 +173,8 @@ impl<S: 'static> Role<'_, S> {
 
     /// Gives each of these hosts an environment variable, whose value follows from the number of the host.
     ///
-    /// `std::env::var` returns it, but `std::env::vars` lists only the real ones.
+    /// Of the real variables, hosts see only a few such as `RUST_LOG`. But `std::env::vars` lists all real
+    /// ones, and none of these.
     ///
     /// # Panics
     /// If the name is empty or contains `=`, or if a value contains a zero byte.
@@ -186,7 +196,8 @@ impl<S: 'static> Role<'_, S> {
         self
     }
 
-    /// Allows further faults of these hosts. By default they are only paused.
+    /// Allows further faults of these hosts. By default they are paused, and if they sync a file, they also
+    /// get [`Fault::Kill`] and [`Fault::Crash`].
     pub fn with_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
         self.plan.faults.extend(faults);
         self
@@ -196,7 +207,17 @@ impl<S: 'static> Role<'_, S> {
     pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
         for fault in faults {
             self.plan.faults.remove(&fault);
+            self.plan.ruled_out_faults.insert(fault);
         }
+        self
+    }
+
+    /// Says for how long after the faults these hosts may still make steps fail, as with a long backoff.
+    ///
+    /// The default is 10 s. Any step may depend on these hosts, so the longest time of a test applies to all
+    /// its steps. They also get as long as the faults have lasted.
+    pub fn recovers_within(self, time: Duration) -> Self {
+        self.plan.recovery_time = time.min(MAX_TIME_LIMIT);
         self
     }
 

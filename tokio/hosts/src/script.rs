@@ -16,7 +16,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 
 use crate::role::Action;
-use crate::{Error, Fault, Result, Sim};
+use crate::{Error, Fault, Promise, Result, Sim};
 
 /// The name of the host on which a script runs.
 pub(crate) const SCRIPT: &str = "script";
@@ -117,7 +117,10 @@ impl ScriptState {
         assert!(!is_taken, "a script runs on a host with the name `{SCRIPT}`; rename yours");
         sim.host(SCRIPT, async || Ok(()));
 
-        sim.channels.clear();
+        // A script may end before a message has had the time to arrive.
+        for promises in sim.channels.values_mut() {
+            promises.remove(&Promise::AtLeastOnce);
+        }
         for role in &mut sim.roles {
             role.faults.extend([Fault::Kill, Fault::Crash, Fault::Wipe, Fault::Pause]);
             role.steps.clear();

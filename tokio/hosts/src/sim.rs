@@ -3,6 +3,7 @@
 use std::any::{Any, type_name};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -23,7 +24,8 @@ pub struct Sim {
     pub(crate) hosts: Vec<HostPlan>,
     pub(crate) faults: BTreeSet<NetworkFault>,
     pub(crate) warmup: Duration,
-    pub(crate) files: Files,
+    pub(crate) files: Option<Files>,
+    pub(crate) real_paths: Vec<PathBuf>,
     pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
     /// The values for a script, each of another type.
     pub(crate) shared: Vec<Rc<dyn Any>>,
@@ -48,7 +50,8 @@ impl Sim {
             hosts: Vec::new(),
             faults,
             warmup: DEFAULT_WARMUP,
-            files: Files::STRICT,
+            files: None,
+            real_paths: Vec::new(),
             channels: BTreeMap::new(),
             shared: Vec::new(),
             script: None,
@@ -156,14 +159,23 @@ impl Sim {
         self
     }
 
-    /// Sets what a crash may leave of the files of each host. The default is [`Files::STRICT`].
+    /// Sets what a crash may leave of the files of each host. The default is [`Files::STRICT`], but
+    /// [`Files::EXT4`] for hosts that lose power only because they sync a file.
     ///
     /// # Panics
     /// If it is [`Files::NONE`].
     #[track_caller]
     pub fn files(&mut self, model: Files) -> &mut Sim {
         assert!(model != Files::NONE, "every host has a disk; write `Files::STRICT` or `Files::EXT4`");
-        self.files = model;
+        self.files = Some(model);
+        self
+    }
+
+    /// Lets the hosts read a real file, or all files of a real folder, although they would create it if it
+    /// were missing, as with a default configuration. By default such a file counts as left from a real run,
+    /// and the hosts do not see it.
+    pub fn real_path(&mut self, path: impl Into<PathBuf>) -> &mut Sim {
+        self.real_paths.push(path.into());
         self
     }
 

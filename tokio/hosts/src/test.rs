@@ -1,5 +1,7 @@
 //! A test, with the settings that all its runs share.
 
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use rumormill_engine::scenario::Date;
@@ -14,12 +16,16 @@ use crate::{Budget, Promise, Result, Script, Sim};
 #[non_exhaustive]
 pub struct Test {
     pub(crate) name: String,
-    describe: Arc<dyn Fn(&mut Sim) + Send + Sync>,
+    pub(crate) describe: Arc<dyn Fn(&mut Sim) + Send + Sync>,
     pub(crate) seed: Option<u64>,
     pub(crate) start_date: Option<Date>,
     pub(crate) allows_unrepeatable_runs: bool,
     /// The promises of channels that are no longer checked, because the report has their failures.
     pub(crate) waived: Vec<(&'static str, Promise)>,
+    /// The real paths that the hosts do not see, because a real run has left them.
+    pub(crate) leftovers: BTreeSet<PathBuf>,
+    /// The roles that an earlier search has seen sync a file.
+    pub(crate) syncing_roles: BTreeSet<String>,
     /// Limits shrinking in place of the clock, for the tests of this package.
     pub(crate) max_shrink_batches: Option<u64>,
     pub(crate) script: Option<ScriptPlan>,
@@ -43,6 +49,8 @@ impl Test {
             start_date: None,
             allows_unrepeatable_runs: false,
             waived: Vec::new(),
+            leftovers: BTreeSet::new(),
+            syncing_roles: BTreeSet::new(),
             max_shrink_batches: None,
             script: None,
         }
@@ -92,6 +100,7 @@ impl Test {
     /// - If a run fails. It is shrunk and saved, and the message has its diagram and the files of the
     ///   whole run.
     /// - If the test proves nothing, because too few steps have succeeded or the budget is 0.
+    /// - If a saved failure cannot be run any more.
     /// - If a host does what cannot be simulated, or if two runs with one seed differ.
     /// - If the build is not for Linux with glibc on x86-64 or 64-bit ARM, or lacks `--cfg tokio_unstable`.
     #[track_caller]
@@ -110,7 +119,7 @@ impl Test {
     ///
     /// The script runs on a further host with the name `script`. It begins after the [warmup](Sim::warmup),
     /// and 100 ms later if there are clients that must connect. It may cause faults that the hosts have not
-    /// allowed. Steps, checks and the promises of channels are left out.
+    /// allowed. Steps, checks and the promise `AtLeastOnce` are left out.
     ///
     /// A run that fails is repeated for its diagram, so share data only through [`Sim::share`].
     ///
@@ -132,6 +141,7 @@ impl Test {
     /// # Panics
     /// - If the script or a host panics or fails, or if the script exceeds its
     ///   [time limit](Script::set_time_limit). The message has the diagram and the files of the whole run.
+    /// - If a channel breaks the promise `AtMostOnce` or `InOrder`.
     /// - If a host does what cannot be simulated.
     /// - If the build is not for Linux with glibc on x86-64 or 64-bit ARM, or lacks `--cfg tokio_unstable`.
     #[track_caller]

@@ -96,13 +96,13 @@ pub struct Storms {
     /// Only a test with walks has a plan, and counts its cases.
     plan: OnceLock<Plan>,
     cases: Mutex<Cases>,
-    /// Draws a further run without faults for a case. Only tests of hosts have one.
-    draw_faultless: Option<DrawFaultless>,
+    /// Draws further runs for a case. Only tests of hosts have any.
+    draw_further_runs: Option<DrawFurtherRuns>,
     first_case: batch::FirstCase,
 }
 
-/// Gets the usual scenario and a seed, and returns the run without faults that belongs to its case, if any.
-type DrawFaultless = fn(&Scenario, u64) -> Option<Scenario>;
+/// Gets the usual scenario and a seed, and returns the further runs that belong to its case.
+type DrawFurtherRuns = fn(&Scenario, u64) -> Vec<Scenario>;
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
 /// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
@@ -125,7 +125,7 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
         notes_omissions: true,
         plan: OnceLock::new(),
         cases: Mutex::default(),
-        draw_faultless: None,
+        draw_further_runs: None,
         first_case: batch::FirstCase::Whole,
     }
 }
@@ -155,7 +155,7 @@ impl Storms {
     }
 
     /// Runs and judges the case that the plan has for a seed.
-    /// Unless that fails, a test of hosts may add a run without faults to it.
+    /// Unless that fails, a test of hosts may add further runs to it.
     fn run_case(&self, seed: u64) -> JudgedCase {
         let Storm { protocol, scenario, .. } = &self.template;
         let mut case = JudgedCase::run(*protocol, self.plan(), scenario, seed);
@@ -163,10 +163,10 @@ impl Storms {
             return case;
         }
 
-        if let Some(draw_faultless) = self.draw_faultless
-            && let Some(faultless) = draw_faultless(scenario, seed)
-        {
-            case.add_extra_run(self.run_single(faultless));
+        for run in self.draw_further_runs.map(|draw| draw(scenario, seed)).unwrap_or_default() {
+            if case.verdict != StormVerdict::Fails {
+                case.add_extra_run(self.run_single(run));
+            }
         }
         case
     }

@@ -80,6 +80,11 @@ pub fn wake_tasks() {
     }
 }
 
+/// Returns whether the node has begun any sync.
+pub fn has_synced() -> bool {
+    with_view(|view| view.begun_syncs > 0).unwrap_or(false)
+}
+
 /// Returns whether a fault has given the process an error lately, after which it may stop.
 pub fn may_stop() -> bool {
     with_view(|view| view.excuses_panic()).unwrap_or(false)

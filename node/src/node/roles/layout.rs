@@ -39,6 +39,8 @@ pub struct HostFaults {
     pub kill: bool,
     /// What it loses with its power, or `None` if it may not lose power.
     pub crash: Option<DataLoss>,
+    /// What a power loss may leave of its files.
+    pub files: Files,
     /// Whether it may lose its disk.
     pub wipe: bool,
     /// Whether it may do so although another host has lost its own, which could destroy all copies of a
@@ -59,7 +61,7 @@ pub struct HostFaults {
 }
 
 /// Returns a layout with one role for each host, so that the shrinker removes none of them.
-pub fn to_host_layout(hosts: impl Iterator<Item = (&'static str, HostFaults)>, files: Files) -> RoleLayout {
+pub fn to_host_layout(hosts: impl Iterator<Item = (&'static str, HostFaults)>) -> RoleLayout {
     let mut roles = Vec::new();
     for (id, (name, faults)) in (0..).zip(hosts) {
         let disk = DiskPath { role: TypeId::of::<()>(), steps: Vec::new() };
@@ -67,7 +69,7 @@ pub fn to_host_layout(hosts: impl Iterator<Item = (&'static str, HostFaults)>, f
             name,
             has_clients: true,
             has_disk: true,
-            files,
+            files: faults.files,
             ids: id..id + 1,
             disk,
             host: Some(faults),

@@ -11,7 +11,7 @@ use rumormill_engine::text::truncate_chars;
 use rumormill_engine::workload::Verdict;
 
 use crate::error::Details;
-use crate::role::END_OF_RUN;
+use crate::role::{DEFAULT_RECOVERY_TIME, END_OF_RUN};
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
 
@@ -25,10 +25,10 @@ mod unknowns;
 pub(crate) mod variant;
 pub(crate) mod workload;
 
-use crowds::count_further_seconds;
+use crowds::to_crowd_seconds;
 use delivery::{count_awaited_arrivals, judge_delivery};
 use registers::judge_registers;
-use unknowns::{Explanation, Faults, list_unknowns};
+use unknowns::{Faults, list_unknowns};
 use workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
@@ -45,7 +45,7 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
         problems.extend_from_slice(&registers.problems);
     }
     if problems.is_empty() {
-        problems.extend(judge_unknowns(settings, history, events, context));
+        problems.extend(judge_unknowns(session, settings, history, events, context));
     }
 
     if !session.outline.channels.is_empty() {
@@ -77,8 +77,8 @@ fn conclude_without_failure(session: &Session, history: &History, undecided: Vec
     Judged { strict, ..Judged::new(undecided) }
 }
 
-/// Returns a number that grows while the hosts work off a crowd, or while awaited messages arrive.
-/// The simulator gives a run more time for as long as it grows.
+/// Returns a number that grows while the hosts work off a crowd or may still recover, or while awaited
+/// messages arrive. The simulator gives a run more time for as long as it grows.
 fn measure_progress(
     session: &Session,
     settings: &Settings,
@@ -86,10 +86,13 @@ fn measure_progress(
     events: &Events,
     context: &RunContext<'_>,
 ) -> usize {
-    let mut progress = 0;
-    if settings.crowd.is_some() {
-        progress += count_further_seconds(history, context);
-    }
+    let slow_recovery = session.outline.recovery_time.saturating_sub(DEFAULT_RECOVERY_TIME);
+    let crowd_seconds = if settings.crowd.is_some() { to_crowd_seconds(history) } else { 0 };
+
+    // These further seconds count, because the judge cannot see a backoff, or work that no client waits for.
+    let asked_at = history.iter().map(|entry| entry.invoked.at).fold(context.storm_end, Time::max);
+    let seconds = asked_at.since(context.storm_end).as_millis() / 1_000;
+    let mut progress = seconds.min(crowd_seconds.saturating_add(slow_recovery.as_secs())) as usize;
     if !session.outline.channels.is_empty() {
         progress += count_awaited_arrivals(history, events, context);
     }
@@ -126,9 +129,10 @@ fn find_failure(
     })
 }
 
-/// Returns the problem of the first unknown outcome without a cause. One with a doubtful cause is forgiven
-/// and counted, unless the run forbids that doubt in order to illustrate its warning.
+/// Returns the problem of the first unknown outcome without a cause. One that only a wrong clock explains is
+/// forgiven and counted, unless the run forbids that in order to illustrate its warning.
 fn judge_unknowns(
+    session: &Session,
     settings: &Settings,
     history: &History,
     events: &Events,
@@ -139,25 +143,21 @@ fn judge_unknowns(
         return None;
     }
 
-    let faults = Faults::new(context);
+    let faults = Faults::new(context, session.outline.recovery_time.into());
     let mut request_times = BTreeMap::<NodeId, Vec<Time>>::new();
     for entry in history {
         request_times.entry(entry.node).or_default().push(entry.invoked.at);
     }
 
     for (node, unknown) in unknowns {
-        let kind = match faults.explain(unknown, request_times.entry(node).or_default()) {
-            Explanation::Caused => continue,
-            Explanation::Doubtful(doubt) if settings.forbids.as_deref() != Some(doubt.id()) => {
-                forgive(context, doubt, 1);
-                continue;
-            }
-            Explanation::Doubtful(Forgivable::ClockError) => FailureKind::WrongClock,
-            Explanation::Doubtful(_) => FailureKind::Late,
-            Explanation::Uncaused => FailureKind::Uncaused,
-        };
+        let Some(kind) = faults.find_flaw(unknown, request_times.entry(node).or_default()) else { continue };
+        if kind == FailureKind::WrongClock && !settings.forbids_clock_errors {
+            forgive(context, Forgivable::ClockError, 1);
+            continue;
+        }
 
         let failure = Failure { kind, ..unknown.failure.clone() };
+        *lock(&session.last_remedy) = failure.find_remedy();
         let end = unknown.period.end;
         let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
         return Some(context.cite(to_problem(node, &failure), || citation));

@@ -29,6 +29,7 @@ use crate::{Budget, Fault, NetworkFault, Test};
 
 mod coverage;
 mod doubts;
+mod leftovers;
 mod long_outages;
 pub(crate) mod probes;
 mod remedies;
@@ -39,7 +40,8 @@ pub(crate) mod script_driver;
 mod shrinking;
 
 use coverage::{describe_slowness, warn_of_low_coverage};
-use doubts::warn_of_doubts;
+use doubts::warn_of_clock_errors;
+use leftovers::find_leftovers;
 use long_outages::try_outages;
 use report::{Lack, NoVerdict, Report, TestError};
 use shrinking::examine_failure;
@@ -114,9 +116,31 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
         run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
     });
 
+    if let Some(test) = revise_test(&session, &result) {
+        drop(session);
+        return check_once(test, budget, seed);
+    }
+
     let result = result.map(|note| note + &session.sharing.describe_for_pass());
     let broken = lock(&session.deliveries).last_broken.filter(|_| session.stop.get().is_none());
     (Report::conclude(&session, result), broken)
+}
+
+/// Returns the test with which a session must begin again, because its hosts have seen files that a real run
+/// has left, or because it has passed without the faults of a host that was slow to sync a file.
+fn revise_test<T>(session: &Session, result: &Result<T, TestError>) -> Option<Test> {
+    let mut test = session.test.clone();
+    test.leftovers.extend(run_uncaptured(|| run_quietly(|| find_leftovers(session))));
+    if test.leftovers != session.test.leftovers {
+        return Some(test);
+    }
+
+    test.syncing_roles = lock(&session.syncing_roles).clone();
+    let planned = session.planned_syncing_roles.get()?;
+    let has_new_faults = session.outline.roles.iter().any(|role| {
+        Fault::ALL.into_iter().any(|it| role.allows(it, &test.syncing_roles) != role.allows(it, planned))
+    });
+    (has_new_faults && result.is_ok() && session.stop.get().is_none()).then_some(test)
 }
 
 /// Prints a line now and then, from which a test that is stopped can be repeated.
@@ -166,7 +190,7 @@ fn check_stages(
     note += outages.describe_omission();
     note += &search.describe_caveats(repetition_warning.as_slice());
     note += &warn_of_low_coverage(session, search, allowance);
-    note += &warn_of_doubts(session, search);
+    note += &warn_of_clock_errors(session, search);
     Ok(note)
 }
 
@@ -220,21 +244,23 @@ fn conclude_without_faults(
 
 fn new_search(session: &Session) -> HostSearch {
     let usual = scenarios::to_usual(session);
-    HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::to_faultless)
+    HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::list_further_runs)
 }
 
 /// Makes the first runs without faults, and then searches with faults for as long as the budget allows.
 fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
     let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
-    if let Some(run) = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT) {
+    let failing = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT);
+
+    // Not even the first run has ended, or the test must begin again without some real files.
+    if search.count_runs() == 0 || !find_leftovers(session).is_empty() {
+        return SearchEnd::Pass;
+    }
+    if let Some(run) = failing {
         return SearchEnd::Fail(Box::new(run));
     }
 
-    // Not even the first run has ended.
-    if search.count_runs() == 0 {
-        return SearchEnd::Pass;
-    }
-
+    session.planned_syncing_roles.get_or_init(|| lock(&session.syncing_roles).clone());
     search.plan(scenarios::to_plan(session));
     lock(&session.counts).forget_steps();
     let end = search.run(allowance, cycle);
@@ -363,8 +389,8 @@ fn describe_pass(session: &Session, search: &HostSearch, fixed_count: u64) -> St
 fn list_untried_host_faults(session: &Session) -> Vec<String> {
     let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for fault in Fault::ALL {
-        let spared = session.outline.roles.iter().filter(|role| !role.faults.contains(&fault));
-        let roles = spared.map(|role| format!("`{}`", role.name)).collect::<Vec<_>>().join(" or ");
+        let spared = session.list_spared_roles(fault).into_iter();
+        let roles = spared.map(|role| format!("`{role}`")).collect::<Vec<_>>().join(" or ");
         if roles.is_empty() {
             continue;
         }

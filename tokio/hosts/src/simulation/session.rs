@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Deref, RangeInclusive};
 use std::panic::Location;
+use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
@@ -60,6 +61,10 @@ pub(crate) struct Session {
     pub(crate) measured_idle_cost: Mutex<Option<IdleCost>>,
     /// The cost by which the search chooses its scenarios. Its first run decides it.
     pub(crate) idle_cost: OnceLock<IdleCost>,
+    /// The roles of which a host has synced a file.
+    pub(crate) syncing_roles: Mutex<BTreeSet<String>>,
+    /// Those that were known after the first runs. Later scenarios list them.
+    pub(crate) planned_syncing_roles: OnceLock<BTreeSet<String>>,
     pub(crate) deliveries: Mutex<Findings>,
     /// Whether a host has had threads or closures of `spawn_blocking` that did more than look up names.
     pub(crate) has_threads: AtomicBool,
@@ -85,7 +90,10 @@ pub(crate) struct Outline {
     pub(crate) faults: BTreeSet<NetworkFault>,
     pub(crate) warmup: Duration,
     pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
-    pub(crate) files: Files,
+    pub(crate) files: Option<Files>,
+    pub(crate) real_paths: Vec<PathBuf>,
+    /// The longest one of any role.
+    pub(crate) recovery_time: Duration,
     /// The ports of `localhost` that lead to one host from all others.
     pub(crate) port_owners: BTreeMap<u16, NodeId>,
 }
@@ -98,7 +106,16 @@ pub(crate) struct RoleOutline {
     pub(crate) has_checks: bool,
     pub(crate) is_concurrent: bool,
     pub(crate) faults: BTreeSet<Fault>,
+    pub(crate) ruled_out_faults: BTreeSet<Fault>,
     pub(crate) clock_rates: RangeInclusive<Rate>,
+}
+
+impl RoleOutline {
+    /// Returns whether a fault may hit its hosts, if those of these roles sync files.
+    pub(crate) fn allows(&self, fault: Fault, syncing_roles: &BTreeSet<String>) -> bool {
+        let is_implied = matches!(fault, Fault::Kill | Fault::Crash) && syncing_roles.contains(self.name);
+        self.faults.contains(&fault) || (is_implied && !self.ruled_out_faults.contains(&fault))
+    }
 }
 
 impl Outline {
@@ -113,6 +130,7 @@ impl Outline {
                 has_checks: !role.checks.is_empty(),
                 is_concurrent: role.clone_state.is_some(),
                 faults: role.faults.clone(),
+                ruled_out_faults: role.ruled_out_faults.clone(),
                 clock_rates: role.clock_rates.clone(),
             });
         }
@@ -131,6 +149,8 @@ impl Outline {
             warmup: sim.warmup,
             channels: sim.channels.clone(),
             files: sim.files,
+            real_paths: sim.real_paths.clone(),
+            recovery_time: sim.roles.iter().map(|role| role.recovery_time).max().unwrap_or_default(),
             port_owners: list_port_owners(sim),
         }
     }
@@ -146,10 +166,6 @@ impl Outline {
     pub(crate) fn list_clients(&self) -> Vec<NodeId> {
         let hosts = (0..).map(NodeId).zip(&self.hosts);
         hosts.filter(|(_, host)| self.roles[host.role].kind == RoleKind::Clients).map(|(id, _)| id).collect()
-    }
-
-    pub(crate) fn allows(&self, fault: Fault) -> bool {
-        self.roles.iter().any(|role| role.faults.contains(&fault))
     }
 }
 
@@ -175,6 +191,9 @@ impl Session {
         let session = Arc::new(Session {
             outline: Outline::of(&test.to_sim()),
             start_date: test.start_date.unwrap_or(today),
+            sharing: Arc::new(Sharing::new(&test.leftovers)),
+            syncing_roles: Mutex::new(test.syncing_roles.clone()),
+            planned_syncing_roles: OnceLock::new(),
             test,
             counts: Mutex::default(),
             time_use: Mutex::default(),
@@ -182,7 +201,6 @@ impl Session {
             first_failure: Mutex::default(),
             hints: Mutex::default(),
             last_remedy: Mutex::default(),
-            sharing: Arc::new(Sharing::new()),
             measured_idle_cost: Mutex::default(),
             idle_cost: OnceLock::new(),
             deliveries: Mutex::default(),
@@ -197,6 +215,18 @@ impl Session {
 
     pub(crate) fn idle_cost(&self) -> IdleCost {
         self.idle_cost.get().copied().unwrap_or_default()
+    }
+
+    /// Returns the roles that the search does not give this fault.
+    pub(crate) fn list_spared_roles(&self, fault: Fault) -> Vec<&'static str> {
+        let syncing_roles = self.planned_syncing_roles.get().cloned().unwrap_or_default();
+        let spared = self.outline.roles.iter().filter(|role| !role.allows(fault, &syncing_roles));
+        spared.map(|role| role.name).collect()
+    }
+
+    /// Returns whether the search gives any host this fault.
+    pub(crate) fn allows(&self, fault: Fault) -> bool {
+        self.list_spared_roles(fault).len() < self.outline.roles.len()
     }
 
     pub(crate) fn seed(&self) -> u64 {

@@ -18,12 +18,15 @@ mod workers;
 
 use rumormill_hosts::{Budget, Sim, Test, internal};
 
-const SEED_COUNT: u64 = 20;
+/// Returns the number of seeds for each system. The variable `SEEDS` can lower it.
+fn count_seeds() -> u64 {
+    std::env::var("SEEDS").map_or(20, |text| text.parse().expect("SEEDS is a number"))
+}
 
 /// Asserts that a system passes with each seed, and without a warning about its behaviour.
-fn assert_passes(name: &str, describe: fn(&mut Sim)) {
+fn assert_passes(name: &str, describe: fn(&mut Sim), seed_count: u64) {
     let mut alarms = Vec::new();
-    for seed in 1..=SEED_COUNT {
+    for seed in 1..=seed_count {
         _ = std::fs::remove_dir_all(format!("host-failures/{name}"));
         match internal::check(Test::new(name, describe).seed(seed), Budget::Cases(5)) {
             Ok(note) if !note.lines().any(is_warning_about_behaviour) => {}
@@ -31,11 +34,18 @@ fn assert_passes(name: &str, describe: fn(&mut Sim)) {
             Err(report) => alarms.push(report.to_string()),
         }
     }
-    assert!(alarms.is_empty(), "{} of {SEED_COUNT} seeds:\n{}", alarms.len(), alarms.join("\n"));
+    assert!(alarms.is_empty(), "{} of {seed_count} seeds:\n{}", alarms.len(), alarms.join("\n"));
 }
 
 fn is_warning_about_behaviour(line: &str) -> bool {
     line.starts_with("warning") && !line.contains("low coverage")
+}
+
+#[test]
+fn a_pool_a_store_and_a_gateway_pass_with_one_seed() {
+    assert_passes("sampled-pool", pools::semaphore_pool, 1);
+    assert_passes("sampled-store", stores::copied_log, 1);
+    assert_passes("sampled-gateway", clusters::supervised_gateway, 1);
 }
 
 macro_rules! test_systems {
@@ -43,7 +53,7 @@ macro_rules! test_systems {
         #[test]
         #[ignore = "only among the thorough tests"]
         fn $system() {
-            assert_passes(stringify!($system), $module::$system);
+            assert_passes(stringify!($system), $module::$system, count_seeds());
         }
     )*};
 }

@@ -189,9 +189,24 @@ fn add_datagram_service(sim: &mut Sim, refuses: fn(Duration, Duration) -> bool) 
 }
 
 #[test]
-fn a_session_on_udp_may_expire_while_it_is_idle() {
-    let expires = |idle_time, _| idle_time > SECOND * 6 / 10;
-    let test = new_test("udp-expires", move |sim| add_datagram_service(sim, expires));
+fn a_session_on_udp_may_expire_only_after_ten_idle_seconds() {
+    let expires_early = |idle_time, _| idle_time > SECOND * 6 / 10;
+    assert_has_no_cause(Test::new("udp-early", move |sim| add_datagram_service(sim, expires_early)));
+
+    let test = new_test("udp-expires", |sim| {
+        rule_out_faults(sim).host("db", echo).without_faults([Fault::Pause]);
+        // The client uses its session only now and then, and always finds it expired.
+        let connect = async |_| Ok((UdpSocket::bind("0.0.0.0:0").await?, None::<Instant>));
+        let clients = sim.clients("app", 1, connect).without_faults([Fault::Pause]);
+        clients.step("ask", async |(socket, used_at), _| {
+            if used_at.is_some_and(|time| time.elapsed() < 11 * SECOND) {
+                return Ok(());
+            }
+            socket.send_to(&[0], "db:7").await?;
+            socket.recv(&mut [0]).await?;
+            if used_at.replace(Instant::now()).is_some() { Err("expired").or_unknown() } else { Ok(()) }
+        });
+    });
     let note = report(test, 3);
     assert_passes_without_warning(&note);
     assert!(!note.contains(" 0 unknown"), "{note}");

@@ -24,6 +24,8 @@ enum Reaction {
     Returns,
     Panics,
     Acknowledges,
+    /// It hangs up on all further requests.
+    Refuses,
     /// It returns the error, but only after longer than any fault and its excuse.
     ReturnsLate,
 }
@@ -54,6 +56,9 @@ async fn serve(reaction: Reaction) -> Result {
             match (store(request), reaction) {
                 (Ok(()), _) => value = request,
                 (Err(_), Reaction::Acknowledges) => {}
+                (Err(_), Reaction::Refuses) => loop {
+                    drop(listener.accept().await?);
+                },
                 (Err(error), Reaction::Returns) => return Err(error.into()),
                 (Err(error), Reaction::Panics) => panic!("cannot store: {error}"),
                 (Err(error), Reaction::ReturnsLate) => {
@@ -167,15 +172,22 @@ fn a_host_that_only_the_power_loss_would_free_fails() {
             Ok(())
         });
     });
-    assert_finds("refuses", &["`set` on db", "keeps failing"], |sim| {
-        sim.host("db", async || Ok(Ok(()))).with_faults([Fault::FailingDisk]).step(
-            "set",
-            async |health, _| {
-                *health = health.and_then(|()| store(1).map_err(|error| error.kind()));
-                health.map_err(io::Error::from).or_unknown()
-            },
-        );
+    assert_finds("hangs-behind-timeout", &["`set` on db", "keeps failing"], |sim| {
+        let db = sim.host("db", async || Ok(false)).with_faults([Fault::FullDisk]).timeout(SECOND);
+        db.step("set", async |is_stuck, _| {
+            *is_stuck = *is_stuck || store(1).is_err();
+            if *is_stuck { pending().await } else { Ok(()) }
+        });
     });
+}
+
+#[test]
+fn a_store_may_turn_read_only_until_it_is_restarted() {
+    for fault in DISK_FAULTS {
+        let test =
+            new_test("read-only", move |sim| _ = add_store(sim, Reaction::Refuses).with_faults([fault]));
+        assert_eq!(check(test, 4), None, "{fault:?}");
+    }
 }
 
 /// The length of a record in bytes. It fills a page, so that the next one does not write it again.

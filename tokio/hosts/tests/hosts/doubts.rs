@@ -1,4 +1,4 @@
-//! The warnings for unknown outcomes whose only cause lies long in the past, or is a wrong wall clock.
+//! Unknown outcomes whose only cause lies long in the past, or is a wrong wall clock.
 
 use std::cell::Cell;
 use std::io;
@@ -41,9 +41,12 @@ pub(crate) fn add_gated_client(sim: &mut Sim, wakes_after_errors: bool, expects_
 }
 
 #[test]
-fn a_lost_wake_up_gets_a_warning_although_no_later_step_succeeds() {
+fn a_lost_wake_up_fails_although_no_later_step_succeeds() {
     let lost = report(new_test("lost-wake-up", |sim| add_gated_client(sim, false, true)), 10);
-    assert_says(Some(&lost), &["passed", "long after the last possible cause", "lost wake-up"]);
+    assert_says(
+        Some(&lost),
+        &["FAIL", "long after the last possible cause", "lost wake-up", "`.recovers_within(time)`"],
+    );
 
     assert_passes_without_warning(&report(new_test("woken", |sim| add_gated_client(sim, true, true)), 4));
 }

@@ -5,7 +5,9 @@ use std::io;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Result, Sim, Test, address, internal};
+use rumormill_hosts::{
+    Budget, Fault, NetworkFault, OrUnknown as _, Result, Role, Sim, Test, address, internal,
+};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
@@ -87,7 +89,8 @@ fn hosts_agree_with_hunts_on_each_excuse() {
             let has_started = Cell::new(false);
             let is_broken = move || has_started.replace(true) || conduct == Conduct::LacksCas;
             sim.host("db", async move || serve(if is_broken() { conduct } else { Conduct::Serves }).await)
-                .with_faults([Fault::Kill]);
+                .with_faults([Fault::Kill])
+                .recovers_within(25 * SECOND);
             sim.clients("app", 1, async |_| Ok(()))
                 .timeout(SECOND)
                 .step("read", async |(), _| ask(READ).await.or_unknown())
@@ -95,14 +98,7 @@ fn hosts_agree_with_hunts_on_each_excuse() {
         });
 
         match expected {
-            Expected::Pass => {
-                let report = report(test, 1);
-                let is_about_delay = |warning: &&str| warning.contains("long after");
-                assert!(
-                    report.contains("passed") && list_warnings(&report).iter().all(is_about_delay),
-                    "{report}"
-                );
-            }
+            Expected::Pass => assert_passes_without_warning(&report(test, 1)),
             // The test names its steps itself, so one that is never served is a mistake in it.
             Expected::Warning(_) | Expected::Failure(_) => {
                 let words = if let Expected::Failure(words) = expected { words } else { "before any fault" };
@@ -207,7 +203,7 @@ fn a_server_may_shed_a_flood() {
 }
 
 /// Adds a client whose steps overlap, and give up so long after an error.
-fn add_sleepy_client(sim: &mut Sim, delay: std::time::Duration) {
+fn add_sleepy_client(sim: &mut Sim, delay: std::time::Duration) -> Role<'_, ()> {
     sim.without_faults([NetworkFault::Partition, NetworkFault::Flaky, NetworkFault::Slow]);
     sim.host("db", async || serve(Conduct::Serves).await).without_faults([Fault::Pause]);
     let clients = sim.clients("app", 1, async |_| Ok(())).without_faults([Fault::Pause]).concurrent();
@@ -217,19 +213,18 @@ fn add_sleepy_client(sim: &mut Sim, delay: std::time::Duration) {
             sleep(delay).await;
         }
         result.or_unknown()
-    });
+    })
 }
 
 #[test]
-fn a_step_that_fails_long_after_the_faults_gets_a_warning_with_its_run() {
-    let late = report(new_test("late", |sim| add_sleepy_client(sim, 60 * SECOND)), 3);
-    assert_says(
-        Some(&late),
-        &["passed", "warning: `ask` on app0", "long after the last possible cause", "reset", "app0 "],
-    );
-    assert!(!std::path::Path::new("host-failures/late").exists());
+fn a_step_may_fail_long_after_the_faults_only_if_its_hosts_are_that_slow_to_recover() {
+    assert_finds("late", &["`ask` on app0", "long after the last possible cause"], |sim| {
+        add_sleepy_client(sim, 60 * SECOND);
+    });
 
-    assert_passes_without_warning(&report(new_test("prompt", |sim| add_sleepy_client(sim, SECOND)), 3));
+    let slow = new_test("slow", |sim| _ = add_sleepy_client(sim, 200 * SECOND).recovers_within(210 * SECOND));
+    assert_passes_without_warning(&report(slow, 3));
+    assert_passes_without_warning(&report(new_test("prompt", |sim| _ = add_sleepy_client(sim, SECOND)), 3));
 }
 
 #[test]

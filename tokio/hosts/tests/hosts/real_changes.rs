@@ -1,4 +1,4 @@
-//! What an earlier real run has left on the real disk, and what another test changes there meanwhile.
+//! What another test changes on the real disk while hosts run.
 
 use std::fs::{self, File};
 use std::io;
@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use rumormill_hosts::internal::{check, check_script};
-use rumormill_hosts::{Budget, Result, Test};
+use rumormill_hosts::internal::check_script;
+use rumormill_hosts::{Result, Test};
 
-use crate::{SECOND, assert_says, create_real_folder, is_in_own_process, new_test, run_in_own_process};
+use crate::{SECOND, assert_says, create_real_folder, is_in_own_process, run_in_own_process};
 
 /// Runs some code in a script, and returns the notes of its pass.
 fn run(folder: &Path, code: impl Fn(&Path) -> Result + Send + Sync + 'static) -> String {
@@ -47,42 +47,6 @@ fn prepare_change(
 
 fn list_names(folder: &Path) -> io::Result<Vec<PathBuf>> {
     fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().into())).collect()
-}
-
-#[test]
-fn a_pass_warns_of_a_real_file_among_those_of_a_host() {
-    let folder = create_real_folder("earlier-run");
-    fs::write(folder.join("epoch"), "3").unwrap();
-    let uses: [fn(&Path) -> Result; 3] = [
-        |folder| Ok(fs::read(folder.join("epoch")).and(fs::write(folder.join("log"), ""))?),
-        |folder| Ok(fs::create_dir_all(folder).and(fs::exists(folder.join("epoch"))).map(drop)?),
-        |folder| Ok(list_names(folder).and(fs::write(folder.join("log"), ""))?),
-    ];
-    for code in uses {
-        assert_says(Some(&run(&folder, code)), &["warning: a host keeps files", "earlier-run/epoch"]);
-    }
-
-    let test = new_test("earlier-run", move |sim| {
-        let folder = folder.clone();
-        sim.host("db", async move || uses[0](&folder)).eventually(async |()| Ok(()));
-    });
-    assert_says(check(test, Budget::Cases(1)).ok().as_deref(), &["earlier-run/epoch"]);
-}
-
-#[test]
-fn a_pass_names_other_real_files_and_folders_without_a_warning() {
-    let notes = run(&create_real_folder("empty-data"), |folder| {
-        fs::read("Cargo.toml")?;
-        _ = fs::read("/etc/passwd");
-        fs::write("own", "")?;
-        fs::create_dir_all(folder)?;
-        Ok(fs::write(folder.join("log"), "")?)
-    });
-    assert_says(
-        Some(&notes),
-        &["the real file \"Cargo.toml\"", "empty-data\", which no run has had to create"],
-    );
-    assert!(!notes.contains("warning") && !notes.contains("passwd"), "{notes}");
 }
 
 #[test]

@@ -177,10 +177,7 @@ fn a_failure_names_a_real_file_among_those_of_its_host() {
         assert!(fs::read(folder.join("snapshot")).is_err(), "a new node has a snapshot");
         Ok(())
     });
-    assert_says(
-        message.as_deref(),
-        &["a new node has a snapshot", "leftover/snapshot", "left from a real run"],
-    );
+    assert_says(message.as_deref(), &["a new node has a snapshot", "leftover/snapshot"]);
 }
 
 #[test]

@@ -48,10 +48,10 @@ unsafe extern "C" {
 #[test]
 fn a_host_cannot_end_the_test_program_with_success() {
     const NAME: &str = "refusals::a_host_cannot_end_the_test_program_with_success";
-    if std::env::var_os("EXIT_FUNCTION").is_some() {
+    if std::env::var_os("RUMORMILL_TEST_EXIT").is_some() {
         run_on_host(async || {
             _ = Command::new("true").exec();
-            match &*std::env::var("EXIT_FUNCTION")? {
+            match &*std::env::var("RUMORMILL_TEST_EXIT")? {
                 "_exit" => _exit(0),
                 "_Exit" => _Exit(0),
                 "quick_exit" => quick_exit(0),
@@ -63,7 +63,7 @@ fn a_host_cannot_end_the_test_program_with_success() {
 
     for function in ["exit", "_exit", "_Exit", "quick_exit"] {
         let mut child = new_own_command();
-        let output = child.arg(NAME).env("EXIT_FUNCTION", function).output().unwrap();
+        let output = child.arg(NAME).env("RUMORMILL_TEST_EXIT", function).output().unwrap();
         assert_eq!(output.status.code(), Some(101), "{function}");
         assert_says(str::from_utf8(&output.stderr).ok(), &["REFUSED  app", "`exit(0)`", NAME]);
     }

@@ -8,7 +8,7 @@ use rumormill_engine::internal::hosts::{Retest, retest};
 use rumormill_engine::protocol::echo::Echoer;
 use rumormill_engine::run::of;
 use rumormill_hosts::internal::{self, limit_shrinking};
-use rumormill_hosts::{Budget, Fault, Sim, Test};
+use rumormill_hosts::{Budget, Fault, Sim, Step, Test};
 
 use crate::{SECOND, assert_says, check, new_test};
 
@@ -34,16 +34,36 @@ fn to_note(test: Test) -> String {
 }
 
 #[test]
-fn a_file_whose_fault_was_turned_off_does_not_count() {
+fn a_file_whose_fault_was_turned_off_keeps_its_test_from_passing() {
     for fault in [Fault::Crash, Fault::ClockSkew] {
         let broken = new_test("turned-off", move |sim| add_fragile_host(sim, &[fault], true));
         assert_says(check(limit_shrinking(broken, 20), 10).as_deref(), &["saved   "]);
 
         let fixed = to_note(Test::new("turned-off", move |sim| add_fragile_host(sim, &[fault], false)));
         assert_says(Some(&fixed), &[RETESTED]);
-        let hidden = to_note(Test::new("turned-off", |sim| add_fragile_host(sim, &[], true)));
-        assert!(!hidden.contains(RETESTED), "{fault:?}: {hidden}");
+        let hidden = check(Test::new("turned-off", |sim| add_fragile_host(sim, &[], true)), 1);
+        assert_says(
+            hidden.as_deref(),
+            &["UNKNOWN", "turned-off/", "no longer allows its fault", "remove it"],
+        );
     }
+}
+
+#[test]
+fn a_file_whose_host_was_renamed_keeps_its_test_from_passing() {
+    let describe = |host: &'static str, has_bug: bool| {
+        move |sim: &mut Sim| {
+            sim.host("other", async || Ok(())).step("idle", async |(), _| Ok(()));
+            let body =
+                async move |(): &mut (), _: &Step| if has_bug { Err("the bug".into()) } else { Ok(()) };
+            sim.host(host, async || Ok(())).step("get", body);
+        }
+    };
+    assert_says(check(new_test("renamed", describe("db", true)), 1).as_deref(), &["saved   "]);
+
+    let other_host = check(Test::new("renamed", describe("store", false)), 1);
+    assert_says(other_host.as_deref(), &["UNKNOWN", "renamed/", r#"["other","db"]"#]);
+    assert_eq!(check(Test::new("renamed", describe("db", false)), 1), None);
 }
 
 #[test]
@@ -57,6 +77,7 @@ fn a_file_counts_although_the_budget_leaves_steps_untried() {
             "node": "n0", "delay": "1ns"
         }]
     }"#;
-    let outcome = retest(of::<Echoer>(), "the file", FILE, &|_| false);
+    let outcome =
+        retest(of::<Echoer>(), "the file", FILE, &|_| false, &|_| unreachable!("nodes allow all faults"));
     assert!(matches!(outcome, Ok(Retest::Fixed)), "{outcome:?}");
 }

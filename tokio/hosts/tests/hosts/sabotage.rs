@@ -270,6 +270,7 @@ fn a_step_that_succeeds_only_without_faults_does_not_pass() {
         let must_fail = Cell::new(!is_calm);
         sim.host("app", async move || if must_fail.take() { Err("once".into()) } else { Ok(is_calm) })
             .restart()
+            .recovers_within(1_000 * SECOND)
             .step("easy", async |_, _| Ok(()))
             .step("hard", async |is_calm, _| if *is_calm { Ok(()) } else { Err("no").or_unknown() })
             .eventually(async |is_calm| {

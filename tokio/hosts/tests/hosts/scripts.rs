@@ -340,6 +340,34 @@ fn a_refusal_ends_a_script() {
 }
 
 #[test]
+fn a_script_checks_the_promises_that_its_end_cannot_excuse() {
+    let run = |promise, receipts: &'static [u64]| {
+        let test = Test::new("promises", move |sim| {
+            let jobs = sim.channel("jobs", [promise]);
+            sim.share(jobs);
+        });
+        check_script(test, async move |script| {
+            let jobs = script.shared::<rumormill_hosts::Channel>();
+            for id in [1, 2] {
+                jobs.record_send(id);
+                jobs.record_ack(id);
+            }
+            for id in receipts {
+                jobs.record_receipt(*id);
+            }
+            Ok(())
+        })
+        .map_or_else(|report| report.to_string(), |notes| format!("passed {}", notes.concat()))
+    };
+
+    use rumormill_hosts::Promise::{AtLeastOnce, AtMostOnce, InOrder};
+    assert_says(Some(&run(AtMostOnce, &[1, 1])), &["FAIL", "`jobs` repeats a message", "`sim.channel`"]);
+    assert_says(Some(&run(InOrder, &[2, 1])), &["FAIL", "`jobs` reorders messages"]);
+    assert_says(Some(&run(InOrder, &[1, 2, 3])), &["passed"]);
+    assert_says(Some(&run(AtLeastOnce, &[])), &["passed", "no `AtLeastOnce`"]);
+}
+
+#[test]
 fn a_pass_names_the_checks_that_it_has_left_out() {
     let test = Test::new("checks", |sim| {
         sim.host("db", async || Ok(())).eventually(async |()| Err("never".into()));

@@ -157,7 +157,7 @@ fn add_appending_store(sim: &mut Sim, finish: Finish, fault: Fault) {
             spawn_local(append_and_answer(listener.accept().await?.0, Rc::clone(&latest), finish));
         }
     });
-    server.with_faults([fault]);
+    server.without_faults([Fault::Kill, Fault::Crash]).with_faults([fault]);
     add_clients(sim, Bug::None);
 }
 

@@ -149,7 +149,8 @@ fn block_on_task() {
 /// Returns what a test prints whose host gets stuck in the way that the variable `STUCK` names.
 fn get_stuck(way: &str) -> String {
     let name = "thread_refusals::a_host_that_gets_stuck_is_refused";
-    let output = run_in_own_process(name, &[("STUCK", way), ("RUMORMILL_HANDLER_LIMIT", "2s")]);
+    let output =
+        run_in_own_process(name, &[("RUMORMILL_TEST_STUCK", way), ("RUMORMILL_HANDLER_LIMIT", "2s")]);
     assert_eq!(output.status.code(), Some(101), "{output:?}");
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
@@ -159,7 +160,7 @@ fn a_host_that_gets_stuck_is_refused() {
     const ENDS_PROGRAM: &str = "ends all tests of the program";
     if is_in_own_process() {
         let report = run_on_host(async || {
-            match &*std::env::var("STUCK")? {
+            match &*std::env::var("RUMORMILL_TEST_STUCK")? {
                 "thread in C" => on_thread(wait_in_c).await,
                 "task in C" => wait_in_c(),
                 "spin" => on_thread(spin).await,

@@ -67,6 +67,30 @@ fn a_search_finds_a_value_that_has_only_one_copy() {
 }
 
 #[test]
+fn a_wipe_excuses_no_register_and_no_check() {
+    assert_finds("wiped-register", &["found no key"], |sim| {
+        sim.hosts("db", 2, async |_| serve().await).with_faults([Fault::Wipe]);
+        sim.clients("app", 1, async |_| Ok(0))
+            .timeout(SECOND)
+            .step("set", async |count, step| {
+                *count += 1;
+                call("db0", *count << 32 | step.register("k").begin_write()).await.map(drop).or_unknown()
+            })
+            .step("get", async |_, step| {
+                let number = call("db0", 0).await.or_unknown()?;
+                step.register("k").record_read((number > 0).then_some(number & 0xffff_ffff));
+                Ok(())
+            });
+    });
+    assert_finds("wiped-check", &["a copy is missing"], |sim| {
+        sim.hosts("db", 2, async |_| serve().await).with_faults([Fault::Wipe]);
+        sim.clients("app", 1, async |_| call("db0", 1).await.or_unknown()).timeout(SECOND).eventually(
+            async |_| if call("db0", 0).await? == 1 { Ok(()) } else { Err("a copy is missing".into()) },
+        );
+    });
+}
+
+#[test]
 fn a_search_wipes_only_one_host_in_a_run() {
     assert_passes("one-wiped", |sim| {
         let wiped = Rc::new(RefCell::new(BTreeSet::new()));

@@ -4,7 +4,7 @@
 pub use super::allowance::Allowance;
 use super::batch::FirstCase;
 use super::verdicts::{JudgedCase, StormVerdict};
-use super::{DrawFaultless, Storms};
+use super::{DrawFurtherRuns, Storms};
 use crate::base::thread_pool::{lock, run_on_worker};
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
@@ -16,7 +16,7 @@ use crate::run::testing::saved_failures::{Outcome, SavedFailure};
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
 use crate::sim::active_faults::is_ruled_out;
-use crate::sim::fault::Fault;
+use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::forgiven::Forgivable;
 
 /// How a search has ended.
@@ -46,6 +46,8 @@ pub enum Retest {
     Fixed,
     /// No run has tested the bug, for this reason.
     Untested(String),
+    /// It cannot be run any more, for this reason.
+    Outdated(String),
     /// It fails, with this verdict and diagram.
     Fails(String),
 }
@@ -63,10 +65,10 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
 pub struct HostSearch(Storms);
 
 impl HostSearch {
-    /// Prepares a search whose cases also make the runs of `draw_faultless`.
-    pub fn new(storms: Storms, draw_faultless: DrawFaultless) -> HostSearch {
+    /// Prepares a search whose cases also make the runs of `draw_further_runs`.
+    pub fn new(storms: Storms, draw_further_runs: DrawFurtherRuns) -> HostSearch {
         HostSearch(Storms {
-            draw_faultless: Some(draw_faultless),
+            draw_further_runs: Some(draw_further_runs),
             first_case: FirstCase::Limited,
             ..storms.once()
         })
@@ -142,6 +144,7 @@ impl HostSearch {
 }
 
 /// Retests the text of a saved failure. `keep_going` gets the number of runs with other timing so far.
+/// `judge_forbidden` gives the result for a file that passes, but has a fault which its hosts do not allow.
 ///
 /// # Errors
 /// If it is not a valid scenario.
@@ -150,6 +153,7 @@ pub fn retest(
     name: &str,
     text: &str,
     keep_going: &dyn Fn(u64) -> bool,
+    judge_forbidden: &dyn Fn(&FaultKind) -> Retest,
 ) -> Result<Retest, String> {
     let saved = SavedFailure::read(protocol, name, text).map_err(|error| error.to_string())?;
     let outcome = saved.retest(keep_going);
@@ -158,9 +162,7 @@ pub fn retest(
     if let Some(fault) = find_ruled_out_fault(protocol, &saved.file.scenario)
         && matches!(outcome, Outcome::Fixed | Outcome::Untested(_))
     {
-        let name = fault.fault.name();
-        let reason = format!("the test no longer allows its fault `{name}` on its hosts, so remove the file");
-        return Ok(Retest::Untested(reason));
+        return Ok(judge_forbidden(&fault.fault));
     }
 
     Ok(match outcome {

@@ -7,10 +7,14 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use rumormill_node::time::Time;
+use rumormill_tokio::internal::MAX_LAG;
+
 use super::process::{Effect, Process};
 use super::run::Duty;
-use crate::role::{Action, EVENTUALLY, RoleKind};
+use crate::role::{Action, DEFAULT_RECOVERY_TIME, EVENTUALLY, RoleKind};
 use crate::simulation::judge::workload::{Failure, FailureKind};
+use crate::simulation::os::current::with_kernel;
 
 /// The bounds of the pause between two attempts, which doubles.
 const MIN_PAUSE: Duration = Duration::from_millis(10);
@@ -76,12 +80,18 @@ async fn repeat_until_ok(process: &Rc<Process>, action: &Action) {
     process.push(Effect::Retry(action.name));
     process.obstacle.replace(Some(Failure::without_error(FailureKind::Hang, action.name, action.place)));
     let mut backoff = Backoff(MIN_PAUSE);
+    let first_began = process.run.now.get();
     loop {
+        let began = process.run.now.get();
         let result = process.perform(action, process.run.take_new_id()).await;
         let Err(error) = result.map(|success| process.announce_success(&success)) else { break };
         if !error.is_unknown && action.name != EVENTUALLY {
             process.judge_error(action.name, None, process.run.now.get(), &error);
             break;
+        }
+
+        if began.since(first_began) >= DEFAULT_RECOVERY_TIME.into() && is_answered(process, began) {
+            process.run.needs_restarts.set(true);
         }
 
         let role = process.role();
@@ -91,4 +101,12 @@ async fn repeat_until_ok(process: &Rc<Process>, action: &Action) {
         backoff.pause().await;
     }
     process.obstacle.take();
+}
+
+/// Returns whether the error of an attempt that has begun at this time follows an answer or the end of a
+/// connection, or has come at once. Otherwise it is probably a timeout, because a host hangs.
+fn is_answered(process: &Process, began: Time) -> bool {
+    let silence = process.run.now.get().since(began.max(process.received_at.get()));
+    let since_end = with_kernel(|kernel| kernel.find_time_since_connection_end()).flatten();
+    since_end.map_or(silence, |time| time.min(silence)) <= MAX_LAG
 }

@@ -79,6 +79,10 @@ impl Machine {
 
     fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
         assert!(self.run.session.stop.get().is_none(), "the test was refused");
+        if self.run.causes.borrow_mut().impaired_hosts.remove(&ctx.me()) {
+            self.run.causes.borrow_mut().note_fault(ctx.host_time());
+        }
+
         self.program = Some(Program::boot(&self.run, self.to_inheritance(ctx.me()), ctx));
         self.run.process_count.update(|count| count + 1);
         let uptime = ctx.host_time().since(Time::ZERO);
@@ -103,6 +107,7 @@ impl Machine {
         pin_calls(ctx, Some(0));
         self.run.now.set(ctx.host_time());
         program.run(ctx, spawn);
+        program.process.report_use_of_disk();
         if self.stack.lock().disturbance.take().is_some_and(|disturbance| disturbance.has_filled_buffer) {
             self.run.causes.borrow_mut().note_fault(ctx.host_time());
         }
@@ -165,6 +170,9 @@ impl Machine {
     /// not delay the last steps, and after those steps they do not count.
     fn admit_record(&self, record: Record, me: NodeId) -> bool {
         let run = &self.run;
+        if run.sim.script.is_some() {
+            run.script_records.borrow_mut().push((run.now.get(), me, to_event(record)));
+        }
         if record.stage == Stage::Acknowledged && run.is_ending.get() {
             return run.duties.iter().any(|duty| duty.get() != Duty::Nothing);
         }
@@ -262,9 +270,23 @@ impl Machine {
         self.final_calls.push(call);
         ctx.set_timer(Timer::Report, REPORT_DELAY);
 
+        self.restart_if_impaired(ctx);
         self.begin_ending(ctx);
         if self.has_ended(ctx.me()) {
             self.answer_final_calls(ctx);
+        }
+    }
+
+    /// Restarts a process that has had an error of its disk, as an operator would, if the run cannot end
+    /// otherwise. A store may turn read-only until then.
+    fn restart_if_impaired(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.run.needs_restarts.get()
+            && self.run.causes.borrow().impaired_hosts.contains(&ctx.me())
+            && let Some(program) = &self.program
+        {
+            let text = "it is restarted, because requests keep failing after an error of its disk";
+            self.exit(&Error::from_text(text.to_owned(), program.process.role().place), ctx);
+            ctx.set_timer(Timer::Restart, RESTART_DELAY);
         }
     }
 
@@ -308,11 +330,15 @@ fn list_roles(config: &Config) -> RoleLayout {
     let loss = if is_script { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
     let hosts = outline.hosts.iter().map(|host| {
         let role = &outline.roles[host.role];
-        let allows = |fault| role.faults.contains(&fault);
+        let allows = |fault| role.allows(fault, &config.syncing_roles);
+        // A test that does not ask for power losses has not claimed more than ext4 demands.
+        let asks_for_loss = [Fault::Crash, Fault::FailingDisk].iter().any(|it| role.faults.contains(it));
+        let usual_files = if allows(Fault::Crash) && !asks_for_loss { Files::EXT4 } else { Files::STRICT };
         let faults = HostFaults {
             pause: allows(Fault::Pause),
             kill: allows(Fault::Kill),
             crash: allows(Fault::Crash).then_some(loss),
+            files: outline.files.unwrap_or(usual_files).max_size(MAX_FILE_SIZE),
             wipe: allows(Fault::Wipe),
             further_wipe: is_script,
             skew: allows(Fault::ClockSkew),
@@ -324,7 +350,7 @@ fn list_roles(config: &Config) -> RoleLayout {
         };
         (host.name, faults)
     });
-    to_host_layout(hosts, outline.files.max_size(MAX_FILE_SIZE))
+    to_host_layout(hosts)
 }
 
 impl Node for Machine {

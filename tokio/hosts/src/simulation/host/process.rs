@@ -8,8 +8,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_engine::base::rounded::format_span;
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{count_calls, may_stop};
+use rumormill_node::internal::files::{count_calls, has_synced, may_stop};
 use rumormill_node::node::Call;
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::HostRuntime;
@@ -63,6 +64,7 @@ pub(super) struct Process {
     /// When it has last got data from the network.
     pub(super) received_at: Cell<Time>,
     read_failed_at: Cell<Option<Time>>,
+    has_synced: Cell<bool>,
     /// Whether its task for the end of the run is under way.
     pub(super) is_ending: Cell<bool>,
     /// What keeps this host from ending its run, apart from an open step.
@@ -84,6 +86,7 @@ impl Process {
             request_times: Cell::new((Time::ZERO, Time::ZERO)),
             received_at: Cell::new(Time::ZERO),
             read_failed_at: Cell::new(None),
+            has_synced: Cell::new(false),
             is_ending: Cell::new(false),
             obstacle: RefCell::default(),
         }
@@ -103,6 +106,17 @@ impl Process {
     pub(super) fn may_stop(&self) -> bool {
         self.look_for_failed_read();
         may_stop() || self.read_failed_at.get().is_some_and(|at| self.run.now.get() <= at + MAX_EXIT_DELAY)
+    }
+
+    /// Tells the session that the process has synced a file, and the run that it has had an error of its disk.
+    pub(super) fn report_use_of_disk(&self) {
+        if !self.has_synced.get() && has_synced() {
+            self.has_synced.set(true);
+            lock(&self.run.session.syncing_roles).insert(self.role().name.to_owned());
+        }
+        if self.may_stop() {
+            self.run.causes.borrow_mut().impaired_hosts.insert(self.me);
+        }
     }
 
     pub(super) fn may_fail_reads(&self) -> bool {
@@ -246,7 +260,7 @@ impl Process {
             Some(Remedy::Timeout) if self.role().timeout.is_none() => {
                 Box::pin(try_timeout(work, place)).await
             }
-            Some(Remedy::Timeout | Remedy::Reconnect | Remedy::Restart) | None => return work.await,
+            Some(_) | None => return work.await,
         };
         match tried {
             Tried::Unchanged(result) => result,
@@ -330,7 +344,7 @@ impl Process {
         Some(Unknown {
             failure: to_failure(FailureKind::Uncaused),
             period: began..self.run.now.get(),
-            causes: self.run.causes.borrow().find_for_step(self.me, began),
+            causes: self.run.causes.borrow().find_for_step(self.me, began, self.run.now.get()),
         })
     }
 

@@ -23,6 +23,7 @@ use crate::Sim;
 use crate::role::RoleKind;
 use crate::simulation::judge::causes::{Causes, MAX_BRIEF_LAG};
 use crate::simulation::judge::delivery::Awaited;
+use crate::simulation::judge::workload::Event;
 use crate::simulation::os::clocks::end_clock_loop;
 use crate::simulation::os::current::OutsideHost;
 use crate::simulation::os::file_system::Attributes;
@@ -56,6 +57,9 @@ pub(crate) struct Config {
     /// Whether tasks run in the order of tokio, which needs fewer polls than any other.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_plain_order: bool,
+    /// The roles that sync files, and so are also killed and crashed.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) syncing_roles: BTreeSet<String>,
     /// The faults that the test allowed. Only a retest reads them.
     pub(crate) network_faults: Vec<String>,
     #[serde(skip)]
@@ -122,6 +126,8 @@ pub(crate) struct Run {
     /// The processes that all hosts have started.
     pub(super) process_count: Cell<u32>,
     pub(crate) awaited: RefCell<Awaited>,
+    /// What hosts have recorded on channels, if this is the run of a script.
+    pub(crate) script_records: RefCell<Vec<(Time, NodeId, Event)>>,
     pub(crate) counts: RefCell<StepCounts>,
     pub(crate) causes: RefCell<Causes>,
     pub(crate) used_ids: RefCell<BTreeSet<u64>>,
@@ -130,6 +136,8 @@ pub(crate) struct Run {
     /// The failures of a `main` that may belong to a crash loop.
     pub(crate) early_exit_count: Cell<u64>,
     pub(crate) is_ending: Cell<bool>,
+    /// Whether a last step or a check keeps getting errors, which a restart after a disk error may cure.
+    pub(crate) needs_restarts: Cell<bool>,
     /// Whether a host has lost power since the last final request.
     pub(crate) has_late_power_loss: Cell<bool>,
     /// Whether a closure has certainly failed the run. No task runs after that.
@@ -175,12 +183,14 @@ impl Run {
             has_whole_reads: config.has_whole_reads,
             has_plain_order: config.has_plain_order,
             awaited: RefCell::default(),
+            script_records: RefCell::default(),
             counts: RefCell::default(),
             causes: RefCell::default(),
             used_ids: RefCell::default(),
             open_step_count: Cell::new(0),
             early_exit_count: Cell::new(0),
             is_ending: Cell::new(false),
+            needs_restarts: Cell::new(false),
             has_late_power_loss: Cell::new(false),
             has_failed: Cell::new(false),
             duties,
@@ -252,13 +262,13 @@ impl Run {
     }
 }
 
-/// Changes all roles as the call would. The other calls are tried on each closure.
+/// Changes all roles as the call would. The other calls are tried on each closure, or by the scenario.
 fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
     for role in &mut sim.roles {
         match remedy {
             Remedy::Reconnect => role.reconnects |= role.kind == RoleKind::Clients,
             Remedy::Restart => role.restarts |= role.kind == RoleKind::Hosts,
-            Remedy::OrUnknown | Remedy::Timeout => {}
+            Remedy::OrUnknown | Remedy::Timeout | Remedy::RecoversWithin | Remedy::WithoutCrashes => {}
         }
     }
 }

@@ -1,13 +1,13 @@
-//! The causes of unknown outcomes that only the hosts see: floods, restarts, held tasks, small buffers and
-//! closed connections. The hosts note them for the judge, which knows the other faults.
+//! The causes of unknown outcomes that only the hosts see: floods, restarts, held tasks, small buffers,
+//! errors of disks and closed connections. The hosts note them for the judge, which knows the other faults.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use rumormill_node::NodeId;
 use rumormill_node::internal::tcp::Packet;
 use rumormill_node::time::{Span, Time};
 
-use super::closings::{Closings, Recency};
+use super::closings::Closings;
 use super::silences::Silences;
 
 /// More than this many steps within this time are a flood, under which a right server may shed load.
@@ -24,6 +24,8 @@ pub(crate) struct Causes {
     recent_steps: VecDeque<Time>,
     flooded_at: Option<Time>,
     faulted_at: Option<Time>,
+    /// The hosts whose process has had an error of its disk. It may refuse requests until it is restarted.
+    pub(crate) impaired_hosts: BTreeSet<NodeId>,
     pub(crate) closings: Closings,
     silences: Silences,
 }
@@ -33,7 +35,7 @@ pub(crate) struct Causes {
 pub(crate) struct SeenCauses {
     /// The time of the latest fault that the hosts have seen.
     pub(crate) faulted_at: Option<Time>,
-    pub(crate) closed_connection: Option<Recency>,
+    pub(crate) has_closed_connection: bool,
 }
 
 impl Causes {
@@ -76,9 +78,11 @@ impl Causes {
     }
 
     /// Returns the causes for a step of this host that has begun at this time, and fails now.
-    pub(crate) fn find_for_step(&self, host: NodeId, began: Time) -> SeenCauses {
-        let closed_connection =
-            self.closings.find_cause(host, began).max(self.silences.find_cause(host, began));
-        SeenCauses { faulted_at: self.faulted_at, closed_connection }
+    pub(crate) fn find_for_step(&self, host: NodeId, began: Time, now: Time) -> SeenCauses {
+        SeenCauses {
+            faulted_at: if self.impaired_hosts.is_empty() { self.faulted_at } else { Some(now) },
+            has_closed_connection: self.closings.has_cause(host, began)
+                || self.silences.has_cause(host, began),
+        }
     }
 }

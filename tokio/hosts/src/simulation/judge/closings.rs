@@ -11,18 +11,10 @@ use rumormill_node::internal::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
 
 /// Time without data after which a server may also close a connection when the next request arrives.
-pub(super) const IDLE_TIME: Span = Span::from_millis(500);
+const IDLE_TIME: Span = Span::from_millis(500);
 
 /// A host and one of its ports.
 type Endpoint = (NodeId, u16);
-
-/// Whether a closed connection was still in the way when a step began, as far as its packets show.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Recency {
-    /// The other end had given it up, and had got data from that host again.
-    Past,
-    Present,
-}
 
 #[derive(Default)]
 pub(crate) struct Closings {
@@ -142,17 +134,14 @@ impl Closings {
     }
 
     /// Returns whether a closed connection may have failed a step of this host that has begun at this time.
-    /// A closing counts unless it has cut off a request of that very step, or a client has closed its
-    /// connection to another host. It is past if the connection was replaced before the step.
-    pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
-        let can_affect_step = |closing: &&Closing| {
-            (closing.is_by_server || closing.peer == host) && closing.asked_at.is_none_or(|at| at <= began)
-        };
-        let to_recency = |closing: &Closing| match closing.replaced_at {
-            Some(at) if at < began => Recency::Past,
-            Some(_) | None => Recency::Present,
-        };
-        self.closings.iter().filter(can_affect_step).map(to_recency).max()
+    /// A closing counts unless it has cut off a request of that very step, a client has closed its connection
+    /// to another host, or the connection was replaced before the step.
+    pub(crate) fn has_cause(&self, host: NodeId, began: Time) -> bool {
+        self.closings.iter().any(|closing| {
+            (closing.is_by_server || closing.peer == host)
+                && closing.asked_at.is_none_or(|at| at <= began)
+                && closing.replaced_at.is_none_or(|at| at >= began)
+        })
     }
 }
 

@@ -41,11 +41,7 @@ pub(super) fn aim_crowd(
     }
 }
 
-/// Returns how many of its further seconds a run with a crowd has used. They count as progress, because a
-/// server may work on requests that no client waits for, and the judge cannot see that.
-pub(super) fn count_further_seconds(history: &History, context: &RunContext<'_>) -> usize {
-    let step_count = history.iter().filter(|entry| entry.request.id > 0).count() as u64;
-    let asked_at = history.iter().map(|entry| entry.invoked.at).fold(context.storm_end, Time::max);
-    let seconds = asked_at.since(context.storm_end).as_millis() / 1_000;
-    seconds.min(SECONDS_PER_STEP * step_count) as usize
+/// Returns the further seconds that the hosts get at the end of a run with a crowd.
+pub(super) fn to_crowd_seconds(history: &History) -> u64 {
+    SECONDS_PER_STEP * history.iter().filter(|entry| entry.request.id > 0).count() as u64
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::workload::{Event, Events, History, REQUEST_TIMEOUT, Response};
 use crate::Promise;
 use crate::channel::{Record, Stage};
-use crate::simulation::session::Session;
+use crate::simulation::session::{Outline, Session};
 
 /// A message in an event.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -188,7 +188,9 @@ pub(crate) fn judge_delivery(
     for (&channel, promises) in &session.outline.channels {
         let ledger = Ledger::new(channel, events);
         let broken = promises.iter().filter_map(|promise| ledger.find_violation(*promise));
-        violations.extend(broken.chain(ledger.find_invented()).map(|violation| (channel, violation)));
+        // A script has no steps, which usually record the sends.
+        let invented = ledger.find_invented().filter(|_| session.test.script.is_none());
+        violations.extend(broken.chain(invented).map(|violation| (channel, violation)));
         if ledger.can_check(promises) {
             lock(&session.deliveries).checked.insert(channel);
         }
@@ -198,6 +200,15 @@ pub(crate) fn judge_delivery(
         violations.into_iter().min_by_key(|(_, it)| (it.is_loss(), it.place.position))?;
     lock(&session.deliveries).last_broken = violation.promise.map(|promise| (channel, promise));
     Some(violation.to_problem(channel, history, context))
+}
+
+/// Returns the first broken promise in the events of a script, in words.
+pub(crate) fn find_broken_promise(outline: &Outline, events: &Events) -> Option<String> {
+    outline.channels.iter().find_map(|(channel, promises)| {
+        let ledger = Ledger::new(channel, events);
+        let violation = promises.iter().find_map(|promise| ledger.find_violation(*promise))?;
+        Some(format!("on `{channel}`, {}", violation.text))
+    })
 }
 
 impl Violation {

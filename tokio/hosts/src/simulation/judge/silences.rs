@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 
 use rumormill_node::NodeId;
 use rumormill_node::internal::tcp::{Packet, PacketType};
-use rumormill_node::time::Time;
+use rumormill_node::time::{Span, Time};
 
-use super::closings::{IDLE_TIME, Recency};
+/// Time without data after which a session may have expired. The usual timeouts of QUIC are 10 to 30 s.
+const IDLE_TIME: Span = Span::from_secs(10);
 
 #[derive(Default)]
 pub(crate) struct Silences {
@@ -53,13 +54,12 @@ impl Silences {
     }
 
     /// Returns whether an expired session may have failed a step of this host that has begun at this time.
-    /// That needs a link with datagrams in both directions which was silent then. The cause is doubtful, and
-    /// so counts as past, if any other link of the host was busy.
-    pub(crate) fn find_cause(&self, host: NodeId, began: Time) -> Option<Recency> {
+    /// That needs a link with datagrams in both directions which was silent then. If another link of the host
+    /// was busy, the step was probably for that one, unless the silent link has had data since.
+    pub(crate) fn has_cause(&self, host: NodeId, began: Time) -> bool {
         let links = self.links.iter().filter(|(ends, _)| ends.contains(&host)).map(|(_, link)| link);
         let (silent, busy): (Vec<_>, Vec<_>) = links.partition(|link| link.was_silent_at(began));
-        let has_session = silent.iter().any(|link| link.has_datagrams == [true; 2]);
-        has_session.then_some(if busy.is_empty() { Recency::Present } else { Recency::Past })
+        silent.iter().any(|it| it.has_datagrams == [true; 2] && (busy.is_empty() || it.active_at >= began))
     }
 }
 

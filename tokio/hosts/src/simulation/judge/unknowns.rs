@@ -1,28 +1,13 @@
 //! The rule for unknown outcomes: each needs a cause, which is a fault or a closed connection.
 //!
-//! A cause that lies long in the past, or that is only a wrong clock, is accepted with a warning.
+//! A cause that lies long in the past does not count. A wrong clock does, but the test then warns.
 
 use std::ops::Range;
 
-use rumormill_engine::internal::Forgivable;
 use rumormill_engine::prelude::*;
 use rumormill_engine::workload::FaultPeriod;
 
-use super::closings::Recency;
-use super::workload::{Event, Events, History, Response, Unknown};
-
-/// Time after the faults for which steps may still fail, besides a backoff as long as the faults have lasted.
-/// TCP retransmits far sooner.
-const RECOVERY_TIME: Span = Span::from_secs(10);
-
-/// How well an unknown outcome is explained.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Explanation {
-    Caused,
-    /// The run passes, but its test warns of this.
-    Doubtful(Forgivable),
-    Uncaused,
-}
+use super::workload::{Event, Events, FailureKind, History, Response, Unknown};
 
 /// What a fault can do to a step.
 #[derive(Clone, Copy, PartialEq)]
@@ -71,59 +56,60 @@ pub(super) fn list_unknowns<'a>(history: &'a History, events: &'a Events) -> Vec
 }
 
 /// The faults that the simulator has injected into a run.
-pub(super) struct Faults(Vec<Fault>);
+pub(super) struct Faults {
+    injected: Vec<Fault>,
+    /// Time after them for which steps may still fail, besides a backoff as long as they have lasted.
+    recovery_time: Span,
+}
 
 impl Faults {
-    pub(super) fn new(context: &RunContext<'_>) -> Faults {
+    pub(super) fn new(context: &RunContext<'_>, recovery_time: Span) -> Faults {
         let of_packets = context.fault_log.list_message_faults().into_iter();
-        let mut faults: Vec<_> = of_packets.map(|period| Fault { period, harm: Harm::Loses }).collect();
-        faults.extend(context.faults().iter().map(Fault::new));
-        Faults(faults)
+        let mut injected: Vec<_> = of_packets.map(|period| Fault { period, harm: Harm::Loses }).collect();
+        injected.extend(context.faults().iter().map(Fault::new));
+        Faults { injected, recovery_time }
     }
 
-    /// Returns the best explanation of an unknown outcome, among the faults that have begun by its end.
+    /// Returns what is wrong with an unknown outcome, unless a closed connection or a recent fault explains
+    /// it. `requests` has the times at which its host has got its steps.
     ///
-    /// A present closing or a fault that may still affect the step is a cause. The doubtful ones follow in
-    /// this order: a clock that may still affect it, any past fault or closing, and a clock that was wrong
-    /// earlier. `requests` has the times at which the host of this outcome has got its steps.
-    pub(super) fn explain(&self, unknown: &Unknown, requests: &[Time]) -> Explanation {
+    /// A clock counts however long ago it was wrong, because a lease may keep a time that it has read.
+    pub(super) fn find_flaw(&self, unknown: &Unknown, requests: &[Time]) -> Option<FailureKind> {
         let Unknown { period: step, causes, .. } = unknown;
         let seen = causes.faulted_at.map(|at| Fault { period: at..at, harm: Harm::Disturbs });
-        let (clocks, others): (Vec<_>, Vec<_>) = (self.0.iter().chain(&seen))
+        let (clocks, others): (Vec<_>, Vec<_>) = (self.injected.iter().chain(&seen))
             .filter(|fault| fault.period.start <= step.end)
             .partition(|fault| fault.harm == Harm::Misleads);
 
-        if causes.closed_connection == Some(Recency::Present) || may_affect(&others, step, requests) {
-            Explanation::Caused
-        } else if may_affect(&clocks, step, &[]) {
-            Explanation::Doubtful(Forgivable::ClockError)
-        } else if !others.is_empty() || causes.closed_connection.is_some() {
-            Explanation::Doubtful(Forgivable::LateError)
+        if causes.has_closed_connection || self.may_affect(&others, step, requests) {
+            None
         } else if !clocks.is_empty() {
-            Explanation::Doubtful(Forgivable::ClockError)
+            Some(FailureKind::WrongClock)
+        } else if !others.is_empty() {
+            Some(FailureKind::Late)
         } else {
-            Explanation::Uncaused
+            Some(FailureKind::Uncaused)
         }
     }
-}
 
-/// Returns whether faults that have begun may still affect a step: the hosts have not had their time to
-/// recover, or something may have been lost while the step was under way.
-///
-/// A client may notice a fault only at its next request, so for later steps that time begins then.
-fn may_affect(faults: &[&Fault], step: &Range<Time>, requests: &[Time]) -> bool {
-    let Some(start) = faults.iter().map(|fault| fault.period.start).min() else { return false };
-    let end = faults.iter().map(|fault| fault.period.end).fold(start, Time::max);
-    if end >= step.end {
-        return true;
+    /// Returns whether faults that have begun may still affect a step: the hosts have not had their time to
+    /// recover, or something may have been lost while the step was under way.
+    ///
+    /// A client may notice a fault only at its next request, so for later steps that time begins then.
+    fn may_affect(&self, faults: &[&Fault], step: &Range<Time>, requests: &[Time]) -> bool {
+        let Some(start) = faults.iter().map(|fault| fault.period.start).min() else { return false };
+        let end = faults.iter().map(|fault| fault.period.end).fold(start, Time::max);
+        if end >= step.end {
+            return true;
+        }
+
+        // The hosts get as long as the faults have lasted, and a fixed time in addition.
+        let next_request = requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min();
+        let noticed_at = next_request.unwrap_or(end);
+        let is_recovering = step.end.since(noticed_at) < self.recovery_time + end.since(start);
+
+        let may_have_lost =
+            faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start);
+        is_recovering || may_have_lost
     }
-
-    // The hosts get as long as the faults have lasted, and a fixed time in addition.
-    let next_request = requests.iter().copied().filter(|at| (end..=step.start).contains(at)).min();
-    let noticed_at = next_request.unwrap_or(end);
-    let is_recovering = step.end.since(noticed_at) < RECOVERY_TIME + end.since(start);
-
-    let may_have_lost =
-        faults.iter().any(|fault| fault.harm == Harm::Loses && fault.period.end >= step.start);
-    is_recovering || may_have_lost
 }

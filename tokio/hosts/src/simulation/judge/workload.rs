@@ -211,9 +211,9 @@ pub(crate) enum FailureKind {
     CalmError,
     /// An unknown outcome without a cause.
     Uncaused,
-    /// An unknown outcome long after the last fault. It fails only the run that illustrates its warning.
+    /// An unknown outcome long after the last fault.
     Late,
-    /// The same for one that only a wrong clock explains.
+    /// One that only a wrong clock explains. It fails only the run that illustrates its warning.
     WrongClock,
     Exit,
     /// The steps or checks of a host wait for its `main`.
@@ -247,7 +247,8 @@ impl Failure {
             Exit => Some(Remedy::Restart),
             Hang => Some(Remedy::Timeout),
             BrokenClient => Some(Remedy::Reconnect),
-            Uncaused | Late | WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd => None,
+            Late => Some(Remedy::RecoversWithin),
+            Uncaused | WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd => None,
         }
     }
 
@@ -269,9 +270,9 @@ pub(crate) struct Settings {
     #[serde(flatten)]
     load: Load,
     pub(crate) test: String,
-    /// The identifier of the kind of doubtful outcome that fails this run, so that its warning has a diagram.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) forbids: Option<String>,
+    /// Whether an error that only a wrong clock explains fails this run, so that its warning has a diagram.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) forbids_clock_errors: bool,
     /// Whether steps come in groups that begin at one instant.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_bursts: bool,

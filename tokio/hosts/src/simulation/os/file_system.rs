@@ -148,6 +148,15 @@ impl FileSystem {
         }
     }
 
+    /// Like [`locate`](FileSystem::locate), for a call that creates the path if it is missing.
+    pub(crate) fn locate_new(&self, folder: RawFd, path: &Path) -> FileResult<Place> {
+        let place = self.locate(folder, path)?;
+        if let Place::Real(path) = &place {
+            self.sharing.real_paths.note_wanted(path);
+        }
+        Ok(place)
+    }
+
     /// Returns the absolute path of a simulated or a real descriptor.
     pub(crate) fn find_path(&self, fd: RawFd) -> FileResult<PathBuf> {
         if is_file(fd) {
@@ -291,14 +300,7 @@ impl FileSystem {
     }
 
     pub(crate) fn create_folder(&self, place: &Place, mode: u32) -> FileResult<()> {
-        let own = match place {
-            Place::Real(path) => {
-                self.sharing.real_paths.note_wanted_folder(path);
-                return Err(EEXIST.into());
-            }
-            Place::System(_) => return Err(EEXIST.into()),
-            Place::Own(own) => own,
-        };
+        let Place::Own(own) = place else { return Err(EEXIST.into()) };
         fs::create_dir(&own.on_disk)?;
         self.note_creation(own, &fs::metadata(&own.on_disk)?, mode);
         Ok(())
@@ -354,7 +356,7 @@ impl FileSystem {
         match own.on_disk.parent().filter(|parent| !parent.as_os_str().is_empty()) {
             Some(parent) => _ = fs::metadata(parent).inspect(|folder| self.set_time(folder, self.now)),
             None => {
-                self.sharing.real_paths.note_own_entry(&own.absolute);
+                self.sharing.real_paths.note_wanted(&own.absolute);
                 let mut attributes = lock(&self.attributes);
                 attributes.changed_real_folders.extend(own.absolute.parent().map(Path::to_owned));
                 attributes.own_entries.insert(own.absolute.clone());

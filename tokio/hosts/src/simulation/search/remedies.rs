@@ -8,27 +8,33 @@ use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::workload::Verdict;
 
-use super::scenarios::with_remedy;
+use super::scenarios::{has_syncing_roles, with_remedy};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
 use crate::simulation::session::remedy::Remedy;
 
-/// Adds a hint with the remedy for the failure of a run, if that works.
+/// Adds a hint for each remedy that cures the failure of a run.
 pub(super) fn advise(session: &Session, scenario: &Scenario) {
     lock(&session.last_remedy).take();
-    let verdict = of::<Machine>().run_for(scenario, &[]).verdict;
-    let Some(remedy) = lock(&session.last_remedy).take() else { return };
-    // If nothing that a closure waits for can have been lost, a timeout would only hide a deadlock.
-    if verdict != Verdict::Fail || (remedy == Remedy::Timeout && !may_lose_packets(scenario)) {
+    if of::<Machine>().run_for(scenario, &[]).verdict != Verdict::Fail {
         return;
     }
 
-    // What the hosts notice in this run does not belong to the failure.
+    // If nothing that a closure waits for can have been lost, a timeout would only hide a deadlock.
+    let of_failure = lock(&session.last_remedy).take();
+    let of_failure = of_failure.filter(|remedy| *remedy != Remedy::Timeout || may_lose_packets(scenario));
+    let of_syncs = has_syncing_roles(scenario).then_some(Remedy::WithoutCrashes);
+
+    // What the hosts notice in these runs does not belong to the failure.
     let mut hints = std::mem::take(&mut *lock(&session.hints));
-    let trial = of::<Machine>().run_for(&with_remedy(scenario, remedy), &[]);
-    if is_clean(&trial) {
-        hints.insert(Hint::Remedy(remedy));
+    for remedy in [of_failure, of_syncs].into_iter().flatten() {
+        // A longer time to recover changes no run, and excuses each late error by definition.
+        if remedy == Remedy::RecoversWithin
+            || is_clean(&of::<Machine>().run_for(&with_remedy(scenario, remedy), &[]))
+        {
+            hints.insert(Hint::Remedy(remedy));
+        }
     }
     *lock(&session.hints) = hints;
 }
@@ -54,6 +60,6 @@ fn keeps_packets(kind: &FaultKind) -> bool {
 /// Returns whether a run has reached its end without a problem or a warning. A shrunk run often has no step
 /// that succeeds before that end, and so no verdict, but each step has then succeeded once at the end.
 fn is_clean(summary: &Summary) -> bool {
-    let has_doubts = Forgivable::ILLUSTRATED.iter().any(|kind| count_forgiven(summary).count(*kind) > 0);
+    let has_doubts = count_forgiven(summary).count(Forgivable::ClockError) > 0;
     summary.verdict != Verdict::Fail && summary.problems.is_empty() && !has_doubts
 }

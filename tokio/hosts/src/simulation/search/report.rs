@@ -59,6 +59,11 @@ pub(super) enum Lack {
     Reads,
     /// Nothing was checked on the channel with this name.
     Messages(&'static str),
+    /// A saved failure cannot be run any more, for this reason.
+    Retest {
+        path: PathBuf,
+        reason: String,
+    },
     /// A run was stopped at its limit of events.
     Events,
     /// The budget was used up before the first run had ended.
@@ -154,6 +159,12 @@ impl fmt::Display for Lack {
                 f,
                 "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, \
                  `record_ack` and `record_receipt`"
+            ),
+            Lack::Retest { path, reason } => write!(
+                f,
+                "its saved failure {} cannot be run, because {}. Adapt that file to the test, or remove it",
+                path.display(),
+                printable(reason)
             ),
             Lack::Time => f.write_str(
                 "its budget was used up before the first run, which has no faults, had ended. Look for retries \

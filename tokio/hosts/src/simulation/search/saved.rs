@@ -7,18 +7,19 @@ use std::time::{Duration, Instant};
 use rumormill_engine::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
 use rumormill_engine::internal::retest::list_saved_failures;
 use rumormill_engine::run::{of, read};
+use rumormill_engine::sim::fault::FaultKind;
 use rumormill_node::time::Span;
 use rumormill_tokio::internal::MAX_LAG;
 use serde_json::{Value, json};
 
 use super::remedies::advise;
-use super::report::TestError;
+use super::report::{Lack, TestError};
 use super::scenarios::PROTOCOL;
 use super::shrinking::report_unfinished;
 use crate::role::END_OF_RUN;
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::{Outline, Session};
-use crate::{Budget, NetworkFault};
+use crate::{Budget, Fault, NetworkFault};
 
 /// The runs with other timing that each file gets at least, and for each case of the test's budget.
 const MIN_RUNS: u64 = 20;
@@ -46,6 +47,7 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestE
             Ok(Retest::Untested(reason)) => {
                 print_note(&format!("{} proves nothing: {reason}", path.display()))
             }
+            Ok(Retest::Outdated(reason)) => return Err(TestError::Lack(Lack::Retest { path, reason })),
             Ok(Retest::Fails(text)) => return Err(TestError::Failure(text)),
             Err(error) => return Err(TestError::InvalidFile { path, error: error.to_string() }),
         }
@@ -81,7 +83,11 @@ fn retest_file(
     file["start_date"] = json!(session.start_date);
 
     if let Some(change) = find_change(&session.outline, &file) {
-        return Ok(Retest::Untested(format!("{change}, so remove the file")));
+        return Ok(Retest::Outdated(change));
+    }
+    if let Some(fault) = find_forbidden_fault(&session.outline, &file) {
+        let is_ruled_out = fault != NetworkFault::SilentDrop;
+        return Ok(to_missing_fault(&format!("NetworkFault::{fault:?}"), is_ruled_out));
     }
 
     upgrade_engine_12(&mut file);
@@ -89,7 +95,9 @@ fn retest_file(
     if let Some(report) = report_unfinished(session, path, &text) {
         return Ok(Retest::Fails(report));
     }
-    Ok(match retest(of::<Machine>(), "the file", &text, keep_going)? {
+    let to_forbidden =
+        |kind: &FaultKind| to_missing_fault(kind.name(), has_ruled_out(&session.outline, kind));
+    Ok(match retest(of::<Machine>(), "the file", &text, keep_going, &to_forbidden)? {
         Retest::Fails(report) => {
             if let Ok(scenario) = read(of::<Machine>(), "the file", &text) {
                 advise(session, &scenario);
@@ -123,21 +131,12 @@ fn upgrade_engine_12(file: &mut Value) {
 fn find_change(outline: &Outline, file: &Value) -> Option<String> {
     let names: Vec<_> = outline.hosts.iter().map(|host| host.name).collect();
     if file["names"] != json!(names) || file["nodes"] != names.len() {
-        return Some("the test has other hosts now".to_owned());
+        return Some(format!("it has the hosts {}, and the test has {}", file["names"], json!(names)));
     }
 
     let warmup = serde_json::from_value(file["warmup"].clone()).unwrap_or(Span::ZERO);
     if warmup < outline.warmup.into() {
         return Some("the test has a longer warmup now".to_owned());
-    }
-
-    let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
-    for fault in NetworkFault::ALL {
-        let is_newly_forbidden =
-            allowed_then.contains(&json!(fault.as_kind())) && !outline.faults.contains(&fault);
-        if is_newly_forbidden && needs_fault(file, fault, outline) {
-            return Some(format!("the test no longer allows its fault `NetworkFault::{fault:?}`"));
-        }
     }
 
     for operation in file["operations"].as_array()? {
@@ -147,6 +146,34 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
         }
     }
     None
+}
+
+/// Returns a fault of the network that a saved run needs, and that its test no longer allows.
+fn find_forbidden_fault(outline: &Outline, file: &Value) -> Option<NetworkFault> {
+    let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
+    NetworkFault::ALL.into_iter().find(|fault| {
+        allowed_then.contains(&json!(fault.as_kind()))
+            && !outline.faults.contains(fault)
+            && needs_fault(file, *fault, outline)
+    })
+}
+
+/// Returns the result for a file whose fault the test no longer allows. With `without_faults`, the test says
+/// that such a run is harmless. A fault that is merely missing from `with_faults` may be an oversight.
+fn to_missing_fault(name: &str, is_ruled_out: bool) -> Retest {
+    let reason = format!("the test no longer allows its fault `{name}`");
+    if is_ruled_out { Retest::Untested(reason + ", so remove the file") } else { Retest::Outdated(reason) }
+}
+
+/// Returns whether a role has ruled out a fault that it would have by default.
+fn has_ruled_out(outline: &Outline, kind: &FaultKind) -> bool {
+    let fault = match kind {
+        FaultKind::Pause(_) => Fault::Pause,
+        FaultKind::Kill(_) => Fault::Kill,
+        FaultKind::Crash(_) => Fault::Crash,
+        _ => return false,
+    };
+    outline.roles.iter().any(|role| role.ruled_out_faults.contains(&fault))
 }
 
 /// Returns whether some role of the test has a step with this name.

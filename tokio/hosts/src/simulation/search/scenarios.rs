@@ -3,9 +3,11 @@
 //! A hunt measures how long a failover takes. Most tests of hosts have none, and their timeouts are unknown,
 //! so the seeds have several paces instead.
 
+use std::time::Duration;
+
 use rumormill_engine::internal::hosts::HOST_WORKLOAD;
 use rumormill_engine::internal::plan::{IdleCost, SEEDS_PER_CYCLE, Scenarios};
-use rumormill_engine::internal::{Forgivable, OpenSettings, with_random_rare_paths};
+use rumormill_engine::internal::{OpenSettings, with_random_rare_paths};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::Scenario;
 use rumormill_node::time::Span;
@@ -73,6 +75,19 @@ const CASES_PER_COSTLY_CROWD: u64 = 15;
 /// The first such case of costly hosts. It has no other run without faults.
 const FIRST_COSTLY_CROWD: u64 = 4;
 
+/// The time in which a run with one kind of fault has its faults, their usual interval, and its steps.
+const ONE_KIND_WINDOW: Span = Span::from_secs(4);
+const ONE_KIND_INTERVAL: Span = Span::from_millis(400);
+const ONE_KIND_STEPS: f64 = 120.0;
+/// The longest time to recover that such a run outlasts.
+const MAX_TRIED_RECOVERY_TIME: Duration = Duration::from_secs(60);
+
+/// The number of such runs that each kind has in a cycle, and of the cases of costly hosts that share one.
+const RUNS_PER_KIND: usize = 3;
+const CASES_PER_COSTLY_ONE_KIND: u64 = 4;
+/// The kinds that come first, because they break connections or need such a run for their warning.
+const FIRST_KINDS: [&str; 4] = ["reset", "kill", "skew", "clock-step"];
+
 /// The steps of a run with a very long outage. About a tenth come before the outage.
 const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
 
@@ -90,6 +105,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         remedy: None,
         has_whole_reads: false,
         has_plain_order: false,
+        syncing_roles: session.planned_syncing_roles.get().cloned().unwrap_or_default(),
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
@@ -127,11 +143,43 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
     Scenario { settle: MEASURING_SETTLE, ..to_calm(session, seed) }
 }
 
+/// Returns the further runs of a case, besides those that the engine draws.
+pub(super) fn list_further_runs(usual: &Scenario, seed: u64) -> Vec<Scenario> {
+    let session = &Session::find(&usual.name);
+    [to_faultless(session, seed), to_one_kind(session, seed)].into_iter().flatten().collect()
+}
+
+/// Returns the run of a case that has a few faults of one kind and then a long load, if it has one.
+///
+/// Among many faults, nearly every error has an excuse. This run shows the errors that outlast their cause,
+/// as those of a pool with a broken connection do, and those for which a clock is the only cause.
+fn to_one_kind(session: &Session, seed: u64) -> Option<Scenario> {
+    let turn = match (session.idle_cost(), seed % SEEDS_PER_CYCLE) {
+        (IdleCost::Low, number) => number,
+        (IdleCost::High, number) if number % CASES_PER_COSTLY_ONE_KIND == 2 => {
+            number / CASES_PER_COSTLY_ONE_KIND
+        }
+        (IdleCost::High, _) => return None,
+    };
+    let mut kinds = list_nemesis_kinds(session, ONE_KIND_INTERVAL.as_millis());
+    kinds.sort_by_key(|kind| !FIRST_KINDS.contains(kind));
+    let kind = kinds.repeat(RUNS_PER_KIND).get(turn as usize).copied()?;
+
+    // A longer recovery stretches the run, which keeps its number of steps.
+    let recovery_time = Span::from(session.outline.recovery_time.min(MAX_TRIED_RECOVERY_TIME));
+    let length = ONE_KIND_WINDOW + ONE_KIND_WINDOW + recovery_time + recovery_time;
+    let mut json = to_json(session, ONE_KIND_STEPS / length.as_secs_f64(), length);
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
+    json["nemesis"] = json!({ "kinds": [kind], "interval": ONE_KIND_INTERVAL, "delay": ONE_KIND_INTERVAL });
+
+    let scenario = Scenario { seed, ..to_plain(session, json) };
+    Some(Scenario { faults: scenario.drawn_faults(ONE_KIND_WINDOW), nemesis: None, ..scenario })
+}
+
 /// Returns the run without faults that belongs to a case, if it has one.
 ///
 /// The first case of a cycle is small, and finds the shallowest bugs. A long run would only delay the next.
-pub(super) fn to_faultless(usual: &Scenario, seed: u64) -> Option<Scenario> {
-    let session = &Session::find(&usual.name);
+fn to_faultless(session: &Session, seed: u64) -> Option<Scenario> {
     if let Some(size) = choose_crowd(session, seed) {
         return Some(to_crowded(session, size, seed));
     }
@@ -229,10 +277,10 @@ fn to_value(scenario: &Scenario) -> Value {
     serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON")
 }
 
-/// Returns the same run, which fails at an unknown outcome that it would be forgiven as this kind.
-pub(super) fn forbid(scenario: &Scenario, kind: Forgivable) -> Scenario {
+/// Returns the same run, which fails at an unknown outcome that only a wrong clock explains.
+pub(super) fn forbid_clock_errors(scenario: &Scenario) -> Scenario {
     let mut json = to_value(scenario);
-    json["workload"][HOST_WORKLOAD]["forbids"] = json!(kind.id());
+    json["workload"][HOST_WORKLOAD]["forbids_clock_errors"] = json!(true);
     to_scenario(&json)
 }
 
@@ -240,7 +288,15 @@ pub(super) fn forbid(scenario: &Scenario, kind: Forgivable) -> Scenario {
 pub(super) fn with_remedy(scenario: &Scenario, remedy: Remedy) -> Scenario {
     let mut json = to_value(scenario);
     json["protocol"][PROTOCOL]["remedy"] = json!(remedy);
+    if remedy == Remedy::WithoutCrashes {
+        json["protocol"][PROTOCOL]["syncing_roles"] = json!([]);
+    }
     to_scenario(&json)
+}
+
+/// Returns whether some hosts of a run may have faults only because they sync files.
+pub(super) fn has_syncing_roles(scenario: &Scenario) -> bool {
+    !to_value(scenario)["protocol"][PROTOCOL]["syncing_roles"].is_null()
 }
 
 /// Returns the same run, in which each read takes all that has arrived.
@@ -294,7 +350,7 @@ fn list_nemesis_kinds(session: &Session, interval_millis: u64) -> Vec<&'static s
         network_faults.clear();
     }
 
-    let host_faults = Fault::ALL.into_iter().filter(|fault| outline.allows(*fault));
+    let host_faults = Fault::ALL.into_iter().filter(|fault| session.allows(*fault));
     let mut kinds: Vec<_> = network_faults.iter().map(|fault| fault.as_kind()).collect();
     kinds.extend(host_faults.map(Fault::as_kind));
     kinds
@@ -306,7 +362,7 @@ fn to_plain(session: &Session, mut json: Value) -> Scenario {
     config["has_plain_order"] = json!(true);
     config["has_whole_reads"] = json!(true);
     // The other rare paths are those of a disk that fails.
-    if !session.outline.allows(Fault::FailingDisk) {
+    if !session.allows(Fault::FailingDisk) {
         config["@rare_paths"] = json!({});
     }
     to_scenario(&json)

@@ -16,19 +16,20 @@ use rumormill_engine::workload::Verdict;
 use rumormill_node::node::Node as _;
 use rumormill_node::time::Span;
 
-use super::PROGRESS_INTERVAL;
 use super::report::{Report, TestError};
 use super::scenarios::{MAX_EVENTS, to_script};
+use super::{PROGRESS_INTERVAL, revise_test};
 use crate::role::RoleKind;
 use crate::script::{Command, HostCall, ScriptPlan, ScriptState};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::Run;
 use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, START};
+use crate::simulation::judge::delivery::find_broken_promise;
 use crate::simulation::judge::workload::Request;
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::Session;
-use crate::{Result, Script, Test};
+use crate::{Promise, Result, Script, Test};
 
 /// Maximum number of events of a script. The repetition for its diagram must stay below [`MAX_EVENTS`].
 const MAX_SCRIPT_EVENTS: u64 = MAX_EVENTS / 2;
@@ -50,6 +51,9 @@ const EVENTS_PER_LOOK: u64 = 1_000;
 /// Maximum number of groups of tasks that a report lists for each host.
 const MAX_WAITING_GROUPS: usize = 4;
 
+const PROMISE_NOTE: &str =
+    "  note    if the script breaks this promise on purpose, leave it out of `sim.channel`\n";
+
 /// Runs a script once, and returns the notes of its pass.
 ///
 /// # Errors
@@ -62,12 +66,15 @@ pub fn check_script(
     check_plan(test, ScriptPlan::new(script))
 }
 
-fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
+fn check_plan(test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
     let mut notes = describe_setup(&test);
 
-    test.script = Some(plan);
-    let session = Session::open(test);
+    let session = Session::open(Test { script: Some(plan.clone()), ..test.clone() });
     let result = run_uncaptured(|| run_quietly(|| run_and_report(&session)));
+    if let Some(Test { leftovers, .. }) = revise_test(&session, &result) {
+        drop(session);
+        return check_plan(Test { leftovers, ..test }, plan);
+    }
     Report::conclude(&session, result)?;
 
     let caveats = session.sharing.describe_for_pass();
@@ -81,11 +88,14 @@ fn check_plan(mut test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
 fn describe_setup(test: &Test) -> Vec<String> {
     let sim = test.to_sim();
     let has_checks = sim.roles.iter().any(|role| !role.checks.is_empty());
-    let has_promises = sim.channels.values().any(|promises| !promises.is_empty());
+    let has_promises = sim.channels.values().any(|promises| promises.contains(&Promise::AtLeastOnce));
 
     let mut notes = Vec::new();
     if has_checks || has_promises {
-        notes.push(format!("`{}` is a script, so it has checked no `eventually` and no channel", test.name));
+        notes.push(format!(
+            "`{}` is a script, so it has checked no `eventually` and no `AtLeastOnce`",
+            test.name
+        ));
     }
     notes.extend(describe_counter_clock());
     notes
@@ -108,6 +118,12 @@ fn run_and_report(session: &Session) -> Result<(), TestError> {
         Ok(End::Pass) => return Ok(()),
         Ok(End::TooManyEvents) => return Err(TestError::EndlessScript(MAX_SCRIPT_EVENTS)),
         Ok(End::Failure) => None,
+        Ok(End::BrokenPromise(text)) => {
+            return Err(match report_failure(session, scenario, driver, Some(text), started_at) {
+                TestError::Failure(report) => TestError::Failure(report + PROMISE_NOTE),
+                error => error,
+            });
+        }
         Err(panic) => Some(to_text(&*panic)),
     };
     Err(report_failure(session, scenario, driver, panic_text, started_at))
@@ -151,6 +167,8 @@ fn to_text(panic: &dyn Any) -> String {
 enum End {
     Pass,
     Failure,
+    /// The script has returned, and a channel has this problem.
+    BrokenPromise(String),
     TooManyEvents,
 }
 
@@ -192,7 +210,11 @@ impl Driver {
             let command = self.state.commands.borrow_mut().pop_front();
             match command {
                 Some(command) => self.apply(command),
-                None if self.state.has_returned.get() => return End::Pass,
+                None if self.state.has_returned.get() => {
+                    let records = self.run.script_records.borrow();
+                    let problem = find_broken_promise(&self.run.session.outline, &records);
+                    return problem.map_or(End::Pass, End::BrokenPromise);
+                }
                 None => assert!(self.cluster.step(), "the timer of the time limit is pending"),
             }
         }

@@ -10,6 +10,8 @@ pub(crate) enum Remedy {
     Reconnect,
     Timeout,
     Restart,
+    RecoversWithin,
+    WithoutCrashes,
 }
 
 impl Remedy {
@@ -27,6 +29,14 @@ impl Remedy {
             }
             Remedy::Restart => {
                 "a new start works. If a supervisor would restart the program after this error, add `.restart()`"
+            }
+            Remedy::RecoversWithin => {
+                "look for a lost wake-up, or a broken connection that stays in a pool. If the hosts may need \
+                 this long, as with a backoff, add `.recovers_within(time)`"
+            }
+            Remedy::WithoutCrashes => {
+                "a host that syncs a file is also killed and crashed. If it does not claim to survive that, \
+                 add `.without_faults([Fault::Kill, Fault::Crash])`"
             }
         }
     }

@@ -3,8 +3,11 @@
 //! A correct test may do all of this, so nothing here fails a test. But each can hide a bug, so a pass
 //! names it.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Mutex;
 
+use rumormill_engine::base::thread_pool::lock;
 use rumormill_engine::text::printable;
 
 use super::linked_crates::is_linked;
@@ -21,6 +24,8 @@ const MAX_LISTED_PATHS: usize = 5;
 pub(crate) struct Sharing {
     pub(crate) real_paths: RealPaths,
     pub(crate) handoffs: Handoffs,
+    /// The names of the real variables that hosts have asked for in vain.
+    pub(crate) hidden_variables: Mutex<BTreeSet<String>>,
 }
 
 /// Something outside the simulation on which the runs of a test have depended.
@@ -28,12 +33,12 @@ pub(crate) struct Sharing {
 pub(crate) enum Finding {
     /// A host works with a thread that belongs to no host. One of the two has done so in this function.
     OutsideThread { host: &'static str, function: Option<String> },
-    /// Real files that hosts have looked at, in folders in which they keep files of their own.
-    LeftoverFiles(Vec<PathBuf>),
-    /// The other real files that hosts have looked at, apart from those of the operating system.
-    OtherFiles(Vec<PathBuf>),
-    /// Real folders in which hosts keep files, and which a first start would probably have to create.
-    LeftoverFolders(Vec<PathBuf>),
+    /// The names of real variables that hosts have asked for in vain.
+    HiddenVariables(Vec<String>),
+    /// Real paths that hosts do not see, because a real run has left them.
+    Leftovers(Vec<PathBuf>),
+    /// Real files that hosts have looked at, apart from those of the operating system.
+    RealFiles(Vec<PathBuf>),
     /// Real paths that hosts have seen appear or disappear.
     ChangedPaths(Vec<PathBuf>),
     /// Real folders that have disappeared, and that hosts still see.
@@ -43,13 +48,23 @@ pub(crate) enum Finding {
 }
 
 impl Sharing {
-    pub(super) fn new() -> Sharing {
-        Sharing { real_paths: RealPaths::new(), handoffs: Handoffs::default() }
+    pub(super) fn new(leftovers: &BTreeSet<PathBuf>) -> Sharing {
+        Sharing {
+            real_paths: RealPaths::new(leftovers),
+            handoffs: Handoffs::default(),
+            hidden_variables: Mutex::default(),
+        }
     }
 
-    fn list_findings(&self) -> Vec<Finding> {
+    /// Returns the findings. Each may explain a failure.
+    pub(crate) fn list_for_failure(&self) -> Vec<Finding> {
         let mut findings = Vec::from_iter(self.handoffs.find_outside_thread());
         findings.extend(self.real_paths.list_findings());
+
+        let variables = lock(&self.hidden_variables);
+        if !variables.is_empty() {
+            findings.push(Finding::HiddenVariables(variables.iter().cloned().collect()));
+        }
         if cfg!(not(rustix_use_libc)) && is_linked("rustix") {
             findings.push(Finding::RawRustix);
         }
@@ -59,25 +74,15 @@ impl Sharing {
     /// Returns the lines that a pass adds. Each begins with a line break.
     pub(crate) fn describe_for_pass(&self) -> String {
         let mut text = String::new();
-        for finding in self.list_findings() {
+        for finding in self.list_for_failure() {
             let label = match finding {
-                Finding::OutsideThread { .. }
-                | Finding::LeftoverFiles(_)
-                | Finding::ChangedPaths(_)
-                | Finding::RawRustix => "warning",
-                Finding::OtherFiles(_) | Finding::LeftoverFolders(_) => "note",
+                Finding::OutsideThread { .. } | Finding::ChangedPaths(_) | Finding::RawRustix => "warning",
+                Finding::HiddenVariables(_) | Finding::Leftovers(_) | Finding::RealFiles(_) => "note",
                 Finding::RemovedFolders(_) => continue,
             };
             text += &format!("\n{label}: {}", finding.describe());
         }
         text
-    }
-
-    /// Returns the findings that may explain a failure.
-    pub(crate) fn list_for_failure(&self) -> Vec<Finding> {
-        let mut findings = self.list_findings();
-        findings.retain(|finding| !matches!(finding, Finding::OtherFiles(_) | Finding::LeftoverFolders(_)));
-        findings
     }
 }
 
@@ -90,16 +95,17 @@ impl Finding {
                  or computes, start it inside the host",
                 function.as_ref().map(|name| format!(" (see {})", printable(name))).unwrap_or_default()
             ),
-            Finding::LeftoverFiles(paths) => format!(
-                "a host keeps files in a real folder, and has found {} there, which no crash can lose. Move \
-                 away what is left from a real run",
-                list_paths("file", paths)
+            Finding::HiddenVariables(names) => format!(
+                "its hosts have asked for {}, but do not see real variables. If they need one, give it to \
+                 them with `.variable`",
+                printable(&names.join(", "))
             ),
-            Finding::OtherFiles(paths) => format!("its hosts have found {}", list_paths("file", paths)),
-            Finding::LeftoverFolders(paths) => format!(
-                "its hosts keep files in {}, which no run has had to create",
-                list_paths("folder", paths)
+            Finding::Leftovers(paths) => format!(
+                "its hosts do not see {}, because they create their own. If they should read one, call \
+                 `sim.real_path(path)`",
+                list_paths("path", paths)
             ),
+            Finding::RealFiles(paths) => format!("its hosts have found {}", list_paths("file", paths)),
             Finding::ChangedPaths(paths) => format!(
                 "something outside the hosts, such as another test, has created or removed {} during this \
                  test. So its runs have not all seen the same files",

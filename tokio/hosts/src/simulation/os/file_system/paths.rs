@@ -24,7 +24,7 @@ use super::system_files::{
 };
 use crate::simulation::os::identity::Identity;
 use crate::simulation::session::refusal::Refusal;
-use crate::simulation::session::sharing::real_paths::{RealEntry, RealPaths, View};
+use crate::simulation::session::sharing::real_paths::{Access, RealEntry, RealPaths, View};
 
 const FOLDED_SLASH: &str = "\u{2215}";
 
@@ -158,7 +158,7 @@ impl Resolver<'_> {
     }
 
     fn look_up_on_disks(&self, path: PathBuf) -> FileResult<Position> {
-        let view = self.find_view(&path, || match path.symlink_metadata() {
+        let view = self.find_view(&path, Access::Lookup, || match path.symlink_metadata() {
             Ok(metadata) => Ok(to_real_entry(&path, metadata.file_type())),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(RealEntry::Missing),
             Err(error) => Err(error.into()),
@@ -177,11 +177,16 @@ impl Resolver<'_> {
     }
 
     /// Returns how the host sees an entry of a real folder. Its own disk comes first.
-    fn find_view(&self, path: &Path, find_real: impl FnOnce() -> FileResult<RealEntry>) -> FileResult<View> {
+    fn find_view(
+        &self,
+        path: &Path,
+        access: Access,
+        find_real: impl FnOnce() -> FileResult<RealEntry>,
+    ) -> FileResult<View> {
         if lock(self.attributes).own_entries.contains(path) {
             return Ok(View::Own);
         }
-        Ok(self.real_paths.observe(path, find_real()?))
+        Ok(self.real_paths.observe(path, find_real()?, access))
     }
 
     /// Returns the beginning of the names that the entries of a real folder have on the host's disk.
@@ -221,7 +226,7 @@ impl Resolver<'_> {
         for entry in read_sorted_entries(folder)? {
             let path = entry.path();
             let file_type = entry.file_type()?;
-            let kind = match self.find_view(&path, || Ok(to_real_entry(&path, file_type)))? {
+            let kind = match self.find_view(&path, Access::Listing, || Ok(to_real_entry(&path, file_type)))? {
                 View::Own => {
                     is_all_real = false;
                     continue;

@@ -117,7 +117,7 @@ fn describe_process(identity: Identity, name: &Path) -> FileResult<Option<String
         "net/route" => describe_routes(identity.ip),
         "net/dev" => describe_traffic(),
         "net/if_inet6" => format!("{:032x} 01 80 10 80       lo\n", 1),
-        "net/ipv6_route" => String::new(),
+        "environ" | "net/ipv6_route" => String::new(),
         "net/arp" => {
             "IP address       HW type     Flags       HW address            Mask     Device\n".into()
         }

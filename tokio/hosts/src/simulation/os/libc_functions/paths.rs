@@ -17,7 +17,7 @@ use super::files::is_for_host;
 use super::memory::{read_path, scatter, to_parts};
 use super::{DONE, Nullable, Path, on_files, on_host, to_errno};
 use crate::simulation::os::current::{OutsideHost, is_in_host, with_kernel};
-use crate::simulation::os::file_system::{OwnPath, Place, SystemFile, find_link_target};
+use crate::simulation::os::file_system::{FileSystem, OwnPath, Place, SystemFile, find_link_target};
 use crate::simulation::os::kernel::Errno;
 use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal;
@@ -114,7 +114,9 @@ pub(super) unsafe fn open_at(folder: c_int, path: Path, flags: c_int, mode: mode
     }
 
     // SAFETY: the path is null or a string of C.
-    match unsafe { locate(folder, path) }? {
+    let path = unsafe { read_path(path) }?;
+    let locate = if flags & O_CREAT == 0 { FileSystem::locate } else { FileSystem::locate_new };
+    match on_files(|files| locate(files, folder, path))? {
         Place::Real(path) => open_real(&path, flags),
         Place::Own(own) => on_files(|files| files.open(&own, flags, mode)),
         Place::System(file) => open_system_file(&file, flags),
@@ -177,8 +179,8 @@ unsafe fn set_length(path: Path, length: off_t) -> Errno<c_int> {
 
 pub(super) unsafe fn create_folder(folder: c_int, path: Path, mode: mode_t) -> Errno<c_int> {
     // SAFETY: the path is null or a string of C.
-    let place = unsafe { locate(folder, path) }?;
-    on_files(|files| files.create_folder(&place, mode)).and(DONE)
+    let path = unsafe { read_path(path) }?;
+    on_files(|files| files.create_folder(&files.locate_new(folder, path)?, mode)).and(DONE)
 }
 
 unsafe fn remove_at(folder: c_int, path: Path, flags: c_int) -> Errno<c_int> {
@@ -191,8 +193,8 @@ unsafe fn remove_at(folder: c_int, path: Path, flags: c_int) -> Errno<c_int> {
 /// Each path comes with the folder to which it is relative.
 unsafe fn rename_at(old: (c_int, Path), new: (c_int, Path), flags: c_uint) -> Errno<c_int> {
     // SAFETY: the paths are null or strings of C.
-    let (old, new) = unsafe { (locate_own("rename", old.0, old.1)?, locate_own("rename", new.0, new.1)?) };
-    on_files(|files| files.rename(&old, &new, flags)).and(DONE)
+    let (from, to) = unsafe { (locate_own("rename", old.0, old.1)?, read_path(new.1)?) };
+    on_files(|files| files.rename(&from, &files.locate_new(new.0, to)?.into_own("rename")?, flags)).and(DONE)
 }
 
 unsafe fn resolve(path: Path, result: *mut c_char) -> Errno<Nullable> {

@@ -6,9 +6,12 @@
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::null_mut;
 
+use rumormill_engine::base::thread_pool::lock;
+
 use super::{DONE, Nullable, on_host};
 use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::kernel::Errno;
+use crate::simulation::os::variables::is_harmless;
 
 type Text = *const c_char;
 
@@ -25,12 +28,20 @@ functions! {
 
 unsafe fn look_up(name: Text) -> Nullable {
     // SAFETY: the name is a string of C.
-    unsafe {
-        match with_kernel(|kernel| kernel.variables.find(CStr::from_ptr(name).to_bytes())).flatten() {
-            Some(value) => value.map_or(null_mut(), |value| value.as_ptr().cast_mut().cast()),
-            None => real::getenv(name),
+    let (real_value, name) = unsafe { (real::getenv(name), CStr::from_ptr(name)) };
+    let value = with_kernel(|kernel| {
+        if let Some(own) = kernel.variables.find(name.to_bytes()) {
+            return own.map(|value| value.as_ptr().cast_mut().cast());
         }
-    }
+
+        let name = name.to_string_lossy();
+        if real_value.is_null() || is_harmless(&name) {
+            return Some(real_value);
+        }
+        lock(&kernel.session.sharing.hidden_variables).insert(name.into_owned());
+        None
+    });
+    value.flatten().unwrap_or(null_mut())
 }
 
 unsafe fn check_name<'a>(name: Text) -> Errno<&'a [u8]> {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use rumormill_engine::base::thread_pool::lock;
 
@@ -34,7 +35,7 @@ pub(crate) enum RealEntry {
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum View {
     Real(RealEntry),
-    /// Some host has created it on its own disk.
+    /// Some host has created it on its own disk, or a real run has left it.
     Own,
     /// It was a real folder earlier in the test.
     RemovedFolder,
@@ -43,34 +44,67 @@ pub(crate) enum View {
 pub(crate) struct RealPaths {
     /// The working folder of the test program when the test began. Another test may change that, too.
     pub(crate) top: PathBuf,
+    /// The real paths that the hosts do not see.
+    leftovers: BTreeSet<PathBuf>,
     records: Mutex<BTreeMap<OsString, Record>>,
+    /// The number of lookups so far.
+    lookup_count: AtomicU64,
 }
 
-struct Record {
-    view: View,
+#[derive(Clone, Copy)]
+pub(crate) struct Record {
+    pub(crate) view: View,
     /// Whether hosts have had another view earlier.
     has_changed: bool,
-    /// Whether a host has tried to create this folder, and found the real one.
-    is_wanted: bool,
+    /// Whether a host has created it, or has tried to and found the real one.
+    pub(crate) is_wanted: bool,
+    /// Whether a listing of its folder has found it.
+    pub(crate) is_listed: bool,
+    /// The number of the latest lookup of its name, if there was one.
+    pub(crate) last_lookup: Option<u64>,
+}
+
+/// How a host has come to a path.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Access {
+    Lookup,
+    Listing,
 }
 
 impl RealPaths {
-    pub(super) fn new() -> RealPaths {
-        RealPaths { top: std::env::current_dir().unwrap_or_else(|_| "/".into()), records: Mutex::default() }
+    pub(super) fn new(leftovers: &BTreeSet<PathBuf>) -> RealPaths {
+        RealPaths {
+            top: std::env::current_dir().unwrap_or_else(|_| "/".into()),
+            leftovers: leftovers.clone(),
+            records: Mutex::default(),
+            lookup_count: AtomicU64::new(0),
+        }
     }
 
     /// Notes what the real disk has now, and returns what hosts see there. The path must be absolute, and
     /// only its last component may be a link.
-    pub(crate) fn observe(&self, path: &Path, entry: RealEntry) -> View {
-        let found = View::Real(entry);
+    pub(crate) fn observe(&self, path: &Path, entry: RealEntry, access: Access) -> View {
+        let found = if self.leftovers.contains(path) { View::Own } else { View::Real(entry) };
         let mut records = lock(&self.records);
-        let Some(record) = records.get_mut(path.as_os_str()) else {
-            if records.len() < MAX_PATHS && !is_in_any(path, &VOLATILE_FOLDERS) {
-                records.insert(path.into(), Record { view: found, has_changed: false, is_wanted: false });
+        if !records.contains_key(path.as_os_str()) {
+            if records.len() >= MAX_PATHS || is_in_any(path, &VOLATILE_FOLDERS) {
+                return found;
             }
-            return found;
-        };
+            let record = Record {
+                view: found,
+                has_changed: false,
+                is_wanted: false,
+                is_listed: false,
+                last_lookup: None,
+            };
+            records.insert(path.into(), record);
+        }
 
+        let record = records.get_mut(path.as_os_str()).expect("it has been inserted");
+        match access {
+            Access::Lookup => record.last_lookup = Some(self.lookup_count.fetch_add(1, Ordering::Relaxed)),
+            Access::Listing => record.is_listed = true,
+        }
         match record.view {
             View::Own | View::RemovedFolder => {}
             View::Real(earlier) if earlier == entry => {}
@@ -83,86 +117,42 @@ impl RealPaths {
         record.view
     }
 
-    /// Notes that a host has changed an entry of its own in a real folder.
-    pub(crate) fn note_own_entry(&self, path: &Path) {
-        if let Some(record) = lock(&self.records).get_mut(path.as_os_str())
-            && record.view == View::Real(RealEntry::Missing)
-        {
-            record.view = View::Own;
-        }
-    }
-
-    /// Notes that a host has tried to create a folder that really exists.
-    pub(crate) fn note_wanted_folder(&self, path: &Path) {
+    /// Notes that a host has changed an entry of its own in a real folder, or has tried to create a real one.
+    pub(crate) fn note_wanted(&self, path: &Path) {
         let without_slash: PathBuf = path.components().collect();
         if let Some(record) = lock(&self.records).get_mut(without_slash.as_os_str()) {
             record.is_wanted = true;
+            if record.view == View::Real(RealEntry::Missing) {
+                record.view = View::Own;
+            }
         }
+    }
+
+    /// Returns what is known of each path, except those in the [`SYSTEM_FOLDERS`] outside the working folder.
+    pub(crate) fn list_records(&self) -> BTreeMap<PathBuf, Record> {
+        let records = lock(&self.records);
+        let paths = records.iter().map(|(path, record)| (PathBuf::from(path), *record));
+        paths.filter(|(path, _)| !is_in_any(path, &SYSTEM_FOLDERS) || path.starts_with(&self.top)).collect()
     }
 
     /// Returns the real paths that may have affected the hosts, grouped by the reason.
     pub(super) fn list_findings(&self) -> Vec<Finding> {
-        let records = lock(&self.records);
-        let data_folders = self.find_data_folders(&records);
-
-        let mut leftover_files = Vec::new();
-        let mut other_files = Vec::new();
-        let mut removed_folders = Vec::new();
-        let mut changed_paths = Vec::new();
-        let mut leftover_folders = Vec::new();
-        for (path, record) in records.iter() {
-            let path = Path::new(path);
-            let is_in_data_folder = path.parent().is_some_and(|folder| data_folders.contains(folder));
-            match record.view {
-                View::Real(RealEntry::File) if is_in_data_folder => leftover_files.push(path),
-                View::Real(RealEntry::File) if !self.is_system_file(path) => other_files.push(path),
-                View::RemovedFolder => removed_folders.push(path),
-                View::Real(_) | View::Own => {}
-            }
-
-            if record.has_changed {
-                changed_paths.push(path);
-            }
-            if data_folders.contains(path) && (record.is_wanted || path.starts_with(&self.top)) {
-                leftover_folders.push(path);
-            }
-        }
+        let records = self.list_records();
+        let select = |is_selected: fn(&Record) -> bool| {
+            records.iter().filter(|(_, record)| is_selected(record)).map(|(path, _)| path).collect()
+        };
 
         let findings = [
-            self.to_finding(Finding::LeftoverFiles, leftover_files),
-            self.to_finding(Finding::ChangedPaths, changed_paths),
-            self.to_finding(Finding::RemovedFolders, removed_folders),
-            self.to_finding(Finding::OtherFiles, other_files),
-            self.to_finding(Finding::LeftoverFolders, leftover_folders),
+            self.to_finding(Finding::Leftovers, self.leftovers.iter().collect()),
+            self.to_finding(Finding::ChangedPaths, select(|it| it.has_changed)),
+            self.to_finding(Finding::RemovedFolders, select(|it| it.view == View::RemovedFolder)),
+            self.to_finding(Finding::RealFiles, select(|it| it.view == View::Real(RealEntry::File))),
         ];
         findings.into_iter().flatten().collect()
     }
 
-    /// Returns the real folders in which a host has created an entry, or which one has tried to create.
-    fn find_data_folders<'a>(&self, records: &'a BTreeMap<OsString, Record>) -> BTreeSet<&'a Path> {
-        let mut folders = BTreeSet::new();
-        for (path, record) in records {
-            let path = Path::new(path);
-            if record.view == View::Own {
-                folders.extend(path.parent());
-            }
-            if record.is_wanted {
-                folders.insert(path);
-            }
-        }
-
-        // The working folder and its parents have the files of the project, so they do not count.
-        folders.retain(|folder| !self.top.starts_with(folder));
-        folders
-    }
-
-    /// Returns whether a file is in one of the [`SYSTEM_FOLDERS`], and not below the working folder.
-    fn is_system_file(&self, path: &Path) -> bool {
-        is_in_any(path, &SYSTEM_FOLDERS) && !path.starts_with(&self.top)
-    }
-
     /// Returns a finding unless there is no path. Paths below the working folder become relative.
-    fn to_finding(&self, kind: fn(Vec<PathBuf>) -> Finding, paths: Vec<&Path>) -> Option<Finding> {
+    fn to_finding(&self, kind: fn(Vec<PathBuf>) -> Finding, paths: Vec<&PathBuf>) -> Option<Finding> {
         let relative = paths.iter().map(|path| path.strip_prefix(&self.top).unwrap_or(path).to_owned());
         (!paths.is_empty()).then(|| kind(relative.collect()))
     }

@@ -1,0 +1,84 @@
+//! Bugs whose errors have an excuse in any run with many faults.
+
+use std::collections::VecDeque;
+use std::io;
+use std::time::UNIX_EPOCH;
+
+use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::timeout;
+
+use crate::excuses::{assert_passes_without_warning, report};
+use crate::{SECOND, assert_says, echo, new_test};
+
+const POOL_SIZE: usize = 3;
+
+async fn exchange(stream: &mut TcpStream, number: u64) -> io::Result<u64> {
+    stream.write_u64(number).await?;
+    stream.read_u64().await
+}
+
+/// Forwards each request through the next connection of a pool, and answers 502 after an error.
+/// With its bug, it keeps the first connection that breaks.
+async fn serve_proxy(has_bug: bool) -> Result {
+    let listener = TcpListener::bind("0.0.0.0:7").await?;
+    let mut pool = VecDeque::new();
+    let mut kept_port = None;
+    loop {
+        let mut client = listener.accept().await?.0;
+        if pool.len() < POOL_SIZE {
+            pool.extend(timeout(SECOND / 5, TcpStream::connect("db:7")).await.into_iter().flatten());
+        }
+        let Some(mut db) = pool.pop_front() else { continue };
+
+        let port = db.local_addr()?.port();
+        let is_ok = matches!(timeout(SECOND / 5, exchange(&mut db, 1)).await, Ok(Ok(_)));
+        if is_ok || (has_bug && *kept_port.get_or_insert(port) == port) {
+            pool.push_back(db);
+        }
+        _ = client.write_u16(if is_ok { 200 } else { 502 }).await;
+    }
+}
+
+fn add_proxy(sim: &mut Sim, has_bug: bool) {
+    sim.host("db", echo).with_faults([Fault::Kill]);
+    sim.host("proxy", async move || serve_proxy(has_bug).await);
+    sim.clients("app", 1, async |_| Ok(())).timeout(SECOND).step("get", async |(), _| {
+        match TcpStream::connect("proxy:7").await.or_unknown()?.read_u16().await.or_unknown()? {
+            200 => Ok(()),
+            status => Err(status).or_unknown(),
+        }
+    });
+}
+
+#[test]
+fn a_proxy_with_a_stale_pool_fails() {
+    let stale = report(new_test("stale-pool", |sim| add_proxy(sim, true)), 2);
+    assert_says(Some(&stale), &["FAIL", "long after the last possible cause: 502"]);
+    assert_passes_without_warning(&report(new_test("fresh-pool", |sim| add_proxy(sim, false)), 2));
+}
+
+#[test]
+fn a_deadline_on_the_wall_clock_gets_its_warning_among_the_usual_faults() {
+    let test = new_test("wall-deadline", |sim| {
+        let server = sim.host::<()>("db", async || {
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                let mut stream = listener.accept().await?.0;
+                tokio::spawn(async move {
+                    let has_time = stream.read_u64().await? >= UNIX_EPOCH.elapsed().unwrap().as_secs();
+                    stream.write_u64(has_time.into()).await
+                });
+            }
+        });
+        server.with_faults([Fault::ClockStep]);
+        let clients = sim.clients("app", 1, async |_| Ok(())).with_faults([Fault::ClockStep]);
+        clients.timeout(SECOND).step("ask", async |(), _| {
+            let deadline = UNIX_EPOCH.elapsed()?.as_secs() + 10;
+            let has_time = exchange(&mut TcpStream::connect("db:7").await.or_unknown()?, deadline).await;
+            if has_time.or_unknown()? == 1 { Ok(()) } else { Err("deadline exceeded").or_unknown() }
+        });
+    });
+    assert_says(Some(&report(test, 2)), &["passed", "warning: `ask` on app0", "a wrong wall clock"]);
+}
