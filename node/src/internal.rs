@@ -3,10 +3,11 @@
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 pub use crate::node::adapters::{
-    BlockingThread, BlockingWait, DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, DetachedContext, HostKind, PanicSite,
-    SLOW_TASKS, Starting, UNTIL_WOKEN, is_note_of_own_path, without_starting_nodes,
+    BlockingThread, BlockingWait, DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, DetachedContext, HostKind, OWN_PATHS,
+    PanicSite, SLOW_TASKS, Starting, UNTIL_WOKEN, is_note_of_own_path, without_starting_nodes,
 };
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
+pub use crate::node::durability::read_back;
 pub use crate::node::exits::{ExitHandler, find_exit_handler, set_exit_handler};
 use crate::node::file_operation::FileOperation;
 pub use crate::node::invariants::checks::{

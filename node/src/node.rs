@@ -21,7 +21,7 @@ pub mod client_hosts;
 mod context;
 pub mod data_folder;
 pub mod driver;
-mod durability;
+pub(crate) mod durability;
 mod effect;
 mod error;
 pub(crate) mod exits;
@@ -142,8 +142,8 @@ pub trait Node: Sized + 'static {
     type Timer: Copy + Eq + Hash + Debug;
     /// State that survives a crash; `()` if there is none.
     ///
-    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers.
-    /// The simulator does not check that.
+    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers. A simulated restart
+    /// also gets it as serde reads it back, unless it contains an [`Opaque`](library::Opaque).
     type Durable: Data + Default;
 
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.

@@ -193,7 +193,7 @@ fn a_saved_failure_is_retested_first() {
     assert_eq!(first_report(&again), first_report(&found));
     assert!(!again.stderr.contains("shrinking"), "{again:?}");
     assert_says(&child.rerun("fixed"), 0, &["and 1 saved failure"]);
-    assert_says(&child.rerun("without reloads"), 0, &["proves nothing: the test no longer has"]);
+    assert_says(&child.rerun("without reloads"), 101, &["UNKNOWN", "the test no longer has"]);
 
     let text = std::fs::read_to_string(path).unwrap();
     std::fs::write(path, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
@@ -212,7 +212,11 @@ fn a_saved_failure_is_retested_first() {
         ("\"format\": 1", "\"format\": 2", "it has the format 2"),
     ] {
         std::fs::write(path, text.replace(old, new)).unwrap();
-        assert_says(&child.rerun("fixed"), FAILED, &["replica-failures/map/run_", error, "remove it"]);
+        assert_says(
+            &child.rerun("fixed"),
+            FAILED,
+            &["replica-failures/map/views-differ-", error, "remove it"],
+        );
     }
 }
 

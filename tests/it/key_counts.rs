@@ -1,4 +1,4 @@
-//! The updates of `convergence` have many keys only if the scenario asks for them.
+//! The number of keys in the updates of `convergence`, which a plan takes from its scenario.
 
 use std::collections::BTreeSet;
 use std::marker::PhantomData;

@@ -113,6 +113,7 @@ mod single_messages;
 mod stdio;
 mod supervision;
 mod sweep;
+mod test_defaults;
 mod unknown_runs;
 mod variation;
 mod walks;

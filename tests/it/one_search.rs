@@ -190,7 +190,11 @@ fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
     assert_says(&retest("failures"), 0, &["1 passed", "note: failures: there is no saved failure"]);
     assert_says(&retest("failure"), 101, &["nothing is tested"]);
 
-    assert_says(&search(Value::Null), 101, &["FAIL", "saved", "assert_all_fixed::<Gossip>(\"failures\")"]);
+    assert_says(
+        &search(Value::Null),
+        101,
+        &["FAIL", "saved", "assert_all_fixed::<Gossip>(\"failures/Gossip\")"],
+    );
     let without_program = retest("failures");
     assert_says(&without_program, 101, &["FAIL", "events", "rumormill view "]);
     assert!(!without_program.contains("cargo run"), "{without_program:?}");
@@ -199,7 +203,8 @@ fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
     std::fs::write(workspace.path("src/main.rs"), "fn main() { rumormill::cli::main(protocols()) }").unwrap();
     assert_says(&retest("failures"), 101, &["FAIL", "cargo run -- regress"]);
 
-    let path = std::fs::read_dir(workspace.path("failures")).unwrap().next().unwrap().unwrap().path();
+    let path =
+        std::fs::read_dir(workspace.path("failures/Gossip/storm")).unwrap().next().unwrap().unwrap().path();
     let mut file: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
     file["protocol"]["gossip"]["anti_entropy"] = json!("1s");
     std::fs::write(&path, file.to_string()).unwrap();

@@ -138,6 +138,7 @@ const STORM: &str = r#"{
     "name": "set", "nodes": 3, "protocol": { "or-set": {} },
     "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": 0.05 },
     "workload": { "convergence": { "rate": 15.0, "time_limit": "4s" } },
+    "load_ranges": { "key_count": [8, 8] },
     "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "1s" }
 }"#;
 

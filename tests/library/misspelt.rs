@@ -61,7 +61,7 @@ const OTHERS: [&str; 22] = [
              "checks": ["sums"], "vary": { "SYNC": [0, 1] },
                      "settings": { "SYNC": 1 }, "final_requests": [], "load_arguments": [0, 1], "failure": "",
                      "served": [], "covered": { "sums": [] }, "limits": { "settle": "1s" } },
-         "found": { "lengths": ["2s"], "loss_rate": 0.1, "copy_rate": 0.1, "without_effect": true },
+         "found": { "lengths": ["2s"], "loss_rate": 0.1, "copy_rate": 0.1, "without_effect": true, "overflow": true },
          "anchors": [{ "fault": "1s", "task": "add", "repetition": 1, "step": "db begins a sync", "number": 1, "node": "n0", "delay": "1ns" }],
          "faults": [{ "at": "1s", "fault": { "action": { "name": "compact", "nodes": ["n0"] } } },
                     { "at": "1s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "both" } } },

@@ -13,6 +13,7 @@ pub(crate) mod finding;
 pub(crate) mod lasting_outage;
 pub(crate) mod lookahead;
 pub(crate) mod outdated;
+pub(crate) mod overflow_checks;
 pub(crate) mod passing_runs;
 pub(crate) mod plan;
 pub(crate) mod protocol;

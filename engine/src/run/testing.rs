@@ -11,4 +11,6 @@ pub mod replicas;
 pub(crate) mod saved_failures;
 pub mod strategy;
 pub(crate) mod test_failure;
+mod totals;
+mod unshrunk_file;
 mod whole_run;

@@ -10,6 +10,16 @@ use crate::base::text::{escape_invisible, shell_word};
 /// The folder of saved failures, in the working directory.
 pub(crate) const FOLDER: &str = "failures";
 
+/// Maximum number of characters that the name of a file takes from the title of its failure.
+const MAX_TITLE_CHARS: usize = 60;
+
+/// Maximum number of characters that the name of a folder takes from a type or a scenario.
+const MAX_FOLDER_CHARS: usize = 80;
+
+/// The crates whose paths are left out of the name of a folder, because they tell no two nodes apart.
+const LIBRARY_CRATES: [&str; 6] =
+    ["rumormill_node", "rumormill_engine", "rumormill_tokio", "std", "core", "alloc"];
+
 /// A command that takes a scenario file.
 pub(crate) struct Command {
     label: &'static str,
@@ -24,12 +34,25 @@ pub(crate) const VIEW: Command = Command { label: "see it", name: "view" };
 /// The text of a scenario, with a name that is the same whenever the text is.
 pub(crate) struct ScenarioText {
     json: String,
+    /// The name of its file, such as "value-lost-1a2b3c4d".
     name: String,
 }
 
 impl ScenarioText {
     pub(crate) fn new(json: String) -> ScenarioText {
         ScenarioText { name: format!("run_{:08x}", hash_of(&json) as u32), json }
+    }
+
+    /// Begins its name with words that say what fails.
+    pub(crate) fn with_title(self, title: &str) -> ScenarioText {
+        let words = to_file_name(&title.to_lowercase().replace('.', " "), MAX_TITLE_CHARS);
+        ScenarioText { name: format!("{words}-{:08x}", hash_of(&self.json) as u32), ..self }
+    }
+
+    /// Returns its name as that of a Rust function.
+    fn to_test_name(&self) -> String {
+        let name = self.name.replace('-', "_");
+        if name.starts_with(|c: char| c.is_ascii_alphabetic()) { name } else { format!("run_{name}") }
     }
 
     /// Returns the scenario as a raw string of Rust.
@@ -45,7 +68,7 @@ impl ScenarioText {
 
     /// Returns a test that fails as long as the run does, with a line that introduces it.
     pub(crate) fn regression_test(&self, node_type: &str) -> String {
-        let name = &self.name;
+        let name = self.to_test_name();
         let literal = self.to_literal();
         format!(
             "This test repeats the run, also with other timing:\n\n\
@@ -56,7 +79,7 @@ impl ScenarioText {
     /// Returns a property test for this run alone.
     /// Its body is missing, so it does not compile: an empty test would pass.
     pub(crate) fn property_test(&self, node_type: &str) -> String {
-        let name = &self.name;
+        let name = self.to_test_name();
         let literal = self.to_literal();
         format!(
             "Only your property can tell whether this run is wrong. To keep the run as a test:\n\n\
@@ -66,13 +89,8 @@ impl ScenarioText {
         )
     }
 
-    /// Writes the scenario to `failures/`, and returns lines for the report: the file's path, and how to run
-    /// each of `commands` on it. If writing fails, returns a line that says why.
-    pub(crate) fn save(&self, commands: &[Command]) -> String {
-        self.save_in(FOLDER, commands)
-    }
-
-    /// Like [`save`](ScenarioText::save), in another folder.
+    /// Writes the scenario to a folder, and returns lines for the report: the file's path, and how to run each
+    /// of `commands` on it. If writing fails, returns a line that says why.
     pub(crate) fn save_in(&self, folder: &str, commands: &[Command]) -> String {
         let path = self.to_path(folder);
         match write_at_once(&path, self.json.as_bytes()) {
@@ -91,6 +109,40 @@ impl ScenarioText {
     pub(crate) fn to_path(&self, folder: &str) -> PathBuf {
         Path::new(folder).join(format!("{}.json", self.name))
     }
+}
+
+/// Returns the folder for all failures of a type of node, such as "failures/my_node.MyNode".
+/// `type_name` is the full name of that type.
+pub(crate) fn to_node_folder(type_name: &str) -> String {
+    let mut words = Vec::new();
+    for path in type_name.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c)) {
+        words.push(match (path.split_once("::"), path.rsplit_once("::")) {
+            (Some((root, _)), Some((_, name))) if LIBRARY_CRATES.contains(&root) => name.to_owned(),
+            _ => path.replace("::", "."),
+        });
+    }
+    format!("{FOLDER}/{}", to_folder_name(&words.join(" ")))
+}
+
+/// Returns the folder for the failures of one test, which is within that of its type of node.
+pub(crate) fn to_test_folder(type_name: &str, scenario_name: &str) -> String {
+    format!("{}/{}", to_node_folder(type_name), to_folder_name(scenario_name))
+}
+
+/// Returns a name for a folder. A long text is cut, and gets a hash that keeps it apart from similar ones.
+fn to_folder_name(text: &str) -> String {
+    let name = to_file_name(text, MAX_FOLDER_CHARS);
+    if text.len() > MAX_FOLDER_CHARS { format!("{name}-{:08x}", hash_of(&text) as u32) } else { name }
+}
+
+/// Joins the words of a text by hyphens. The result is a valid name everywhere, and is not hidden.
+fn to_file_name(text: &str, max_chars: usize) -> String {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"_.".contains(c));
+    let mut name = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");
+    name.truncate(max_chars);
+
+    let name = name.trim_matches(['-', '.']);
+    if name.is_empty() { "unnamed".to_owned() } else { name.to_owned() }
 }
 
 /// Creates a file with its folder. Another test may be reading that folder, and never sees half a file.
@@ -129,4 +181,26 @@ pub(crate) fn format_commands(label: &str, path: &Path, commands: &[Command]) ->
 /// Returns whether the program of the tested package calls `rumormill::cli::main`.
 fn has_commands() -> bool {
     std::fs::read_to_string("src/main.rs").is_ok_and(|source| source.contains("cli::main"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_tells_types_and_scenarios_apart_and_stays_within_failures() {
+        let folder = to_test_folder("rumormill_tokio::adapter::Async<my_node::log::Log<3>>", "a storm");
+        assert_eq!(folder, "failures/Async-my_node.log.Log-3/a-storm");
+        assert_eq!(to_test_folder("set::Replica", "../.."), "failures/set.Replica/unnamed");
+
+        let [first, second] = ["A", "B"].map(|name| to_node_folder(&format!("{}::{name}", "x".repeat(300))));
+        assert!(first != second && first.len() < 100, "{first}");
+    }
+
+    #[test]
+    fn any_title_gives_the_name_of_a_file_and_of_a_function() {
+        let text = ScenarioText::new(String::new()).with_title("2 Leaders/term in v1.0!");
+        assert!(text.name.starts_with("2-leaders-term-in-v1-0-"), "{}", text.name);
+        assert!(text.to_test_name().starts_with("run_2_leaders_term_in_v1_0_"));
+    }
 }

@@ -49,6 +49,9 @@ pub struct FoundRun {
     /// Whether it failed although none of its faults took effect. Then `regress` asks for no effect either.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub without_effect: bool,
+    /// Whether the failure is an arithmetic overflow. Then a build without overflow checks cannot retest it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub overflow: bool,
 }
 
 impl FoundRun {

@@ -4,7 +4,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rumormill_node::base::date::Date;
-use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
+use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, begin_handler, read_back};
 
 use super::clock::Clocks;
 use super::disk::Disk;
@@ -214,7 +214,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let (env, ambient) = self.env.begin_handler(id, incarnation, Source::Start, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
-        let start = || host.state = NodeState::Up(node::start(&self.config, durable, env, &mut outbox));
+        let start = || {
+            // Serde runs the node's own code, so it is a part of the handler.
+            let durable = if incarnation > 0 { read_back(durable) } else { durable };
+            host.state = NodeState::Up(node::start(&self.config, durable, env, &mut outbox));
+        };
         let mut exit = None;
         if const { Self::HAS_FILES } {
             exit =

@@ -27,11 +27,14 @@ pub(crate) const SMALL_BUFFERS: &str = "small buffers";
 /// The rare path on which a write is sent as two segments.
 pub(crate) const SPLIT_SEGMENTS: &str = "split segments";
 
+/// The rare paths that the simulator asks for, and not a node.
+pub const OWN_PATHS: [&str; 3] = [SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS];
+
 /// Returns whether a log line is the note about a rare path of the simulator, and not about one of a node.
 pub fn is_note_of_own_path(line: &str) -> bool {
     // The search for a name is only a fast filter.
     let is_note_of = |name| line.contains(name) && line == TakenPath(name).to_string();
-    [SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS].into_iter().any(is_note_of)
+    OWN_PATHS.into_iter().any(is_note_of)
 }
 
 /// The note about a rare path that a handler takes.

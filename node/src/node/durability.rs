@@ -1,6 +1,7 @@
 //! When the durable state of a node reaches its disk, and the syncs that a handler requests.
 
-use super::{Context, Node};
+use super::library::wrappers::has_opaque_parts;
+use super::{Context, Data, Node};
 
 /// When the [durable state](Node::Durable) of a node reaches its disk.
 /// `docs/guides/disks.md` describes the model.
@@ -62,5 +63,27 @@ impl<N: Node> Context<'_, N> {
     pub fn start_sync(&mut self, state: &N::Durable, timer: N::Timer) {
         let () = Self::CAN_SYNC;
         self.outbox.push_sync(state.clone(), Some(timer));
+    }
+}
+
+/// Returns a durable state as a real host reads it back from JSON, so that a simulated restart loses what a
+/// real one would. A state with an [`Opaque`](super::library::Opaque) has no such form, and stays as it is.
+///
+/// # Panics
+/// If the state cannot be written or read back. A real host could not start from it either.
+pub fn read_back<D: Data>(state: D) -> D {
+    if size_of::<D>() == 0 {
+        return state;
+    }
+
+    match serde_json::to_string(&state).and_then(|json| serde_json::from_str(&json)) {
+        Ok(restored) => restored,
+        Err(_) if has_opaque_parts(&state) => state,
+        Err(error) => panic!(
+            "the durable state `{}` does not survive a restart, because it cannot be stored as JSON and read \
+             back: {error}. If a map has other keys than strings or numbers, use a list of pairs. If the node \
+             stores its state in another way, wrap that type in `library::Opaque`",
+            std::any::type_name::<D>()
+        ),
     }
 }

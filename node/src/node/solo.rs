@@ -9,6 +9,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
+use crate::node::durability::read_back;
 use crate::node::file_support::FileDisk;
 use crate::node::log::{LogLine, LogQueue};
 use crate::node::owned_node::OwnedNode;
@@ -212,7 +213,7 @@ impl<N: Node> Solo<N> {
         let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(Source::Start, 0);
         let _files = self.files.as_ref().map(FileDisk::enter);
-        self.node = OwnedNode::new(node::start(&self.config, disk, env, &mut outbox));
+        self.node = OwnedNode::new(node::start(&self.config, read_back(disk), env, &mut outbox));
         self.start_effects = self.take_effects(outbox);
         &self.start_effects
     }

@@ -33,9 +33,9 @@ pub trait Update: Data {
     /// numbers from 0 to 7, or from -4 to 3 if they have a sign; one letter from `a` to `h` for a `char` or a
     /// `String`; up to 3 elements in a collection.
     ///
-    /// Values are larger only if the scenario asks for more keys. With
-    /// `"load_ranges": { "key_count": [8, 4096] }`, a search has runs with these small values, and runs with
-    /// up to 4,096 different numbers and strings. An implementation of this method is not affected.
+    /// A property test has runs with these small values, and runs with up to 4,096 different numbers and
+    /// strings. `"load_ranges": { "key_count": [8, 8] }` keeps it to the small ones, and `[8, 4096]` gives a
+    /// hunt the large ones, too. An implementation of this method is not affected.
     ///
     /// # Panics
     /// By default, if the type accepts no such values, or has `#[serde(tag)]`, `#[serde(untagged)]` or

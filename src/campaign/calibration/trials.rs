@@ -63,7 +63,10 @@ impl Trial {
         }
 
         if let Some(file) = &mut settings.scenario_file {
-            file.remove_key("operations");
+            // An empty list says that the nodes have no clients.
+            if file.root().child("operations").is_some_and(|listed| listed.json() != "[]") {
+                file.remove_key("operations");
+            }
             file.remove_key("faults");
         }
 

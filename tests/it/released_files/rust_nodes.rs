@@ -11,6 +11,7 @@ use std::path::Path;
 use proptest::test_runner::{Config, RngSeed, TestCaseError, TestCaseResult, TestRunner};
 use rumormill::data_folder::DataFolder;
 use rumormill::fs::{self, File};
+use rumormill::internal::retest::list_saved_failures;
 use rumormill::node::{Call, Context, Files, Node};
 use rumormill::run::{Summary, assert_all_fixed};
 use rumormill::sim::ENGINE;
@@ -198,10 +199,9 @@ fn save_failure<N: Node<Workload = GSet>>(release: &Path, folder: &str, test: im
     std::fs::write(folder.join("digest"), format!("{}\n", run_saved::<N>(&folder).digest)).unwrap();
 }
 
-/// Runs the only saved failure in a folder.
+/// Runs the only saved failure in a folder or below.
 fn run_saved<N: Node<Workload = GSet>>(folder: &Path) -> Summary {
-    let mut paths = folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
-    let file = paths.find(|path| path.extension().is_some_and(|extension| extension == "json")).unwrap();
+    let file = list_saved_failures(folder).remove(0).unwrap();
     Storm::from_scenario::<N>(&std::fs::read_to_string(file).unwrap()).run()
 }
 

@@ -68,6 +68,8 @@ type Amend = Arc<dyn Fn(&mut Scenario) + Send + Sync>;
 #[derive(Clone)]
 struct Recipe {
     repeat: Repeat,
+    /// The full name of the type of the nodes.
+    node_type: &'static str,
     scenario: Scenario,
     reseed: Option<Reseed>,
     amend: Option<Amend>,
@@ -87,8 +89,8 @@ impl Recipe {
 pub(crate) struct Supervision(Arc<SupervisedRun>);
 
 impl Supervision {
-    pub(crate) fn of_scenario(scenario: &Scenario, repeat: Repeat) -> Supervision {
-        let recipe = Recipe { repeat, scenario: scenario.clone(), reseed: None, amend: None };
+    pub(crate) fn of_scenario(scenario: &Scenario, node_type: &'static str, repeat: Repeat) -> Supervision {
+        let recipe = Recipe { repeat, node_type, scenario: scenario.clone(), reseed: None, amend: None };
         Supervision::begin(scenario.seed, Some(recipe), None)
     }
 

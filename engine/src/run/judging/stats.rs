@@ -145,6 +145,11 @@ impl Stats {
         [ok_count, self.failed, count - ok_count - self.failed]
     }
 
+    /// Returns each kind of operation, with the numbers of those that were ok and of all.
+    pub(crate) fn list_successes(&self) -> impl Iterator<Item = (&'static str, [u64; 2])> {
+        self.by_f.iter().map(|(name, counts)| (*name, [counts.ok_count, counts.count]))
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.all.count == 0
     }

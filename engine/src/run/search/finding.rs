@@ -2,6 +2,7 @@
 //! Tests and commands save and print this one value. It reads no clock, and writes no file.
 
 use super::anchors::find_anchors;
+use super::overflow_checks::is_overflow;
 use super::protocol::Protocol;
 use super::retest::lengths::list_found_lengths;
 use super::retest::rates::find_found_rate;
@@ -49,7 +50,8 @@ impl<'a> Finding<'a> {
 /// Returns what a retest must know about a failing run that has not been shrunk.
 pub fn to_found_run(scenario: &Scenario, summary: &Summary) -> FoundRun {
     let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
-    FoundRun { without_effect, ..FoundRun::default() }
+    let overflow = summary.problems.first().is_some_and(|problem| is_overflow(&problem.text));
+    FoundRun { without_effect, overflow, ..FoundRun::default() }
 }
 
 /// Returns the bound whose violation is the failure, if any. The other expectations were written for the

@@ -1,8 +1,10 @@
-//! Finds the settings and rare paths of a saved failure that its protocol does not have.
+//! Finds what a saved failure needs and its protocol does not have: a setting, a rare path, or overflow checks.
 //! A pass of such a file says nothing about its bug.
 
+use rumormill_node::internal::OWN_PATHS;
 use serde_json::{Value as Json, json};
 
+use super::overflow_checks::explain_unchecked_overflow;
 use super::protocol::{Protocol, read};
 use crate::base::ratio::Chance;
 use crate::base::text::printable;
@@ -11,7 +13,8 @@ use crate::run::judging::rare_paths::rare_path_uses;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, Scenario};
 
-/// Says so if nodes in Rust no longer have a setting of a file, or a rare path of its passing run.
+/// Says so if nodes in Rust no longer have a setting of a file, a rare path of its passing run, or the overflow
+/// checks that have found it.
 pub fn explain_outdated(
     protocol: &dyn Protocol,
     document: &Document,
@@ -21,10 +24,31 @@ pub fn explain_outdated(
     if scenario.program.is_some() {
         return None;
     }
-    explain_unknown_setting(protocol, document).or_else(|| {
+    explain_lacking_check_or_setting(protocol, document).or_else(|| {
         let path = find_unasked_path(scenario, summary)?;
         Some(format!("no node asks for its rare path `{}`", printable(&path)))
     })
+}
+
+/// Returns whether what [`explain_outdated`] has found may be the effect of a fix: only a rare path of the
+/// simulator is not asked for. Unlike one of a node, that cannot have been renamed or removed.
+pub(crate) fn may_be_harmless(
+    protocol: &dyn Protocol,
+    document: &Document,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> bool {
+    let is_own = |path: String| scenario.is_of_hosts() || OWN_PATHS.contains(&path.as_str());
+    find_unasked_path(scenario, summary).is_some_and(is_own)
+        && explain_lacking_check_or_setting(protocol, document).is_none()
+}
+
+fn explain_lacking_check_or_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
+    let is_overflow = matches!(document.get("found.overflow"), Some(Ok(true)));
+    if is_overflow && !protocol.has_overflow_checks() {
+        return Some(explain_unchecked_overflow());
+    }
+    explain_unknown_setting(protocol, document)
 }
 
 /// Says so if the protocol rejects or ignores a setting of a file.

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use super::lasting_outage::{LastingOutage, OutageChoice};
 use super::protocol::Protocol;
-use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, Walks, list_replicas};
+use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, WalkReach, Walks, list_replicas};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
@@ -78,6 +78,7 @@ pub struct Case {
     pub walk_count: u64,
     /// The number of faults in those walks.
     pub walk_fault_count: u64,
+    pub(crate) walk_reach: WalkReach,
     /// What was forgiven in those walks.
     pub forgiven: Forgiven,
     /// The walk that it repeats, if that fails.
@@ -97,6 +98,7 @@ impl Case {
             drawn_count: 0,
             walk_count: 0,
             walk_fault_count: 0,
+            walk_reach: WalkReach::default(),
             forgiven: Forgiven::default(),
             failing_walk: None,
             summary: None,
@@ -178,12 +180,13 @@ impl Plan {
     fn draw_walks(&self, turn: Turn) -> Option<Case> {
         let variant = self.draw_variant(turn.seed);
         let walks = self.scenarios.to_walks(&variant, turn.in_cycle)?;
-        let ChosenWalk { scenario, walk_count, fault_count, forgiven, failing, summary } =
+        let ChosenWalk { scenario, walk_count, fault_count, reach, forgiven, failing, summary } =
             walks.search(self.protocol)?;
         Some(Case {
             drawn_count: scenario.faults.len() - variant.faults.len(),
             walk_count,
             walk_fault_count: fault_count,
+            walk_reach: reach,
             forgiven,
             failing_walk: failing,
             summary,

@@ -185,6 +185,18 @@ pub trait Protocol: Sync {
         false
     }
 
+    /// Returns whether an arithmetic overflow of the nodes is a panic.
+    #[doc(hidden)]
+    fn has_overflow_checks(&self) -> bool {
+        true
+    }
+
+    /// Returns the full name of the type of the nodes, if they are in Rust.
+    #[doc(hidden)]
+    fn node_type_name(&self) -> &'static str {
+        ""
+    }
+
     /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
     /// the same nodes.
     fn arguments(&self) -> &str {

@@ -8,6 +8,7 @@
 //! faults, and `cluster` carries them out. `shortening` reduces a walk that fails. A screening does not
 //! write, so a bug that only the write of the recovery shows is found in one walk of each batch.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::explicit::explicit_without_run;
@@ -121,7 +122,7 @@ struct DrawnBase {
 }
 
 /// What a short settling has shown about a walk.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Screening {
     verdict: Verdict,
     event_count: u64,
@@ -131,6 +132,8 @@ pub struct Screening {
     has_read_wall_clock: bool,
     /// Whether a node has kept its power after a failed sync. Only a whole run has the power loss after that.
     awaits_power_loss: bool,
+    /// The `sometimes` conditions, and whether each of them has held.
+    reached: Vec<(&'static str, bool)>,
 }
 
 /// How well a walk that does not fail stands for its batch, from worst to best.
@@ -203,6 +206,7 @@ pub struct ChosenWalk {
     pub walk_count: u64,
     /// The number of faults and late messages in them.
     pub(super) fault_count: u64,
+    pub(super) reach: WalkReach,
     /// What was forgiven in the other walks of the batch.
     pub forgiven: Forgiven,
     /// `None` unless a whole run of it has failed.
@@ -214,19 +218,29 @@ pub struct ChosenWalk {
 impl ChosenWalk {
     /// Returns one that has not failed.
     fn new(scenario: Scenario, counts: BatchCounts, forgiven: Forgiven) -> ChosenWalk {
-        let BatchCounts { walks: walk_count, faults: fault_count, .. } = counts;
-        ChosenWalk { scenario, walk_count, fault_count, forgiven, failing: None, summary: None }
+        let BatchCounts { walks: walk_count, faults: fault_count, reach, .. } = counts;
+        ChosenWalk { scenario, walk_count, fault_count, reach, forgiven, failing: None, summary: None }
     }
 }
 
+/// What the walks of a batch have tested.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct WalkReach {
+    /// The number of those that had a fault or a late message.
+    pub(crate) walks_with_faults: u64,
+    /// The `sometimes` conditions that have held in any.
+    pub(crate) conditions: BTreeSet<&'static str>,
+}
+
 /// The totals of a batch of walks so far.
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 struct BatchCounts {
     walks: u64,
     /// These include [`START_EVENTS`] for each walk, and the events of whole runs.
     events: u64,
     /// These include late messages.
     faults: u64,
+    reach: WalkReach,
 }
 
 impl BatchCounts {
@@ -234,6 +248,10 @@ impl BatchCounts {
         self.walks += 1;
         self.events += START_EVENTS + screening.event_count;
         self.faults += walk.count_faults() as u64;
+        self.reach.walks_with_faults += u64::from(walk.count_faults() > 0);
+        self.reach
+            .conditions
+            .extend(screening.reached.iter().filter(|(_, held)| *held).map(|(name, _)| name));
     }
 }
 

@@ -8,7 +8,11 @@ use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
 use super::notes::{describe_caveats, print_note, reword_for_test};
-use super::test_failure::{describe_failure, describe_unknown, describe_verdict, type_in_code};
+use super::test_failure::{
+    FailureMessage, describe_failure, describe_unknown, describe_verdict, type_in_code,
+};
+use super::totals::RunTotals;
+use super::unshrunk_file::UnshrunkFile;
 use crate::base::text::printable;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
@@ -41,7 +45,7 @@ use crate::workload::{Verdict, Workload};
 ///
 /// # Panics
 /// - If a run fails.
-///   It is shrunk, and saved in `failures/`. The message has its diagram, and a test that repeats it.
+///   It is shrunk, and saved below `failures/`. The message has its diagram, and a test that repeats it.
 /// - If most runs prove nothing, for example because no request was acknowledged.
 /// - If the nodes are not deterministic, which is checked with the first seed and with one that fails.
 /// - If the text is not a valid scenario for the node, or there are no seeds.
@@ -56,8 +60,8 @@ pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Ran
 /// Runs the scenario with each seed. The error is the message with which the test fails.
 ///
 /// That happens at the first seed that fails, if the nodes are not deterministic, or if there are no seeds or
-/// most have no verdict. Otherwise this prints the seeds without a verdict, the warnings, and what was
-/// forgiven, if there are any.
+/// most have no verdict. Otherwise this prints the seeds without a verdict, the conditions that never
+/// held, the warnings, and what was forgiven, if there are any.
 fn check_seeds(
     protocol: &dyn Protocol,
     ambient: AmbientKind,
@@ -74,18 +78,21 @@ fn check_seeds(
     let bytes_warning = check_scenario(protocol, ambient, &scenario)?;
 
     let mut tally = Tally::default();
+    let mut totals = RunTotals::default();
     let mut first_unknown_seed = None;
     for seed in seeds {
         scenario.seed = seed;
         let summary = protocol.run_without_digest(&scenario);
         if is_failure(&scenario, &summary) {
             check_scenario(protocol, ambient, &scenario)?;
-            return Err(describe_seed(protocol, node_type, &scenario, summary));
+            let message = shrink_and_describe(protocol, node_type, &scenario, summary);
+            return Err(message.with_row("found", &format!("in seed {seed}, which was shrunk")).to_string());
         }
         if summary.verdict == Verdict::Unknown {
             first_unknown_seed.get_or_insert(seed);
         }
         count_run(&mut tally, &scenario, &summary);
+        totals.add_conditions(summary.reached);
     }
 
     let mut warnings = Vec::from_iter(bytes_warning);
@@ -94,7 +101,7 @@ fn check_seeds(
         warnings.push(check_unknown_seeds(protocol, &scenario, &tally)?);
     }
 
-    let caveats = describe_caveats(&tally, "seed", &warnings);
+    let caveats = totals.describe_unseen() + &describe_caveats(&tally, "seed", &warnings);
     if !caveats.is_empty() {
         print_note(&format!("`{}` passed{caveats}", printable(&scenario.name)));
     }
@@ -124,15 +131,18 @@ fn check_unknown_seeds(protocol: &dyn Protocol, first: &Scenario, tally: &Tally)
     Ok(format!("{count} {}", first_unknown.as_deref().unwrap_or_default()))
 }
 
-/// Shrinks the failing run of a seed, and returns its message.
-fn describe_seed(protocol: &dyn Protocol, node_type: &str, scenario: &Scenario, summary: Summary) -> String {
+/// Saves and shrinks a failing run, and returns its message.
+pub(super) fn shrink_and_describe(
+    protocol: &dyn Protocol,
+    node_type: &str,
+    scenario: &Scenario,
+    summary: Summary,
+) -> FailureMessage {
+    let _unshrunk = UnshrunkFile::save(protocol, scenario, &summary);
     let original = explicit(protocol, scenario);
     let (smallest, summary) = match shrink_in_test(protocol, original.clone(), u64::MAX) {
         Some(shrunk) => (shrunk.scenario, shrunk.summary),
         None => (original.clone(), summary),
     };
-    let found = format!("in seed {}, which was shrunk", scenario.seed);
     describe_failure(protocol, node_type, &original, &smallest, &summary)
-        .with_row("found", &found)
-        .to_string()
 }

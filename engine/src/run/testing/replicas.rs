@@ -27,6 +27,7 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use crate::base::rng::Stream;
+use crate::run::search::overflow_checks::has_overflow_checks;
 
 mod coverage;
 mod diagram;
@@ -117,6 +118,7 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
             intentions: Vec::new(),
             max_key_count: u32::MAX,
             keeps_going: false,
+            has_overflow_checks: has_overflow_checks::<R>,
         };
         Replicas { subject, types: PhantomData }
     }

@@ -6,7 +6,7 @@ use std::path::Path;
 use super::cluster::or_panic;
 use super::durable::assert_durable;
 use super::notes::print_note;
-use super::test_failure::{describe_verdict, explain, save_file};
+use super::test_failure::{describe_verdict, explain, save_file, to_text, to_title};
 use crate::base::text::{format_count, printable};
 use crate::base::thread_pool::{core_count, run_in_order, run_on_worker};
 use crate::node::Node;
@@ -14,31 +14,35 @@ use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::is_failure;
 use crate::run::search::finding::Finding;
-use crate::run::search::outdated::explain_outdated;
+use crate::run::search::outdated::{explain_outdated, may_be_harmless};
 use crate::run::search::protocol::{Protocol, of, read_file};
 use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
 use crate::run::search::retest::{AnsweredRun, Effort, Trial, TrialVerdict, expect_pass, retest};
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::failure_text::{FOLDER, REGRESS, VIEW, format_commands};
+use crate::scenario::failure_text::{FOLDER, REGRESS, VIEW, format_commands, to_node_folder};
 use crate::scenario::file::ScenarioFile;
 use crate::workload::{Verdict, Workload};
+
+const CANNOT_RUN: &str = "UNKNOWN  The saved failure cannot be run any more";
 
 /// Asserts that a saved failure is fixed. A test that fails prints a call of this function.
 ///
 /// A change of the node's timing may only hide the bug from the saved run. So if that run passes, up to a
 /// thousand runs follow, as with the command `regress`. They have other timing, and some have faults of half
-/// a minute or more. If the scenario can no longer test anything, for example because none of its faults
-/// takes effect, the test passes with a note.
+/// a minute or more. If a fix has made the scenario harmless, for example because none of its faults takes
+/// effect now, the test passes with a note.
 ///
 /// # Panics
 /// - If the run fails or misses a bound, whatever verdict it expects.
-/// - If a run with other timing fails. It is saved in `failures/`.
+/// - If a run with other timing fails. It is saved below `failures/`.
 /// - If the nodes serve too little for a verdict, even after all faults have ended.
-/// - If the text is not a valid scenario for the node.
+/// - If the scenario cannot be run as it was saved, so that the verdict is UNKNOWN: it is not valid for the
+///   node, a setting or a rare path of it is gone, or it is an overflow and this build has no checks.
 #[track_caller]
 pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
-    let saved = or_panic(SavedFailure::read(of::<N>(), "the scenario", scenario));
+    let saved = SavedFailure::read(of::<N>(), "the scenario", scenario);
+    let saved = or_panic(saved.map_err(|error| format!("{CANNOT_RUN}:\n{error}")));
     let scenario = &saved.file.scenario;
     assert_durable(of::<N>(), scenario);
 
@@ -47,8 +51,13 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     let first = of::<N>().run(scenario, None, None);
     match saved.retest(&|_| true) {
         Outcome::Fails(text) => panic!("{text}"),
-        Outcome::FailsNearby(text, file) => panic!("{text}{}", save_file(&file)),
+        Outcome::FailsNearby(text, file) => {
+            let summary = of::<N>().run_for(&file.scenario, &[]);
+            let saved = to_text(&file).with_title(&to_title(&file.scenario, &summary));
+            panic!("{text}{}", save_file(of::<N>(), scenario, &saved))
+        }
         _ if is_failure(scenario, &first) => panic!("{}", explain(of::<N>(), scenario, &first)),
+        Outcome::Outdated(reason) => panic!("{}", describe_outdated(&reason)),
         Outcome::Untested(reason) => note_untested(&scenario.name, &reason),
         Outcome::Fixed => {}
     }
@@ -63,13 +72,13 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 /// rumormill::run::assert_all_fixed::<MyNode>("failures");
 /// ```
 ///
-/// Tests and commands save their failures in `failures/`, so each of them is then a regression test.
-/// While that folder has none, the test passes with a note. If you have several types of nodes, move the
-/// files of each into a folder of its own.
+/// Tests and commands save their failures in `failures/` or below, so each of them is then a regression test.
+/// While that folder has none, the test passes with a note. Tests keep a folder for each type of node, such
+/// as `failures/my_node.MyNode`. If you have several types, pass that one, as the failing test has printed it.
 ///
 /// # Panics
 /// - If `assert_fixed` would for any file. The message explains the first one, and names the others.
-/// - If the folder is another than `failures/` and has no file `*.json`, because its name is probably wrong.
+/// - If the folder is neither of these two and has no file `*.json`, because its name is probably wrong.
 #[track_caller]
 pub fn assert_all_fixed<N: Node<Workload: Workload>>(folder: impl AsRef<Path>) {
     let folder = folder.as_ref();
@@ -81,7 +90,7 @@ fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
     let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
     if entries.is_empty() {
         let text = format!("{}: there is no saved failure (*.json), so nothing is tested", folder.display());
-        if !is_default_folder(folder) {
+        if !is_default_folder(protocol, folder) {
             return Err(text);
         }
         print_note(&text);
@@ -96,7 +105,12 @@ fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
         match outcome.unwrap_or_else(Outcome::Fails) {
             Outcome::Fixed => {}
             Outcome::Untested(reason) => note_untested(&path.to_string_lossy(), &reason),
-            Outcome::Fails(_) | Outcome::FailsNearby(..) if message.is_some() => further_paths.push(path),
+            Outcome::Outdated(_) | Outcome::Fails(_) | Outcome::FailsNearby(..) if message.is_some() => {
+                further_paths.push(path);
+            }
+            Outcome::Outdated(reason) => {
+                message = Some(describe_outdated(&reason) + &format_commands("file", path, &[]));
+            }
             Outcome::Fails(text) => message = Some(text + &format_commands("file", path, &[REGRESS, VIEW])),
             // The file finds this run again, so saving it would only fill the folder.
             Outcome::FailsNearby(text, _) => {
@@ -117,22 +131,37 @@ fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
     Err(message)
 }
 
-fn is_default_folder(folder: &Path) -> bool {
-    std::path::absolute(folder).ok() == std::path::absolute(FOLDER).ok()
+/// Returns whether tests of these nodes save their failures in a folder, which may not exist yet.
+fn is_default_folder(protocol: &dyn Protocol, folder: &Path) -> bool {
+    let defaults = [FOLDER, &to_node_folder(protocol.node_type_name())];
+    defaults.iter().any(|default| std::path::absolute(folder).ok() == std::path::absolute(default).ok())
 }
 
 /// Retests a file. The error says why it is no scenario for these nodes.
 fn retest_file(protocol: &dyn Protocol, path: &Path) -> Result<Outcome, String> {
     let name = path.to_string_lossy();
-    let text = std::fs::read_to_string(path).map_err(|error| format!("{name}: {error}\n\n"))?;
+    let text = match std::fs::read_to_string(path) {
+        Ok(text) => text,
+        // A test that fails at this moment has replaced the file by a smaller one.
+        Err(_) if path.symlink_metadata().is_err() => return Ok(Outcome::Fixed),
+        Err(error) => return Err(format!("{CANNOT_RUN}:\n{name}: {error}\n\n")),
+    };
     let mut saved = SavedFailure::read(protocol, &name, &text).map_err(|error| {
-        format!("{error}\nIf the file is outdated or belongs to other nodes, move it out of this folder.\n\n")
+        let own_folder = to_node_folder(protocol.node_type_name());
+        format!(
+            "{CANNOT_RUN}:\n{error}\nIf the file is outdated, update it or move it out of this folder. If it \
+             belongs to other nodes, retest only {own_folder:?}.\n\n"
+        )
     })?;
 
     let scenario = &mut saved.file.scenario;
     scenario.expect = expect_pass(&scenario.expect);
     assert_durable(protocol, scenario);
     Ok(saved.retest(&|_| true))
+}
+
+fn describe_outdated(reason: &str) -> String {
+    format!("{CANNOT_RUN}: {reason}.\nIf the file is outdated, update or remove it.\n\n")
 }
 
 fn note_untested(name: &str, reason: &str) {
@@ -148,8 +177,10 @@ pub(super) struct SavedFailure<'a> {
 /// The result of a retest.
 pub(super) enum Outcome {
     Fixed,
-    /// No run has tested the bug, for this reason.
+    /// Its runs pass, but none has tested the bug, for this reason. A fix can have that effect.
     Untested(String),
+    /// It cannot be run as it was saved, for this reason. So its pass says nothing about the bug.
+    Outdated(String),
     /// The test fails with this message.
     Fails(String),
     /// The same for a run with other timing, which this file repeats.
@@ -193,17 +224,22 @@ impl<'a> SavedFailure<'a> {
         }
 
         // A pass has tested the bug, even if the limit on runs has left some steps untried.
-        match neighbours.explain_untested().filter(|_| *verdict != TrialVerdict::Pass) {
-            Some(reason) => Outcome::Untested(reason.to_owned()),
-            None => to_pass(protocol, document, scenario, summary),
+        let untested = neighbours.explain_untested().filter(|_| *verdict != TrialVerdict::Pass);
+        match (to_pass(protocol, document, scenario, summary), untested) {
+            (Outcome::Fixed, Some(reason)) => Outcome::Untested(reason.to_owned()),
+            (outcome, _) => outcome,
         }
     }
 }
 
 /// Returns the outcome for a file whose best run has no failure.
 fn to_pass(protocol: &dyn Protocol, document: &Document, scenario: &Scenario, summary: &Summary) -> Outcome {
+    if let Some(reason) = explain_outdated(protocol, document, scenario, summary) {
+        let is_harmless = may_be_harmless(protocol, document, scenario, summary);
+        return if is_harmless { Outcome::Untested(reason) } else { Outcome::Outdated(reason) };
+    }
     if summary.verdict == Verdict::Unknown {
         return Outcome::Untested("the judge has no verdict".to_owned());
     }
-    explain_outdated(protocol, document, scenario, summary).map_or(Outcome::Fixed, Outcome::Untested)
+    Outcome::Fixed
 }

@@ -2,7 +2,7 @@
 //! Failing storms are shrunk in the same way as by `rumormill shrink`.
 //!
 //! As proptest's "minimal failing input", a storm prints its verdict, its diagram and a test that repeats it,
-//! and saves itself in `failures/`. If the judge reports a failure, the storm is shrunk immediately, to the
+//! and saves itself below `failures/`. If the judge reports a failure, the storm is shrunk immediately, to the
 //! smallest one that fails for the same reason. If only your own property fails, proptest shrinks the storm
 //! by testing the property again and again, up to its limit `max_shrink_iters`. Some hundreds of iterations
 //! are needed.
@@ -41,26 +41,31 @@ use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, OnceLock};
 
+use super::assertions::shrink_and_describe;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
-use super::test_failure::FailureMessage;
+use super::test_failure::{FailureMessage, describe_unknown};
 use crate::base::abandonment::has_abandoned_run;
 use crate::base::thread_pool::lock;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::summary::is_failure;
 use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::explicit::explicit_schedule;
+use crate::run::search::overflow_checks;
 use crate::run::search::plan::Plan;
 use crate::run::search::plan::loads::find_open_settings;
+use crate::run::search::retest::expect_pass;
 use crate::run::search::walks::OpenSettings;
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
-use crate::workload::{FaultClass, Workload};
+use crate::workload::{FaultClass, Verdict, Workload};
 
 pub(crate) mod allowance;
 mod assertions;
 pub(crate) mod batch;
 mod cores;
+mod defaults;
 pub(crate) mod host_failures;
 pub(crate) mod hosts;
 #[cfg(feature = "proptest")]
@@ -73,6 +78,7 @@ mod without_walks;
 
 use allowance::Allowance;
 pub use assertions::Budget;
+use defaults::{Defaults, NodeTraits};
 use host_failures::ShrunkRun;
 use hosts::FailingRun;
 #[cfg(feature = "proptest")]
@@ -80,6 +86,9 @@ use hosts::FailingRun;
 pub use properties::StormTree;
 pub use storm::Storm;
 use verdicts::{Cases, JudgedCase, StormVerdict};
+
+const OWN_RUN: &str =
+    "in the scenario's own run, to which its bounds apply. Remove a bound that is out of date";
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
@@ -92,7 +101,9 @@ pub struct Storms {
     /// The scenario before its random choices are made.
     template: Storm,
     open: OpenSettings,
-    survives: &'static [FaultClass],
+    survives: Vec<FaultClass>,
+    /// The scenario as it was written, if it has bounds. They apply only to that run.
+    bounded: Option<Scenario>,
     /// Only a test with walks has a plan, and counts its cases.
     plan: OnceLock<Plan>,
     cases: Mutex<Cases>,
@@ -108,17 +119,29 @@ type DrawFurtherRuns = fn(&Scenario, u64) -> Vec<Scenario>;
 /// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
 /// The test panics if the two runs differ.
 ///
+/// Without the key `nemesis`, the storms have all faults that apply to the nodes. A node that stores nothing
+/// is not restarted, and `"nemesis": null` turns all random faults off. The updates of `convergence` have up
+/// to 4,096 different values, unless the scenario sets `load_ranges.key_count`. If it has bounds in `expect`,
+/// the test begins with the scenario's own run, to which they apply.
+///
 /// # Panics
 /// If the text is not a valid scenario for the node.
 /// The message contains the error with its position, as from `rumormill check`.
 /// Also if its faults need a durable state for which the node has no method.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
-    let template = Storm::from_scenario::<N>(scenario);
+    let mut template = Storm::from_scenario::<N>(scenario);
+    let open = find_open_settings(scenario, &template.scenario);
+    let has_bounds = !expect_pass(&template.scenario.expect).bounds.is_empty();
+    let bounded = has_bounds.then(|| template.scenario.clone());
+
+    let traits = NodeTraits::of::<N>();
+    template.defaults = Defaults::add_to(&mut template.scenario, scenario, template.protocol, &traits, open);
     Storms {
-        open: find_open_settings(scenario, &template.scenario),
+        open,
         template,
-        survives: N::Workload::SURVIVES,
+        survives: traits.survives,
+        bounded,
         checks_determinism: true,
         has_walks: false,
         is_first_storm: AtomicBool::new(true),
@@ -152,6 +175,26 @@ impl Storms {
             let Storm { protocol, scenario, .. } = &self.template;
             Plan::new(*protocol, &Scenario { expect: Expect::default(), ..scenario.clone() }, self.open)
         })
+    }
+
+    /// Makes the scenario's own run if that has bounds. The error is the message with which the test fails.
+    fn check_bounds(&self) -> Result<(), String> {
+        let Some(scenario) = &self.bounded else { return Ok(()) };
+        let Storm { protocol, node_type, .. } = self.template;
+        let _quiet = QuietThread::begin();
+
+        let summary = protocol.run_without_digest(scenario);
+        if summary.verdict == Verdict::Unknown {
+            let run = describe_unknown(protocol, scenario);
+            return Err(format!(
+                "The bounds in `expect` cannot be checked in the scenario's own run:\n{run}"
+            ));
+        }
+        if is_failure(scenario, &summary) {
+            let message = shrink_and_describe(protocol, &node_type(), scenario, summary);
+            return Err(message.with_row("found", OWN_RUN).to_string());
+        }
+        Ok(())
     }
 
     /// Runs and judges the case that the plan has for a seed.
@@ -196,11 +239,11 @@ impl Storms {
     /// Lists what a test with walks leaves out, if anything.
     fn describe_omissions(&self) -> Option<String> {
         let mut facts = Vec::new();
-        for omission in self.plan().list_omissions(self.survives) {
+        for omission in self.plan().list_omissions(&self.survives) {
             facts.push(format!("{} ({})", omission.name(), omission.explain()));
         }
-        if !self.template.scenario.expect.bounds.is_empty() {
-            facts.push("the bounds in `expect` (use assert_seeds_pass)".to_owned());
+        if !self.template.protocol.has_overflow_checks() {
+            facts.push(overflow_checks::describe_omission());
         }
         if facts.is_empty() { None } else { Some(facts.join(" · ")) }
     }
@@ -240,7 +283,10 @@ impl Storms {
         }
 
         match shrunk {
-            Some(shrunk) => shrunk.describe(&(original.node_type)(), &keep_going),
+            Some(shrunk) => {
+                let message = shrunk.describe(&(original.node_type)(), &keep_going);
+                original.defaults.explain(message, shrunk.scenario())
+            }
             None => original.describe(),
         }
     }

@@ -2,7 +2,7 @@
 //! a test that repeats the run.
 //!
 //! It needs nothing of the feature `cli`.
-//! A failing scenario is also saved in `failures/`, as the commands do.
+//! A failing scenario is also saved, in the folder of its test within `failures/`.
 
 use std::fmt;
 
@@ -22,12 +22,13 @@ use crate::run::search::quotes::RunQuotes;
 use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::{FOLDER, REGRESS, REPLAY, ScenarioText, VIEW};
+use crate::scenario::failure_text::{REGRESS, REPLAY, ScenarioText, VIEW, to_node_folder, to_test_folder};
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::convergence::VIEW_LABEL;
 use crate::workload::problem_kind::{Fingerprint, ProblemKind};
+use crate::workload::problem_titles::problem_title;
 use crate::workload::{Evidence, Metric, Verdict};
 
 /// Maximum length of the text of a problem, in characters.
@@ -80,21 +81,38 @@ pub(super) fn describe_failure_while(
 ) -> FailureMessage {
     let _quiet = QuietThread::begin();
     let finding = Finding::new(protocol, original, smallest, summary, &FoundRun::default());
+    let text = to_text(&finding.file).with_title(&to_title(smallest, summary));
+    let folder = to_node_folder(protocol.node_type_name());
     let retest =
-        format!("  retest  rumormill::run::assert_all_fixed::<{node_type}>({FOLDER:?}), in a test\n");
+        format!("  retest  rumormill::run::assert_all_fixed::<{node_type}>({folder:?}), in a test\n");
     let message = FailureMessage {
-        commands: write_whole_run(protocol, smallest) + &save_file(&finding.file) + &retest,
+        commands: write_whole_run(protocol, smallest) + &save_file(protocol, smallest, &text) + &retest,
         explanation: explain_without_files(protocol, smallest, summary),
-        test: Some(to_text(&finding.file).regression_test(node_type)),
+        test: Some(text.regression_test(node_type)),
     };
 
     let needs = finding.list_needs(End::FixedPoint, keep_going).words;
     if needs.is_empty() { message } else { message.with_row("needs", &needs.join(", ")) }
 }
 
-/// Saves a failure, and returns the rows with its path and its commands.
-pub(super) fn save_file(file: &ScenarioFile) -> String {
-    to_text(file).save(&[REGRESS, VIEW])
+/// Saves the text of a failure in the folder of its test, and returns the rows with its path and its commands.
+pub(super) fn save_file(protocol: &dyn Protocol, scenario: &Scenario, text: &ScenarioText) -> String {
+    text.save_in(&to_test_folder(protocol.node_type_name(), &scenario.name), &[REGRESS, VIEW])
+}
+
+/// Returns a few words that say what fails in a run, for the name of its file.
+pub(super) fn to_title(scenario: &Scenario, summary: &Summary) -> String {
+    match summary.fingerprint(scenario).as_deref().and_then(Fingerprint::parse) {
+        Some(Fingerprint::Bound { figure }) => format!("bound on {figure}"),
+        // The name of an invariant says more than the title of its kind.
+        Some(Fingerprint::Fail { kind, .. }) if summary.worst_kind() == Some(ProblemKind::Invariant) => {
+            kind.to_owned()
+        }
+        Some(Fingerprint::Fail { kind, .. } | Fingerprint::Unknown { kind, .. }) => {
+            problem_title(kind).to_owned()
+        }
+        None => "run".to_owned(),
+    }
 }
 
 pub(super) fn to_text(file: &ScenarioFile) -> ScenarioText {

@@ -15,7 +15,7 @@ use crate::base::text::{printable, shell_word};
 use crate::base::thread_pool::lock;
 use crate::run::execution::panics::join_lines;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::{RUN, ScenarioText};
+use crate::scenario::failure_text::{RUN, ScenarioText, to_test_folder};
 use crate::sim::handler_status::{HandlerCall, SeenPanic};
 use crate::watch::selection::Focus;
 use crate::workload::Evidence;
@@ -143,6 +143,7 @@ pub struct StuckHandler {
     pub seed: u64,
     /// The scenario that repeats the run, if one does.
     pub scenario: Option<Scenario>,
+    node_type: &'static str,
     diagram: Option<String>,
     thread_name: Option<String>,
 }
@@ -216,6 +217,7 @@ fn report_handler(run: &SupervisedRun, call: HandlerCall, symptom: Symptom, repe
         message: message.unwrap_or_else(|| symptom.describe(run, call, input)),
         diagram,
         seed: run.seed,
+        node_type: recipe.as_ref().map_or("", |recipe| recipe.node_type),
         // The scenario alone does not repeat a run that was reseeded.
         scenario: recipe.filter(|recipe| recipe.reseed.is_none()).map(|recipe| recipe.scenario),
         thread_name: run.thread.name.clone(),
@@ -245,14 +247,14 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
         text += &format!("  test    cargo test -- --exact {}\n", shell_word(test));
     }
     if let Some(scenario) = &stuck.scenario {
-        text += &save(scenario);
+        text += &save(scenario, stuck);
     }
 
     write_to_stderr(&(text + &save_unreported()));
     TEST_FAILED
 }
 
-/// Saves the failures that other tests are still shrinking, and returns their reports.
+/// Saves the failures that other tests of hosts are still shrinking, and returns their reports.
 fn save_unreported() -> String {
     let mut text = String::new();
     for run in list_unreported() {
@@ -262,15 +264,18 @@ fn save_unreported() -> String {
             printable(run.problem.trim_end_matches('.'))
         );
         text += "      This other failure was still being shrunk, so it is saved as it was found.\n\n";
-        text += &save(&run.scenario);
+        text += &ScenarioText::new(run.scenario.to_concise_json()).save_for_hosts(&run.scenario.name);
     }
     text
 }
 
 /// Saves a scenario where its test keeps failures, and returns the rows that say so.
-fn save(scenario: &Scenario) -> String {
+fn save(scenario: &Scenario, stuck: &StuckHandler) -> String {
     let file = ScenarioText::new(scenario.to_concise_json());
-    if scenario.is_of_hosts() { file.save_for_hosts(&scenario.name) } else { file.save(&[RUN]) }
+    if scenario.is_of_hosts() {
+        return file.save_for_hosts(&scenario.name);
+    }
+    file.with_title(stuck.title).save_in(&to_test_folder(stuck.node_type, &scenario.name), &[RUN])
 }
 
 pub(super) fn write_to_stderr(text: &str) {

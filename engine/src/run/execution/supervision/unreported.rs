@@ -1,4 +1,4 @@
-//! The failures that tests are still shrinking. If a stuck handler ends the process meanwhile, its report
+//! The failures that tests of hosts are still shrinking. If a stuck handler ends the process meanwhile, its report
 //! saves them as they are.
 
 use std::sync::{Arc, Mutex};

@@ -140,10 +140,12 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
 }
 
 /// Returns how slow and how costly the nodes are. Both are defaults if neither the interval nor the rate is
-/// open, or if the nodes cannot be measured.
+/// open, or if the nodes cannot be measured. That includes a scenario that lists its requests, because a
+/// trial draws others, which the nodes may not know.
 fn measure_nodes(trials: &mut ScenarioTrials<'_>) -> (Pace, Cost) {
     let ScenarioTrials { given, open, .. } = *trials;
     if (open.interval || open.rate)
+        && given.operations.is_none()
         && let Some(Calibration { calm, slowest, .. }) = calibrate(given, open, trials)
     {
         let pace = slowest.map(|(_, pace)| pace).unwrap_or_default();

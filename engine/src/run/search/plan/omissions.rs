@@ -3,6 +3,7 @@
 use super::Plan;
 use super::mix::Strategy;
 use crate::run::search::explicit::explicit_without_run;
+use crate::run::search::protocol::Protocol;
 use crate::run::search::walks::LateOmission;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
@@ -53,7 +54,7 @@ impl Omission {
     /// Returns the reason, or the change of the scenario that allows it.
     pub fn explain(&self) -> &'static str {
         match self {
-            Omission::RandomFaults => "add a nemesis",
+            Omission::RandomFaults => r#"remove "nemesis": null"#,
             Omission::Kinds(_) => "add to nemesis.kinds",
             Omission::Walks(reason) => reason,
             Omission::Late(late) => late.why,
@@ -67,30 +68,10 @@ impl Plan {
     /// Returns what it leaves out. `survives` has the faults that the workload demands of its protocols.
     pub fn list_omissions(&self, survives: &[FaultClass]) -> Vec<Omission> {
         let mut omissions = self.list_omissions_of_faults(survives);
-        if self.omits_many_keys() {
+        if omits_many_keys(self.protocol, &self.scenarios.usual) {
             omissions.push(Omission::ManyKeys);
         }
         omissions
-    }
-
-    /// Returns whether the scenario sets no number of keys, although its updates depend on that number.
-    /// They do not if they are listed, have no numbers or strings, or come from the user's own `draw`.
-    fn omits_many_keys(&self) -> bool {
-        let usual = &self.scenarios.usual;
-        let has_key_count = usual.load_ranges.is_some_and(|ranges| ranges.key_count.is_some());
-        if usual.workload.name != convergence::NAME || has_key_count {
-            return false;
-        }
-
-        // The comparison uses fewer keys, because the type may rely on small values.
-        let mut other = usual.clone();
-        other.load_ranges.get_or_insert_default().key_count = Some([2, 2]);
-        self.draw_requests(usual) != self.draw_requests(&other)
-    }
-
-    fn draw_requests(&self, scenario: &Scenario) -> Vec<String> {
-        let operations = explicit_without_run(self.protocol, scenario).operations.unwrap_or_default();
-        operations.into_iter().map(|operation| operation.request.0).collect()
     }
 
     /// Returns the faults and the kinds of walks that it leaves out.
@@ -124,6 +105,25 @@ impl Plan {
         }
         omissions
     }
+}
+
+/// Returns whether a scenario sets no number of keys, although its updates depend on that number.
+/// They do not if they are listed, have no numbers or strings, or come from the user's own `draw`.
+pub(crate) fn omits_many_keys(protocol: &dyn Protocol, scenario: &Scenario) -> bool {
+    let has_key_count = scenario.load_ranges.is_some_and(|ranges| ranges.key_count.is_some());
+    if scenario.workload.name != convergence::NAME || has_key_count {
+        return false;
+    }
+
+    // The comparison uses fewer keys, because the type may rely on small values.
+    let mut other = scenario.clone();
+    other.load_ranges.get_or_insert_default().key_count = Some([2, 2]);
+    draw_requests(protocol, scenario) != draw_requests(protocol, &other)
+}
+
+fn draw_requests(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<String> {
+    let operations = explicit_without_run(protocol, scenario).operations.unwrap_or_default();
+    operations.into_iter().map(|operation| operation.request.0).collect()
 }
 
 #[cfg(test)]

@@ -38,7 +38,6 @@ impl ScenarioTrials<'_> {
         let mut scenario = Scenario {
             seed: 0,
             nemesis: None,
-            operations: None,
             faults: trial.outage.iter().map(|(_, fault)| fault.clone()).collect(),
             deviations: Vec::new(),
             // A lower limit was meant for the scenario's own length.

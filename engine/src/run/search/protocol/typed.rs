@@ -28,6 +28,7 @@ use crate::run::judging::pipeline::{Need, Outcome};
 use crate::run::judging::recovery::HeldEvents;
 use crate::run::judging::simulated::{RunPlan, SimulatedCluster};
 use crate::run::search::explicit::explicit;
+use crate::run::search::overflow_checks::has_overflow_checks;
 use crate::run::search::walks::cluster::WalkSetup;
 use crate::run::search::walks::{Screening, Walker};
 use crate::scenario::document::{Document, ScenarioError};
@@ -75,6 +76,14 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
 
     fn has_files(&self) -> bool {
         const { has_files::<N>() }
+    }
+
+    fn has_overflow_checks(&self) -> bool {
+        has_overflow_checks::<N>()
+    }
+
+    fn node_type_name(&self) -> &'static str {
+        std::any::type_name::<N>()
     }
 
     fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {
@@ -141,7 +150,7 @@ fn run_once<N: Node<Workload: Workload>>(scenario: &Scenario, options: RunOption
 
 /// Creates the supervision of a scenario's runs, and tells it how to repeat a run with this node type.
 fn supervise<N: Node<Workload: Workload>>(scenario: &Scenario) -> Supervision {
-    Supervision::of_scenario(scenario, |scenario, reseed, observer| {
+    Supervision::of_scenario(scenario, std::any::type_name::<N>(), |scenario, reseed, observer| {
         // A warm-up would be stuck in the same handler before the observer has seen anything.
         run_once::<N>(scenario, RunOptions::new(reseed, Some(observer)));
     })

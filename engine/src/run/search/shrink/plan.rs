@@ -1,13 +1,16 @@
 //! The order in which a round tries cuts and removes entries from lists. The settings follow.
 //!
-//! Both plans first drop what came after the violation, so that even a few runs give a smaller scenario.
+//! A plan first drops what came after the violation, so that even a few runs give a smaller scenario.
 
 use super::cuts::Cut;
 use super::episode::Extent::{Cold, Narrow, Warm, Wide};
 use super::lists::Entries::{self, Cited, Uncited};
 use super::lists::Grain::{self, Coarse, Fine};
 use super::lists::List::{self, Deviations, Faults, Nodes, Operations};
+use crate::run::judging::Summary;
 use crate::scenario::Scenario;
+use crate::workload::Metric;
+use crate::workload::problem_kind::Fingerprint;
 
 /// A pass over some entries of a list.
 #[derive(Clone, Copy, Debug)]
@@ -116,6 +119,43 @@ const FOR_PROGRAMS: &[PlanStep] = &[
     remove(Nodes, Cited, Fine),
 ];
 
-pub(super) fn plan_for(scenario: &Scenario) -> &'static [PlanStep] {
-    if scenario.program.is_some() { FOR_PROGRAMS } else { FOR_RUST_NODES }
+/// A bound on a rate or a duration holds for the load, the nodes and the settings for which it was written. With others,
+/// a correct node may miss it, too. So only faults are removed.
+const FOR_BOUNDS: &[PlanStep] = &[
+    remove(Faults, Uncited, Coarse),
+    remove(Deviations, Uncited, Coarse),
+    remove(Faults, Uncited, Fine),
+    remove(Deviations, Uncited, Fine),
+];
+
+/// What a search may change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Scope {
+    Everything,
+    OnlyFaults,
+}
+
+impl Scope {
+    /// Returns what may change in a failing run. If that only misses a bound, it keeps its load, except if the
+    /// bound is an upper limit on a count, which less load makes easier to meet.
+    pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Scope {
+        let fingerprint = summary.fingerprint(scenario).unwrap_or_default();
+        let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(&fingerprint) else {
+            return Scope::Everything;
+        };
+
+        let is_count = matches!(summary.metric(figure), Some(Metric::Count(_)));
+        match scenario.expect.bounds.get(figure) {
+            Some(Ok(bound)) if is_count && bound.is_satisfied_by(Metric::Count(0)) => Scope::Everything,
+            Some(_) | None => Scope::OnlyFaults,
+        }
+    }
+}
+
+pub(super) fn plan_for(scenario: &Scenario, scope: Scope) -> &'static [PlanStep] {
+    match scope {
+        Scope::OnlyFaults => FOR_BOUNDS,
+        Scope::Everything if scenario.program.is_some() => FOR_PROGRAMS,
+        Scope::Everything => FOR_RUST_NODES,
+    }
 }

@@ -54,7 +54,7 @@ impl Shrinker {
                 let index = list_settings(&self.smallest).position(|other| other == *setting).unwrap_or(0);
                 // The proposed candidate is still undecided, unless it does not belong to this pass.
                 let left_count = if self.is_trimming { candidates.len() } else { candidates.len() + 1 };
-                (plan_for(&self.smallest).len() + index, [left_count, 0])
+                (plan_for(&self.smallest, self.scope).len() + index, [left_count, 0])
             }
             ShrinkPass::Done => return None,
         };
@@ -75,7 +75,7 @@ impl Shrinker {
 
         // Passes beyond the plan are settings. For a setting, `length` is the number of untried candidates,
         // which are the last ones. For a list, it is the length of the range.
-        let setting_index = pass.checked_sub(plan_for(&self.smallest).len());
+        let setting_index = pass.checked_sub(plan_for(&self.smallest, self.scope).len());
         if let Some(setting) = setting_index.and_then(|index| list_settings(&self.smallest).nth(index)) {
             let mut candidates = setting.candidates(&self.smallest);
             candidates.drain(..candidates.len().saturating_sub(length));

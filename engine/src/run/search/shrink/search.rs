@@ -11,6 +11,7 @@ use super::aims::{Candidate, as_played};
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
 use super::naming::{NamingPosition, Proposal, list_attempts};
+use super::plan::Scope;
 use super::position::{SearchPosition, Stage};
 use super::rates::{HitRecorder, without_rates};
 use super::reason::{Symptom, lost_after_wipes};
@@ -141,8 +142,8 @@ impl<'a> Search<'a> {
             .with_record(record.clone());
         let roles = self.protocol.role_layout(&scenario.protocol);
 
-        let mut shrinker =
-            Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
+        let clues = clues.with_keys(self.protocol, scenario);
+        let mut shrinker = Shrinker::with_clues(scenario.clone(), clues, roles, Scope::of(scenario, summary));
         if let Some(position) = self.start {
             shrinker.move_to(position);
         }
@@ -292,6 +293,9 @@ impl SearchState<'_> {
         let Search { protocol, is_repeatable, .. } = self.search;
         let smallest = self.shrinker.smallest().clone();
         if !is_repeatable || smallest.system.is_some() || protocol.locate_clients() == Clients::Programs {
+            return ControlFlow::Break(End::FixedPoint);
+        }
+        if self.shrinker.scope == Scope::OnlyFaults {
             return ControlFlow::Break(End::FixedPoint);
         }
 

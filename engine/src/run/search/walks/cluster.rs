@@ -203,6 +203,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         let awaits_power_loss = const { has_files::<N>() } && !sim.list_postponed_power_losses().is_empty();
         run.forgiven.add(Forgivable::Exit, sim.count_exits());
 
+        let reached = run.stepped.cluster.list_reached();
         let verdict = run.stepped.cluster.check_destructors(verdict);
         Screening {
             verdict,
@@ -211,6 +212,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             silent_count: run.silent_count,
             has_read_wall_clock: run.stepped.has_read_wall_clock(),
             awaits_power_loss,
+            reached,
         }
     }
 }

@@ -7,6 +7,7 @@ use super::edits::EditKind;
 use super::runner::PassedSteps;
 use super::subject::Subject;
 use crate::base::text::{format_count, format_thousands, printable};
+use crate::run::search::overflow_checks;
 
 #[derive(Debug, Default)]
 pub(super) struct Coverage {
@@ -56,6 +57,9 @@ impl Coverage {
         if subject.forbids_duplicates() {
             omissions
                 .push("updates that arrive twice (add `.duplicates`, if the code allows that)".to_owned());
+        }
+        if !(subject.has_overflow_checks)() {
+            omissions.push(overflow_checks::describe_omission());
         }
         for (kind, name) in subject.edits.list_kinds() {
             if !self.effective_kinds.contains(&kind) {

@@ -52,6 +52,20 @@ pub(super) enum RuleKind {
     CallsReturn,
 }
 
+impl RuleKind {
+    /// Returns a few words that say what fails, for the name of a file.
+    pub(super) fn to_title(self) -> &'static str {
+        match self {
+            RuleKind::SameEdits => "views differ",
+            RuleKind::SteadyView => "view changes by itself",
+            RuleKind::Intention => "intention broken",
+            RuleKind::SyncEnds => "sync does not end",
+            RuleKind::NoPanic => "panic",
+            RuleKind::CallsReturn => "call does not return",
+        }
+    }
+}
+
 impl BrokenRule {
     pub(super) fn kind(&self) -> RuleKind {
         match self {

@@ -7,12 +7,13 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::failure::{FailedSteps, RuleKind, StepKind, list_step_kinds};
+use super::failure::{BrokenRule, FailedSteps, RuleKind, StepKind, list_step_kinds};
 use super::runner::Runner;
 use super::shrink::REPETITIONS;
 use super::step::{Action, Ending, ReplicaStep, StepRow};
 use super::subject::Subject;
 use super::world::ViewTexts;
+use crate::run::search::overflow_checks::{explain_unchecked_overflow, is_overflow};
 use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
 use crate::scenario::failure_text::ScenarioText;
 
@@ -37,6 +38,9 @@ fn to_folder(subject: &Subject) -> String {
 pub(super) struct SavedSteps {
     format: u32,
     breaks: RuleKind,
+    /// Whether the failure is an arithmetic overflow, which only a build with overflow checks can retest.
+    #[serde(default)]
+    overflow: bool,
     shrinking: Shrinking,
     /// The kinds of steps without which a retest proves nothing.
     needs: BTreeSet<StepKind>,
@@ -62,14 +66,19 @@ pub(super) struct WrittenFile {
 /// What a saved failure shows today.
 pub(super) enum StepsRetest {
     Fixed,
-    /// The test no longer has something that the failure needs.
-    Untested,
+    /// The test no longer has something that the failure needs, as this text says.
+    Outdated(String),
     Fails(Box<FailedSteps>),
 }
 
 impl SavedSteps {
     pub(super) fn of_failure(failure: &FailedSteps, shrinking: Shrinking) -> SavedSteps {
-        SavedSteps { shrinking, ..SavedSteps::new(&failure.rows, failure.ending, failure.rule.kind()) }
+        let overflow = matches!(&failure.rule, BrokenRule::NoPanic(panic) if is_overflow(&panic.message));
+        SavedSteps {
+            overflow,
+            shrinking,
+            ..SavedSteps::new(&failure.rows, failure.ending, failure.rule.kind())
+        }
     }
 
     pub(super) fn of_stuck_run(subject: &Subject, rows: &[StepRow]) -> SavedSteps {
@@ -80,7 +89,15 @@ impl SavedSteps {
         let mut needs = list_step_kinds(rows);
         needs.retain(|kind| !matches!(kind, StepKind::Edit(_)));
         let steps = rows.iter().map(|row| row.step.clone()).collect();
-        SavedSteps { format: FORMAT, breaks, shrinking: Shrinking::Unfinished, needs, ending, steps }
+        SavedSteps {
+            format: FORMAT,
+            breaks,
+            overflow: false,
+            shrinking: Shrinking::Unfinished,
+            needs,
+            ending,
+            steps,
+        }
     }
 
     /// Returns whether a smaller run may replace the file: its shrinking is unfinished, and its steps have
@@ -94,7 +111,7 @@ impl SavedSteps {
     /// Writes the file, with one step on each line.
     pub(super) fn save(&self, subject: &Subject) -> WrittenFile {
         let lines: Vec<String> = self.steps.iter().map(to_json).collect();
-        let fields = [
+        let mut fields = vec![
             ("format", to_json(&self.format)),
             ("breaks", to_json(&self.breaks)),
             ("shrinking", to_json(&self.shrinking)),
@@ -102,8 +119,12 @@ impl SavedSteps {
             ("ending", to_json(&self.ending)),
             ("steps", format!("[\n    {}\n  ]", lines.join(",\n    "))),
         ];
-        let fields = fields.map(|(key, value)| format!("  \"{key}\": {value}"));
-        let text = ScenarioText::new(format!("{{\n{}\n}}\n", fields.join(",\n")));
+        if self.overflow {
+            fields.insert(2, ("overflow", to_json(&true)));
+        }
+        let fields: Vec<_> = fields.iter().map(|(key, value)| format!("  \"{key}\": {value}")).collect();
+        let text =
+            ScenarioText::new(format!("{{\n{}\n}}\n", fields.join(",\n"))).with_title(self.breaks.to_title());
 
         let folder = to_folder(subject);
         WrittenFile { path: text.to_path(&folder), rows: text.save_in(&folder, &[]) }
@@ -146,7 +167,14 @@ impl SavedSteps {
                 Err(failure) => return StepsRetest::Fails(failure),
             }
         }
-        if is_tested { StepsRetest::Fixed } else { StepsRetest::Untested }
+
+        if self.overflow && !(subject.has_overflow_checks)() {
+            StepsRetest::Outdated(explain_unchecked_overflow())
+        } else if is_tested {
+            StepsRetest::Fixed
+        } else {
+            StepsRetest::Outdated("the test no longer has all the steps and checks that it needs".to_owned())
+        }
     }
 }
 

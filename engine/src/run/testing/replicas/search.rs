@@ -85,6 +85,8 @@ struct ReplicaSearch<'a> {
     case_count: u64,
     coverage: Coverage,
     fixed_count: u64,
+    /// A line for each saved failure that cannot be run any more.
+    outdated: Vec<String>,
     findings: StepFindings<'a>,
 }
 
@@ -96,26 +98,28 @@ impl<'a> ReplicaSearch<'a> {
             case_count: 0,
             coverage: Coverage::default(),
             fixed_count: 0,
+            outdated: Vec::new(),
             findings: StepFindings::new(subject),
         }
     }
 
     /// Retests each saved failure, and adds those that still fail to the findings.
-    /// The error names a file or a folder that cannot be read.
+    /// The error names a folder that cannot be read.
     fn retest_saved_failures(&mut self, allowance: Allowance) -> Result<(), NoPass> {
         for path in list_files(self.subject).map_err(NoPass::NoVerdict)? {
             let name = printable(&path.to_string_lossy());
-            let saved = SavedSteps::read(self.subject, &path).map_err(|error| {
-                let remedy = "If the file is outdated or belongs to another test, remove it.";
-                NoPass::NoVerdict(format!("{name}: {}\n{remedy}", printable(&error)))
-            })?;
+            let saved = match SavedSteps::read(self.subject, &path) {
+                Ok(saved) => saved,
+                Err(error) => {
+                    self.outdated.push(format!("{name}: {}", printable(&error)));
+                    continue;
+                }
+            };
 
             let retest = saved.retest(&self.findings.start_runner(0));
             match retest {
                 StepsRetest::Fixed => self.fixed_count += 1,
-                StepsRetest::Untested => print_note(&format!(
-                    "the saved failure {name} proves nothing: the test no longer has all that it needs"
-                )),
+                StepsRetest::Outdated(reason) => self.outdated.push(format!("{name}: {reason}")),
                 StepsRetest::Fails(failure) => self.findings.add_saved(*failure, &path, &saved, allowance),
             }
         }
@@ -164,6 +168,15 @@ impl<'a> ReplicaSearch<'a> {
     fn conclude(self) -> Result<String, NoPass> {
         if !self.findings.is_empty() {
             return Err(NoPass::Failures(self.findings.describe()));
+        }
+        if !self.outdated.is_empty() {
+            return Err(NoPass::NoVerdict(format!(
+                "UNKNOWN  `{}` cannot run {} any more:\n{}\nIf the file is outdated or belongs to another test, \
+                 remove it.",
+                self.subject.name,
+                format_count(self.outdated.len() as u64, "saved failure"),
+                self.outdated.join("\n")
+            )));
         }
         if !self.coverage.has_changed_view() {
             return Err(NoPass::NoVerdict(format!(

@@ -40,6 +40,7 @@ pub(super) struct Subject {
     pub(super) intentions: Vec<Box<Intention>>,
     pub(super) max_key_count: u32,
     pub(super) keeps_going: bool,
+    pub(super) has_overflow_checks: fn() -> bool,
 }
 
 pub(super) struct Updates {

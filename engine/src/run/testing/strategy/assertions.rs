@@ -4,29 +4,30 @@ use std::ops::ControlFlow;
 
 use super::Storms;
 use super::allowance::Allowance;
-use super::batch::Batch;
+use super::batch::{Batch, FirstCase};
 use super::variables::draw_first_seed;
 use super::verdicts::{JudgedCase, StormVerdict};
 use crate::base::text::{format_count, printable};
 use crate::base::thread_pool::{core_count, lock, run_on_worker};
-use crate::run::execution::supervision::unreported::UnreportedFailure;
 use crate::run::search::walks::SMALL_BATCH_COUNT;
+use crate::run::testing::cluster::or_panic;
 use crate::run::testing::notes::print_note;
 use crate::run::testing::test_failure::FailureMessage;
+use crate::run::testing::unshrunk_file::UnshrunkFile;
 
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
 
 /// How long [`Storms::assert_pass_within`] searches.
-/// It goes on for longer only while too few of its cases have a verdict.
+/// It goes on for longer while too few of its cases have a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
-    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer. Runs that
-    /// are still under way a second later are abandoned, except those of the first case. That one is small,
-    /// unless it needs a larger load for a verdict.
+    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but
+    /// it first makes 40 runs with faults, or else 10 cases, however long they take. Later runs that are still
+    /// under way a second after the time are abandoned.
     Seconds(u32),
 }
 
@@ -53,12 +54,15 @@ impl Storms {
     /// ```
     ///
     /// Each test tries new seeds, unless the variable `PROPTEST_RNG_SEED` fixes them. The variable
-    /// `PROPTEST_CASES` replaces the budget. A pass prints what was tried and left out, the warnings of its
-    /// runs, and what they were forgiven.
+    /// `PROPTEST_CASES` replaces the budget. A pass prints what was tried and left out, the share of
+    /// successful requests, the faults that took effect, each `sometimes` condition that never held, the
+    /// warnings of its runs, and what they were forgiven.
     ///
     /// # Panics
-    /// - If a run fails. It is shrunk, and saved in `failures/`, where
-    ///   [`assert_all_fixed`](crate::run::assert_all_fixed) finds it. The message has its diagram. Shrinking
+    /// - If the scenario's own run misses a bound in `expect`.
+    /// - If a run fails. It is saved at once below `failures/`, where
+    ///   [`assert_all_fixed`](crate::run::assert_all_fixed) finds it, and then replaced by a shrunk one. The
+    ///   message has its diagram. Shrinking
     ///   gets the rest of a budget of seconds. If little is left, it gets half of the budget, up to 15 s.
     /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
     ///   them too little to judge, and one in a hundred may have no verdict for another reason.
@@ -67,13 +71,14 @@ impl Storms {
     pub fn assert_pass_within(self, budget: Budget) {
         budget.assert_positive();
 
+        or_panic(run_on_worker(|| self.check_bounds()));
         let failure = run_on_worker(|| {
             let allowance = Allowance::start(budget);
             // This measures the nodes. If the time ends meanwhile, the plan has the default pace.
             self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
 
             let case = self.count_calibration_runs().or_else(|| self.search_cycle(None, allowance))?;
-            let _unreported = self.announce(&case);
+            let _unshrunk = self.save_and_announce(&case);
             Some(FailureMessage { test: None, ..self.shrink_within(case, allowance) })
         });
         match failure {
@@ -95,7 +100,13 @@ impl Storms {
         let mut batch = Batch::new(first_seed, jobs);
         batch.first_case = self.first_case;
 
-        let mut final_case = self.run_batch(&mut batch, allowance);
+        let mut final_case = None;
+        if allowance.is_timed() && self.first_case == FirstCase::Whole {
+            final_case = self.run_least_cases(&mut batch);
+        }
+        if final_case.is_none() {
+            final_case = self.run_batch(&mut batch, allowance);
+        }
         while final_case.is_none() && !batch.has_abandoned_first_case && !lock(&self.cases).may_pass() {
             final_case = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
@@ -104,6 +115,18 @@ impl Storms {
             lock(&self.cases).abandonment_warning = batch.abandonment_warning;
         }
         final_case
+    }
+
+    /// Runs the first cases of a search, which no clock cuts short. So a busy machine cannot turn a failure
+    /// that they show into a pass. Returns the first that ends the test, if any.
+    fn run_least_cases(&self, batch: &mut Batch) -> Option<JudgedCase> {
+        // One case at a time, so that they are the same with any number of cores.
+        while !lock(&self.cases).has_least_runs() {
+            if let Some(case) = self.run_batch(batch, Allowance::start_exactly(Budget::Cases(1))) {
+                return Some(case);
+            }
+        }
+        None
     }
 
     /// Runs and counts the next seeds, and returns the first case that ends the test, if any.
@@ -143,21 +166,23 @@ impl Storms {
         result
     }
 
-    /// Says at once that a case has failed, because the test may be stopped while it is shrunk.
-    /// While the returned guard lives, the watchdog saves the failure before it ends the process.
-    fn announce(&self, case: &JudgedCase) -> Option<UnreportedFailure> {
-        if case.verdict != StormVerdict::Fails {
-            return None;
-        }
+    /// Saves a case that has failed and says so, because the test may be stopped while it is shrunk.
+    fn save_and_announce(&self, case: &JudgedCase) -> Option<UnshrunkFile> {
+        let summary = case.failure.as_ref().filter(|_| case.verdict == StormVerdict::Fails)?;
+        let file = UnshrunkFile::save(self.template.protocol, &case.scenario, summary);
 
-        let problem = case.problem.as_ref()?;
         let name = printable(&self.template.scenario.name);
         let seed = case.scenario.seed;
-        print_note(&format!("`{name}` is shrinking a failure of the seed {seed}: {}", printable(problem)));
-        Some(UnreportedFailure::keep(&case.scenario, problem))
+        let problem = summary.problems.first().map(|problem| printable(&problem.text)).unwrap_or_default();
+        let rows = file.rows.trim_end();
+        print_note(&format!(
+            "`{name}` is shrinking a failure of the seed {seed}: {problem}\n{rows}, until a smaller run replaces it"
+        ));
+        Some(file)
     }
 
-    /// Says in one line what a test that has passed has tried and left out. Its warnings follow.
+    /// Says in one line what a test that has passed has tried and left out. What its runs have tested, and
+    /// their warnings, follow.
     pub(super) fn describe_pass(&self) -> String {
         let cases = lock(&self.cases);
         let name = printable(&self.template.scenario.name);
@@ -170,6 +195,8 @@ impl Storms {
         if let Some(omissions) = self.describe_omissions() {
             text += &format!("; it does not try {omissions}");
         }
+        text += &cases.totals.describe_requests_and_faults();
+        text += &cases.totals.describe_unseen();
         text + &cases.describe_caveats(&[])
     }
 }
@@ -185,7 +212,7 @@ mod tests {
     fn to_storms(anti_entropy: &str) -> Storms {
         storms::<Gossip>(&format!(
             r#"{{ "name": "x", "nodes": 3, "protocol": {{ "gossip": {{ "anti_entropy": {anti_entropy} }} }},
-                  "workload": {{ "broadcast": {{ "rate": 5.0 }} }}, "expect": {{ "msgs_per_op": "<0.01" }},
+                  "workload": {{ "broadcast": {{ "rate": 5.0 }} }},
                   "nemesis": {{ "kinds": ["partition", "crash", "pause", "flaky", "long-outage"] }} }}"#
         ))
     }
@@ -223,12 +250,23 @@ mod tests {
     }
 
     #[test]
-    fn a_test_without_time_still_runs_a_case_and_says_what_it_has_left_out() {
+    fn a_test_without_time_still_makes_the_least_runs_and_says_what_they_have_tested() {
         let storms = to_storms("\"1s\"");
         assert!(storms.search(0, Allowance::start_exactly(Budget::Seconds(0)), 2).is_none());
+        assert!(lock(&storms.cases).walk_count >= 40);
 
-        let line = storms.describe_pass();
-        assert!(line.starts_with("`x` passed 1 case with "), "{line}");
-        assert!(line.contains("does not try skew (add to nemesis.kinds) · the bounds in `expect`"), "{line}");
+        let note = storms.describe_pass();
+        let lines: Vec<_> = note.lines().collect();
+        assert!(lines[0].ends_with("does not try skew (add to nemesis.kinds)"), "{note}");
+        assert!(
+            lines[1].starts_with("successful requests: broadcast ") && lines[1].contains(" % of "),
+            "{note}"
+        );
+        assert!(lines[2].starts_with("faults that took effect: ") && !lines[2].ends_with("none"), "{note}");
+    }
+
+    #[test]
+    fn a_test_without_time_still_finds_a_shallow_bug() {
+        assert!(to_storms("null").search(0, Allowance::start_exactly(Budget::Seconds(0)), 2).is_some());
     }
 }

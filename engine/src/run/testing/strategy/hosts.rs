@@ -160,7 +160,7 @@ pub fn retest(
 
     // A fault that the test no longer allows does nothing, so a pass does not show that the bug is fixed.
     if let Some(fault) = find_ruled_out_fault(protocol, &saved.file.scenario)
-        && matches!(outcome, Outcome::Fixed | Outcome::Untested(_))
+        && matches!(outcome, Outcome::Fixed | Outcome::Untested(_) | Outcome::Outdated(_))
     {
         return Ok(judge_forbidden(&fault.fault));
     }
@@ -168,6 +168,7 @@ pub fn retest(
     Ok(match outcome {
         Outcome::Fixed => Retest::Fixed,
         Outcome::Untested(reason) => Retest::Untested(reason),
+        Outcome::Outdated(reason) => Retest::Outdated(reason),
         Outcome::Fails(text) => Retest::Fails(text),
         Outcome::FailsNearby(text, file) => {
             Retest::Fails(text + &to_text(&file).save_for_hosts(&file.scenario.name))

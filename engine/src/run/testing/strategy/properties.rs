@@ -26,6 +26,7 @@ use crate::run::search::walks::{FailingWalk, SMALL_BATCH_COUNT};
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::determinism::check_scenario;
 use crate::run::testing::notes::print_note;
+use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
 use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::Verdict;
@@ -38,6 +39,9 @@ impl Strategy for Storms {
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let _quiet = QuietThread::begin();
         let is_first = self.is_first_storm.swap(false, Ordering::Relaxed);
+        if is_first {
+            or_panic(self.check_bounds());
+        }
         if is_first && self.notes_omissions {
             lock(&self.cases).unreported_name = Some(printable(&self.template.scenario.name));
         }
@@ -46,8 +50,13 @@ impl Strategy for Storms {
             let early_failure = if is_first { self.begin_search() } else { None };
             self.to_tree(early_failure.unwrap_or_else(|| self.draw_with_verdict(runner)))
         } else {
-            let Storm { protocol, scenario, .. } = &self.template;
-            let seeded = with_random_rare_paths(Scenario { seed: runner.rng().random(), ..scenario.clone() });
+            let Storm { protocol, scenario, defaults, .. } = &self.template;
+            let mut seeded =
+                with_random_rare_paths(Scenario { seed: runner.rng().random(), ..scenario.clone() });
+            // Updates conflict only among few keys, so half of the storms keep to the small values.
+            if defaults.has_many_keys && seeded.seed.is_multiple_of(2) {
+                seeded.load_ranges.get_or_insert_default().key_count = None;
+            }
             self.to_tree_of(self.to_storm(&draw_without_walks(*protocol, seeded), None))
         };
 
@@ -65,7 +74,7 @@ impl Storms {
     /// the steps of nodes. Its storm is the first walk that the judge fails, or else the last one. Walks use
     /// only the kinds of faults of the scenario's nemesis. With the kind "long-outage", some last for
     /// minutes. If the scenario leaves out the interval, the time limit or the rate, a few first runs measure
-    /// what suits the nodes. Bounds in `expect` do not apply, because they describe the scenario's own run.
+    /// what suits the nodes. Bounds in `expect` apply only to the scenario's own run, which comes first.
     /// If the scenario rules out something that often finds bugs, the first case says so on stderr. The
     /// warnings of the runs follow there when the test ends.
     ///
@@ -158,6 +167,7 @@ impl Storms {
         StormTree {
             original,
             failing_walk: None,
+            unshrunk_file: None,
             checks_determinism: self.checks_determinism,
             search: StormSearch::NotStarted,
         }
@@ -180,6 +190,8 @@ pub struct StormTree {
     checks_determinism: bool,
     original: Storm,
     failing_walk: Option<FailingWalk>,
+    /// The file of the original, from the start of the search on, if the judge fails that.
+    unshrunk_file: Option<Arc<UnshrunkFile>>,
     search: StormSearch,
 }
 
@@ -202,12 +214,17 @@ impl StormTree {
     /// Begins to shrink a storm for which the test has failed. If the workload's judge fails the storm too,
     /// it is shrunk completely here. Otherwise only the test can tell whether a candidate fails, so proptest
     /// must drive the search.
-    fn start_search(&self) -> StormSearch {
+    fn start_search(&mut self) -> StormSearch {
         let protocol = self.original.protocol;
         let scenario = self.original.scenario();
         let _quiet = QuietThread::begin();
         if self.checks_determinism {
             or_panic(check_scenario(protocol, self.original.ambient, scenario));
+        }
+
+        let summary = protocol.run_without_digest(scenario);
+        if summary.verdict == Verdict::Fail {
+            self.unshrunk_file = Some(Arc::new(UnshrunkFile::save(protocol, scenario, &summary)));
         }
 
         let shorter = self.failing_walk.as_ref().and_then(|walk| walk.shorten(protocol, &|| true));
@@ -230,7 +247,8 @@ impl ValueTree for StormTree {
         };
 
         let shrunk_from = Some(Arc::new(self.original.scenario().clone()));
-        Storm { shrunk_from, ..self.original.with_scenario(scenario.clone()) }
+        let unshrunk_file = self.unshrunk_file.clone();
+        Storm { shrunk_from, unshrunk_file, ..self.original.with_scenario(scenario.clone()) }
     }
 
     /// Called when the property fails for the current storm.
@@ -380,7 +398,8 @@ mod tests {
 
     #[test]
     fn storms_draw_rare_paths_and_shrink_to_the_one_that_matters() {
-        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "fragile": {} }, "workload": { "echo": { "time_limit": "2s" } } }"#;
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "fragile": {} }, "nemesis": null,
+            "workload": { "echo": { "time_limit": "2s" } } }"#;
         let result = TestRunner::new(config()).run(&storms::<Fragile>(text), |storm| {
             prop_assert_eq!(storm.run().verdict, Verdict::Pass);
             Ok(())

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use rumormill_node::internal::AmbientKind;
 
+use super::defaults::Defaults;
 use super::verdicts::StormVerdict;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
@@ -18,6 +19,7 @@ use crate::run::testing::durable::assert_durable;
 use crate::run::testing::test_failure::{
     FailureMessage, describe_failure, describe_unknown, explain, type_in_code,
 };
+use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
 use crate::scenario::failure_text::{ScenarioText, VIEW};
 use crate::workload::{Verdict, Workload};
@@ -29,7 +31,7 @@ const PROPERTY_FOLDER: &str = "failures/.property";
 /// A scenario with all random choices written out.
 ///
 /// `{:?}` prints its scenario file.
-/// `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it in `failures/`.
+/// `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it below `failures/`.
 #[derive(Clone)]
 pub struct Storm {
     /// Its rare paths may still be random, because only a run shows their names.
@@ -43,6 +45,9 @@ pub struct Storm {
     pub(super) verdict: Option<StormVerdict>,
     /// The scenario of which this is a smaller version, if any.
     pub(super) shrunk_from: Option<Arc<Scenario>>,
+    /// The file of that scenario, which this one replaces once it is saved.
+    pub(super) unshrunk_file: Option<Arc<UnshrunkFile>>,
+    pub(super) defaults: Defaults,
 }
 
 impl Storm {
@@ -63,6 +68,8 @@ impl Storm {
             node_type: type_in_code::<N>,
             verdict: None,
             shrunk_from: None,
+            unshrunk_file: None,
+            defaults: Defaults::default(),
         }
     }
 
@@ -85,7 +92,14 @@ impl Storm {
     }
 
     pub(super) fn with_scenario(&self, scenario: Scenario) -> Storm {
-        Storm { scenario, with_listed_paths: OnceLock::new(), verdict: None, shrunk_from: None, ..*self }
+        Storm {
+            scenario,
+            with_listed_paths: OnceLock::new(),
+            verdict: None,
+            shrunk_from: None,
+            unshrunk_file: None,
+            ..*self
+        }
     }
 
     /// Runs a storm for which a test has failed, saves it, and returns the message of that test.
@@ -99,11 +113,17 @@ impl Storm {
         }
 
         let summary = self.run();
-        if is_failure(scenario, &summary) {
+        let message = if is_failure(scenario, &summary) {
             let original = self.shrunk_from.as_deref().unwrap_or(scenario);
-            return describe_failure(protocol, &node_type(), original, scenario, &summary);
+            describe_failure(protocol, &node_type(), original, scenario, &summary)
+        } else {
+            self.describe_broken_property(&summary)
+        };
+
+        if let Some(file) = &self.unshrunk_file {
+            file.remove();
         }
-        self.describe_broken_property(&summary)
+        self.defaults.explain(message, scenario)
     }
 
     /// Saves a storm that only a property of the user fails, and returns the message of that test.

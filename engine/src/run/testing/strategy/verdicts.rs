@@ -18,6 +18,7 @@ use crate::run::search::unknown_runs::{
 };
 use crate::run::search::walks::FailingWalk;
 use crate::run::testing::notes::{describe_caveats, print_note, reword_for_test};
+use crate::run::testing::totals::RunTotals;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
 use crate::workload::Verdict;
@@ -30,6 +31,12 @@ const MIN_STORMS: u64 = 40;
 /// Minimum number of storms without a verdict for another reason from which a test concludes that they are
 /// too common. With two, a node that passes a long hunt would fail one test in ten.
 const MIN_OTHER_UNKNOWNS: u64 = 5;
+
+/// The number of runs with faults that a search makes even if its seconds are over.
+const LEAST_RUNS_WITH_FAULTS: u64 = 40;
+
+/// Maximum number of cases that it makes for that. They may have few faults, or none.
+const MAX_LEAST_CASES: u64 = 10;
 
 /// Maximum number of runs that a test keeps for each thing which its pass illustrates.
 const MAX_EXAMPLES: usize = 4;
@@ -49,12 +56,15 @@ pub(super) struct JudgedCase {
     pub(super) scenario: Scenario,
     pub(super) verdict: StormVerdict,
     pub(super) failing_walk: Option<FailingWalk>,
-    /// The text of its first problem, if any.
-    pub(super) problem: Option<String>,
+    /// The summary of its run, if that has failed.
+    pub(super) failure: Option<Box<Summary>>,
     /// The number of further runs that it stands for.
     walk_count: u64,
     /// The number of faults in all its runs.
     fault_count: u64,
+    /// The number of its runs that had a fault.
+    runs_with_faults: u64,
+    totals: RunTotals,
     warnings: Vec<WarningGroup>,
     forgiven: Forgiven,
     /// Those of its runs that were forgiven something which a pass illustrates.
@@ -97,6 +107,8 @@ impl JudgedCase {
         case.failing_walk = drawn.failing_walk;
         case.walk_count = drawn.walk_count;
         case.fault_count = case.fault_count.max(drawn.walk_fault_count);
+        case.runs_with_faults = case.runs_with_faults.max(drawn.walk_reach.walks_with_faults);
+        case.totals.add_conditions(drawn.walk_reach.conditions.into_iter().map(|name| (name, true)));
         case
     }
 
@@ -154,16 +166,18 @@ impl JudgedCase {
             Verdict::Unknown => StormVerdict::Unknown(UnknownCause::Other),
         };
 
-        let deviation_count = scenario.deviations.len();
+        let fault_count = (summary.faults.len() + scenario.deviations.len()) as u64;
         let forgiven = count_forgiven(summary);
         let examples = forgiven.list_illustrated().map(|kind| (kind, scenario.clone())).collect();
         JudgedCase {
+            totals: RunTotals::of_run(&scenario, summary),
             scenario,
             verdict,
             failing_walk: None,
-            problem: summary.problems.first().map(|problem| problem.text.clone()),
+            failure: (verdict == StormVerdict::Fails).then(|| Box::new(summary.clone())),
             walk_count: 0,
-            fault_count: (summary.faults.len() + deviation_count) as u64,
+            fault_count,
+            runs_with_faults: u64::from(fault_count > 0),
             warnings,
             forgiven,
             examples,
@@ -179,6 +193,8 @@ impl JudgedCase {
 
         self.walk_count += 1;
         self.fault_count += other.fault_count;
+        self.runs_with_faults += other.runs_with_faults;
+        self.totals.add(&other.totals);
         self.forgiven.merge(other.forgiven);
         self.examples.extend(other.examples);
         self.add_warnings(other.warnings);
@@ -204,6 +220,9 @@ pub(super) struct Cases {
     drawn: UnknownCount,
     pub(super) walk_count: u64,
     pub(super) fault_count: u64,
+    /// The number of runs with a fault in the cases that the search has drawn.
+    runs_with_faults: u64,
+    pub(super) totals: RunTotals,
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
     /// The warning that two runs with one seed have sent other bytes.
@@ -223,6 +242,7 @@ impl Cases {
     pub(super) fn add(&mut self, case: &mut JudgedCase) {
         self.add_to_tally(case);
         self.drawn.runs += 1;
+        self.runs_with_faults += case.runs_with_faults;
         let (StormVerdict::Unknown(cause) | StormVerdict::TooFewVerdicts(_, cause)) = case.verdict else {
             return;
         };
@@ -261,12 +281,18 @@ impl Cases {
         self.count += 1;
         self.walk_count += case.walk_count;
         self.fault_count += case.fault_count;
+        self.totals.add(&case.totals);
 
         for (kind, scenario) in &case.examples {
             if self.examples.iter().filter(|(known, _)| known == kind).count() < MAX_EXAMPLES {
                 self.examples.push((*kind, scenario.clone()));
             }
         }
+    }
+
+    /// Returns whether the search has made the runs that it needs on any machine, however slow or busy.
+    pub(super) fn has_least_runs(&self) -> bool {
+        self.runs_with_faults >= LEAST_RUNS_WITH_FAULTS || self.drawn.runs >= MAX_LEAST_CASES
     }
 
     /// Returns whether the search has drawn any case, and not too many of its cases lack a verdict.
@@ -283,7 +309,7 @@ impl Cases {
 
 impl Drop for Cases {
     fn drop(&mut self) {
-        let caveats = self.describe_caveats(&[]);
+        let caveats = self.totals.describe_unseen() + &self.describe_caveats(&[]);
         if let Some(name) = &self.unreported_name
             && !caveats.is_empty()
             && !std::thread::panicking()

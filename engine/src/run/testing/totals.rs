@@ -1,0 +1,100 @@
+//! What the runs of a test have tested: their successful requests, their faults that took effect, and their
+//! `sometimes` conditions. A pass prints that, so that the user can tell what it is worth.
+
+use std::collections::BTreeMap;
+
+use crate::base::text::{format_thousands, printable};
+use crate::run::judging::Summary;
+use crate::run::judging::fault_effects::{FaultEffect, fault_effects};
+use crate::scenario::Scenario;
+use crate::sim::fault::group::FaultGroup;
+
+/// The words for one deviation of a message, and for several.
+const MESSAGE_FAULT_NAMES: [&str; 2] = ["fault of one message", "faults of one message"];
+
+/// The totals of some whole runs.
+#[derive(Debug, Default)]
+pub(super) struct RunTotals {
+    /// For each type of request, the numbers of successful ones and of all.
+    requests: BTreeMap<&'static str, [u64; 2]>,
+    /// The number of faults that took effect, by their group. `None` stands for those of single messages.
+    faults: BTreeMap<Option<FaultGroup>, u64>,
+    /// For each `sometimes` condition, whether it has held.
+    conditions: BTreeMap<&'static str, bool>,
+}
+
+impl RunTotals {
+    pub(super) fn of_run(scenario: &Scenario, summary: &Summary) -> RunTotals {
+        let mut faults = BTreeMap::new();
+        for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
+            if effect == FaultEffect::TookEffect {
+                *faults.entry(Some(FaultGroup::with_length(fault))).or_default() += 1;
+            }
+        }
+        for (index, deviation) in scenario.deviations.iter().enumerate() {
+            if !summary.missed.contains(&index) {
+                let group = deviation.to_node_fault().map(|(_, fault)| FaultGroup::of(&fault.fault));
+                *faults.entry(group).or_default() += 1;
+            }
+        }
+
+        let requests = summary.stats.list_successes().collect();
+        let mut totals = RunTotals { requests, faults, ..RunTotals::default() };
+        totals.add_conditions(summary.reached.iter().copied());
+        totals
+    }
+
+    pub(super) fn add(&mut self, other: &RunTotals) {
+        for (name, [ok_count, count]) in &other.requests {
+            let [ok_sum, sum] = self.requests.entry(name).or_default();
+            *ok_sum += ok_count;
+            *sum += count;
+        }
+        for (group, count) in &other.faults {
+            *self.faults.entry(*group).or_default() += count;
+        }
+        self.add_conditions(other.conditions.clone());
+    }
+
+    /// Adds conditions, each with whether it has held. They may come from runs that have no summary.
+    pub(super) fn add_conditions(&mut self, conditions: impl IntoIterator<Item = (&'static str, bool)>) {
+        for (name, has_held) in conditions {
+            *self.conditions.entry(name).or_default() |= has_held;
+        }
+    }
+
+    /// Returns a line with the share of successful requests, and one with the faults that took effect.
+    /// Each begins with a line break.
+    pub(super) fn describe_requests_and_faults(&self) -> String {
+        let mut requests = Vec::new();
+        for (name, [ok_count, count]) in &self.requests {
+            let share = format_share(*ok_count, *count);
+            requests.push(format!("{} {share} of {}", printable(name), format_thousands(*count)));
+        }
+
+        let mut faults = Vec::new();
+        for (group, count) in &self.faults {
+            let [one, several] = group.map_or(MESSAGE_FAULT_NAMES, FaultGroup::names);
+            faults.push(format!("{} {}", format_thousands(*count), if *count == 1 { one } else { several }));
+        }
+
+        let [requests, faults] = [requests, faults]
+            .map(|parts| if parts.is_empty() { "none".to_owned() } else { parts.join(" · ") });
+        format!("\nsuccessful requests: {requests}\nfaults that took effect: {faults}")
+    }
+
+    /// Returns a line with the conditions that have never held, if there are any. It begins with a line break.
+    pub(super) fn describe_unseen(&self) -> String {
+        let unseen = self.conditions.iter().filter(|(_, has_held)| !**has_held);
+        let names: Vec<_> = unseen.map(|(name, _)| printable(name)).collect();
+        if names.is_empty() { String::new() } else { format!("\nnever seen: {}", names.join(" · ")) }
+    }
+}
+
+/// Returns a share in whole percent. Only none is "0 %", and only all are "100 %".
+fn format_share(part: u64, whole: u64) -> String {
+    match part * 100 / whole.max(1) {
+        0 if part > 0 => "under 1 %".to_owned(),
+        percent => format!("{percent} %"),
+    }
+}
