@@ -89,9 +89,10 @@ enum Datagram {
 fn run_node(me: NodeId, socket: &UdpSocket, addresses: &[SocketAddr], folder: &Path) -> Result<()> {
     let members = Members::all(NODE_COUNT);
     let names: Vec<String> = members.iter().map(|node| node.to_string()).collect();
-    let mut folder = DataFolder::open(folder, "replica")?;
+    let mut folder = DataFolder::open_in(folder, "replica", &names[me.index()])?;
     let stored = folder.load(&names[me.index()], &names)?;
 
+    // This is the monotonic clock, for timers. The driver gives `ctx.now()` the system's time.
     let started = Instant::now();
     let age = folder.age();
     let now = || Time::from_nanos(started.elapsed().as_nanos() as u64) + age;
@@ -173,7 +174,7 @@ impl Cluster {
         let mut cluster = Cluster::default();
         for node in Members::all(NODE_COUNT).iter() {
             let mut command = Command::new(std::env::current_exe()?);
-            command.arg(folder.join(node.to_string())).arg(node.to_string());
+            command.arg(folder).arg(node.to_string());
             let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
             let mut line = String::new();
             BufReader::new(child.stdout.take().expect("stdout is a pipe")).read_line(&mut line)?;

@@ -1,5 +1,5 @@
 //! `serve`: runs a single node on stdin and stdout.
-//! Maelstrom starts it with `--bin rumormill -- serve gossip`.
+//! Maelstrom starts it with `--bin PATH -- serve gossip`.
 
 use std::hash::{BuildHasher, Hasher};
 use std::io;
@@ -7,18 +7,18 @@ use std::path::PathBuf;
 
 use super::fanout_requests::FanoutRequests;
 use super::{CliResult, Exit, Failure};
-use crate::data_folder::{DataError, DataFolder};
+use crate::data_folder::DataError;
 use crate::node::stdio;
 use crate::registry::Protocols;
 use crate::scenario::document::Document;
 use crate::sweep::short_form::ShortForm;
-use crate::workload::Workload as _;
 use crate::workload::broadcast::Broadcast;
+use crate::workload::{FaultClass, Workload as _};
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill serve caspaxos --data data/n0
-  maelstrom test -w broadcast --bin rumormill -- serve gossip";
+  rumormill serve caspaxos --data data
+  maelstrom test -w broadcast --bin \"$(command -v rumormill)\" -- serve gossip";
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -31,10 +31,13 @@ pub(super) struct Args {
     /// Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
-    /// Keep the node's durable state in this folder, and start from it. Each node needs its own.
-    /// Without it, a restart loses all state.
+    /// Keep the node's durable state in DIR/NODE, and start from it. All nodes can be given the same DIR.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
+    /// Keep the durable state in memory, so that a restart loses it. A node with such a state needs this or
+    /// --data, except a built-in one that gets it back from its peers, such as gossip.
+    #[arg(long, conflicts_with = "data")]
+    memory: bool,
     /// Seed for all random numbers of the node, for tests (default: a random one).
     #[arg(long, value_name = "N", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     seed: Option<u64>,
@@ -66,12 +69,13 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     let node =
         if protocol.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
 
+    let repairs_lost_disk = !protocol.runs_own_nodes() && protocol.survives.contains(&FaultClass::Wipe);
     let input = Box::new(io::stdin());
     let output = &mut io::stdout().lock();
     let result = match &args.data {
-        Some(path) => {
-            let folder = DataFolder::open(path, protocol.name).map_err(data_failure)?;
-            stdio::serve_with_data(node, folder, input, output, &mut io::stderr())
+        Some(path) => stdio::serve_in_folder(node, path, protocol.name, input, output, &mut io::stderr()),
+        None if args.memory || repairs_lost_disk => {
+            stdio::serve(node.in_memory(), input, output, &mut io::stderr())
         }
         None => stdio::serve(node, input, output, &mut io::stderr()),
     };
@@ -81,6 +85,10 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
         Err(stdio::Failure::Io(error)) => Err(Failure::io("stdin or stdout", &error)),
         Err(error @ stdio::Failure::NoThread(_)) => Err(Failure { exit: Exit::Io, text: error.to_string() }),
         Err(stdio::Failure::Stranded(error)) => Err(Failure::internal(error)),
+        Err(stdio::Failure::Data(DataError::NoFolder)) => Err(Failure::usage(format!(
+            "{name} has a durable state, which a restart would lose; add --data DIR to keep it, or --memory to \
+             accept the loss"
+        ))),
         Err(stdio::Failure::Data(error)) => Err(data_failure(error)),
     }
 }

@@ -34,6 +34,27 @@ fn a_served_node_continues_from_its_file() {
 }
 
 #[test]
+fn one_folder_serves_all_nodes_of_a_cluster() {
+    let workspace = Workspace::new();
+    let _busy = DataFolder::open_in(workspace.path("."), "gossip", "n2").unwrap();
+    for (nodes, value) in [(["n0", "../n1"], 7), (["../n1", "n0"], 8)] {
+        assert!(serve(&workspace, "gossip", &nodes, broadcast(value)).contains("broadcast_ok"));
+        let output = serve(&workspace, "gossip", &nodes, json!({ "type": "read" }));
+        assert!(output.contains(&format!("\"messages\": [{value}]")), "{output:?}");
+    }
+    assert!(workspace.path("n0/state.json").exists() && !workspace.path("../n1").exists());
+}
+
+#[test]
+fn a_node_that_its_peers_do_not_repair_needs_a_folder_or_memory() {
+    let workspace = Workspace::new();
+    support::assert_says(&workspace.run(["serve", "caspaxos"]), 64, &["--data", "--memory"]);
+    for arguments in [&["serve", "caspaxos", "--memory"][..], &["serve", "gossip"]] {
+        support::assert_says(&workspace.run(arguments), 0, &[]);
+    }
+}
+
+#[test]
 fn a_file_that_cannot_be_used_is_explained_and_kept() {
     for (file, protocol, nodes, error) in [
         (&*FORMAT_1.replace("[42]", "[43]"), "gossip", &["n0"][..], "damaged (its checksum does not match)"),
@@ -93,7 +114,7 @@ fn served_caspaxos_survives_power_losses_only_with_a_folder() {
         assert_eq!(output.code, 0, "{output:?}");
     }
 
-    let output = run("1", &[]);
+    let output = run("1", &["--memory"]);
     assert!(output.code == 1 && output.contains("linearizable"), "{output:?}");
 }
 

@@ -92,7 +92,7 @@ fn commands_refuse_the_runs_that_may_need_the_state() {
     let served = run_odd_nodes(&workspace, "serve methodless --data data", init);
     assert_says(&served, 2, &[ADVICE]);
     assert_eq!(served.stdout, "");
-    for command in ["serve methodless", "serve stateless --data other"] {
+    for command in ["serve methodless --memory", "serve stateless --data other"] {
         assert_says(&run_odd_nodes(&workspace, command, init), 0, &["init_ok"]);
     }
 }

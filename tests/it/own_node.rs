@@ -41,7 +41,8 @@ fn own_nodes_get_every_command() {
     let init =
         r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}"#;
     let ask = r#"{"src":"c1","dest":"n0","body":{"type":"broadcast","msg_id":2,"message":"x"}}"#;
-    let served = with_input(fixed_command(&program).args(["serve", "ring"]), &format!("{init}\n{ask}\n"));
+    let served =
+        with_input(fixed_command(&program).args(["serve", "ring", "--memory"]), &format!("{init}\n{ask}\n"));
     let expected = concat!(
         r#"{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1, "msg_id": 0}}"#,
         "\n",
@@ -102,10 +103,12 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
     let init =
         r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}"#;
     let ask = r#"{"src":"c1","dest":"n0","body":{"type":"broadcast","msg_id":2,"message":"x"}}"#;
-    let served =
-        with_input(fixed_command(&program).args(["serve", "stranded"]), &format!("{init}\n{ask}\n{ask}\n"));
+    let served = with_input(
+        fixed_command(&program).args(["serve", "stranded", "--memory"]),
+        &format!("{init}\n{ask}\n{ask}\n"),
+    );
     let talk = String::from_utf8_lossy(&served.stderr);
-    assert!(served.status.code() == Some(70) && talk.contains(why), "{:?}: {talk}", served.status);
+    assert!(served.status.success() && talk.contains(why), "{:?}: {talk}", served.status);
 
     #[cfg(unix)]
     {
@@ -125,9 +128,9 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
         ]);
 
         let tested = test
-            .args(["--verbose", "--bin"])
+            .args(["--verbose", "--log-stderr", "--bin"])
             .arg(&program)
-            .args(["--", "serve", "stranded"])
+            .args(["--", "serve", "stranded", "--memory"])
             .output()
             .unwrap();
 
@@ -203,7 +206,7 @@ fn an_own_default_needs_no_name() {
 
     let requests = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}
         {"src":"c1","dest":"n0","body":{"type":"broadcast","msg_id":2,"message":"x"}}"#;
-    assert!(run("serve", requests).contains(r#""type": "pass""#));
+    assert!(run("serve --memory", requests).contains(r#""type": "pass""#));
 }
 
 #[test]

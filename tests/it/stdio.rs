@@ -105,7 +105,7 @@ impl Sent {
             src: text(src),
             dest: text(dest),
             tag: text(keys[0].1),
-            in_reply_to: keys.iter().find(|(key, _)| key == "in_reply_to").map(|(_, raw)| number(raw)),
+            in_reply_to: keys.iter().find(|(key, _)| key == "in_reply_to").map(|(_, raw)| to_id(raw.get())),
             msg_id: number(keys[keys.len() - 1].1),
             content: body.get().rsplit_once(", \"msg_id\": ").expect(line).0.to_owned(),
             line: line.to_owned(),
@@ -117,6 +117,11 @@ impl Sent {
         let number = self.content.strip_prefix("{\"type\": \"error\", \"code\": ")?.split(',').next()?;
         number.parse().ok()
     }
+}
+
+/// Returns an id as a number. One that is no such number is hashed.
+fn to_id(json: &str) -> u64 {
+    json.parse().unwrap_or_else(|_| rumormill::hash::hash_of(&json))
 }
 
 /// The keys and values of an object as written, with repetitions. Other values are refused.

@@ -213,7 +213,7 @@ fn serve_requests<A: AsyncNode>(config: A::Config, bodies: &[Json]) -> (Output, 
 
     let mut output = Output::default();
     let mut log = Output::default();
-    let host = Stdio::new::<Async<A>>(config, 0);
+    let host = Stdio::new::<Async<A>>(config, 0).in_memory();
     serve(host, Box::new(Cursor::new(input)), &mut output, &mut log).expect("the output is in memory");
     (output, log.text)
 }

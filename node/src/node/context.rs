@@ -52,6 +52,7 @@ impl<'a, N: Node> Context<'a, N> {
 
     /// Returns the time on this node's clock.
     /// The clock may be wrong, run at another rate, and jump forward and back.
+    /// For a node that runs for real, it is the system's time, which counts from 1970.
     pub fn now(&self) -> Time {
         super::wall_clock::note_wall_clock_read();
         self.env.now

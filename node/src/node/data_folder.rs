@@ -8,14 +8,14 @@
 use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::value::RawValue;
 
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use crate::node::Data;
 #[cfg(feature = "fs")]
 use crate::node::fs::Root;
+use crate::node::wall_clock::read_unix_time;
 
 mod error;
 mod format;
@@ -28,6 +28,9 @@ const STATE_FILE: &str = "state.json";
 /// The next version of the state file, until it is complete. It is never read.
 const DRAFT_FILE: &str = "state.json.new";
 const LOCK_FILE: &str = "lock";
+
+/// Maximum length of a node's name that also names its folder, in bytes.
+const MAX_NAME_BYTES: usize = 64;
 
 /// The folder of one node. It is locked until this value is dropped or the process ends.
 #[derive(Debug)]
@@ -59,7 +62,8 @@ impl DataFolder {
             // Without a state file, the folder is new. A dangling symbolic link is an error instead.
             Err(error) if error.kind() == ErrorKind::NotFound && !file.is_symlink() => {
                 sync_ancestors(&path).map_err(DataError::io(&path, "cannot be synced"))?;
-                Record { protocol: protocol.to_owned(), created_ns: unix_nanos(), ..Record::default() }
+                let created_ns = read_unix_time().as_nanos();
+                Record { protocol: protocol.to_owned(), created_ns, ..Record::default() }
             }
             Err(error) => return Err(DataError::io(&file, "cannot be read")(error)),
         };
@@ -73,6 +77,20 @@ impl DataFolder {
         }
 
         Ok(DataFolder { path, record, is_loaded: false, is_synced: false, _lock: lock })
+    }
+
+    /// Opens the folder of `node` inside `parent`, so that all nodes of a cluster can be given the same path.
+    /// If `parent` has a state itself, it is the folder of one node, and is opened instead.
+    ///
+    /// # Errors
+    /// Those of [`open`](DataFolder::open).
+    pub fn open_in(parent: impl AsRef<Path>, protocol: &str, node: &str) -> Result<DataFolder, DataError> {
+        let parent = parent.as_ref();
+        if parent.join(STATE_FILE).symlink_metadata().is_ok() {
+            DataFolder::open(parent, protocol)
+        } else {
+            DataFolder::open(parent.join(name_folder(node)), protocol)
+        }
     }
 
     /// Returns the state from which `node` starts: the one that it stored last, or the default in a new
@@ -143,9 +161,9 @@ impl DataFolder {
     }
 
     /// Returns the time since the folder was first used, by the system's clock.
-    /// A node's clock that starts at this value continues after a restart.
+    /// A monotonic clock that starts at this value continues after a restart.
     pub fn age(&self) -> Span {
-        Span::from_nanos(unix_nanos().saturating_sub(self.record.created_ns))
+        read_unix_time().since(Time::from_nanos(self.record.created_ns))
     }
 
     /// Returns how often a state was loaded from the folder.
@@ -211,8 +229,12 @@ pub(super) fn sync_ancestors(folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn unix_nanos() -> u64 {
-    #[expect(clippy::disallowed_methods, reason = "only hosts in real time have a folder")]
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since_epoch.as_nanos()).unwrap_or(u64::MAX)
+/// Returns the name of a node's folder. It is the node's own name, if that is harmless on every system.
+fn name_folder(node: &str) -> String {
+    let is_harmless = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    if (1..=MAX_NAME_BYTES).contains(&node.len()) && node.bytes().all(is_harmless) {
+        node.to_owned()
+    } else {
+        format!("node.{:08x}", crc32fast::hash(node.as_bytes()))
+    }
 }

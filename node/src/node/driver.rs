@@ -1,6 +1,6 @@
 //! Runs a node from an event loop of your own, with any transport and any storage.
 //!
-//! A [`Driver`] does no I/O and reads no clock. The loop passes in each input with the current time, and then
+//! A [`Driver`] does no I/O. The loop passes in each input with the time of its monotonic clock, and then
 //! performs the [`Action`]s in their order. `examples/udp_cluster.rs` is a complete program.
 
 use std::collections::VecDeque;
@@ -15,6 +15,7 @@ use crate::node::log::{LogLine, LogQueue, NoteSink};
 use crate::node::owned_node::OwnedNode;
 use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Ask, Service};
+use crate::node::wall_clock::WallClock;
 use crate::node::{
     self, Call, EarlierInputs, Effect, EventOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
     RequestOf, ResponseOf, RngScope, Source,
@@ -107,21 +108,33 @@ struct Environment {
     members: Members,
     adjacency: Adjacency,
     inputs: OccurrenceCounter,
+    wall_clock: WallClock,
 }
 
 impl Environment {
     /// Returns the environment for the handler of an input from `source`.
     /// Also counts the input, so that several from one source at one instant get different random numbers.
     fn for_handler(&mut self, source: Source, now: Time) -> HandlerEnv<'_> {
-        let Environment { keys, me, members, adjacency, inputs } = self;
+        let Environment { keys, me, members, adjacency, inputs, wall_clock } = self;
         let earlier = inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));
         let rng = RngScope { run: keys, incarnation: 0, source, earlier: EarlierInputs::Known(earlier) };
-        HandlerEnv { me: *me, host_time: now, now, members, adjacency, value_sizes: &ValueSizes::NONE, rng }
+        HandlerEnv {
+            me: *me,
+            host_time: now,
+            now: wall_clock.read(now),
+            members,
+            adjacency,
+            value_sizes: &ValueSizes::NONE,
+            rng,
+        }
     }
 }
 
 impl<N: Node> Driver<N> {
     /// Starts a node from the state that it has stored last, or for the first time from the default state.
+    ///
+    /// `now` is the time of a monotonic clock, here and in all other methods. The node's
+    /// [wall clock](crate::node::Context::now) is that of the system, so all nodes of a machine agree.
     ///
     /// Use another `seed` for each start, because nodes draw nonces that must not repeat.
     /// Start a node with [files](Node::FILES) within `fs::Root::run`. It keeps that root.
@@ -136,7 +149,25 @@ impl<N: Node> Driver<N> {
         seed: u64,
         now: Time,
     ) -> Driver<N> {
-        let mut driver = Driver::start_held(config, stored, me, members, seed, now);
+        let mut driver = Driver::start_held(config, stored, me, members, seed, now, WallClock::System);
+        driver.release_start(now);
+        driver
+    }
+
+    /// Like [`start`](Driver::start), but the node's wall clock also shows the time that the caller passes in.
+    /// Use it in a test that chooses the time.
+    ///
+    /// # Panics
+    /// If `me` is not one of the `members`.
+    pub fn start_with_manual_clock(
+        config: N::Config,
+        stored: N::Durable,
+        me: NodeId,
+        members: Members,
+        seed: u64,
+        now: Time,
+    ) -> Driver<N> {
+        let mut driver = Driver::start_held(config, stored, me, members, seed, now, WallClock::Manual);
         driver.release_start(now);
         driver
     }
@@ -150,6 +181,7 @@ impl<N: Node> Driver<N> {
         members: Members,
         seed: u64,
         now: Time,
+        wall_clock: WallClock,
     ) -> Driver<N> {
         assert!(members.contains(me), "{me} is not a member of its cluster");
         let _names = show_role_names::<N>(&config, members.id_count());
@@ -159,6 +191,7 @@ impl<N: Node> Driver<N> {
             members,
             adjacency: Adjacency::default(),
             inputs: OccurrenceCounter::default(),
+            wall_clock,
         };
 
         let log = LogQueue::default();
@@ -330,7 +363,7 @@ impl<N: Node> Driver<N> {
 
     /// Queues the effects of the start, if they are still held back. The delays of its timers count from
     /// `now`.
-    fn release_start(&mut self, now: Time) {
+    pub(super) fn release_start(&mut self, now: Time) {
         if let Some((_, outbox)) = self.held_start.take() {
             self.queue_actions(outbox, HandlerTime::on_time(now));
         }

@@ -163,7 +163,7 @@ fn describe_runs(result: &HuntResult) -> String {
 pub(crate) fn advise_on_rust_node(ambient: AmbientKind) -> String {
     let advice = advise_on_nondeterminism(ambient);
     format!(
-        "{advice} If that does not help, test it with `--bin PROGRAM --virtual -- serve`, which is slower."
+        "{advice} If that does not help, test it with `--bin PROGRAM --virtual -- serve --memory`, which is slower."
     )
 }
 

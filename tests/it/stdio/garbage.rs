@@ -17,7 +17,7 @@ use rumormill::value::Value;
 use serde_json::value::RawValue;
 use support::choose_size;
 
-use super::{Object, Sent, gossip_without_repair, send_line};
+use super::{Object, Sent, gossip_without_repair, send_line, to_id};
 
 const FANOUT: usize = 2;
 
@@ -110,7 +110,7 @@ impl<'a> Incoming<'a> {
             src: text(unique_field(&outer, "src").ok()??)?,
             dest: text(unique_field(&outer, "dest").ok()??)?,
             tag: head("type")?.and_then(text),
-            msg_id: head("msg_id")?.and_then(number).filter(|number| *number < 1 << 63),
+            msg_id: head("msg_id")?.map(|raw| to_id(raw.get())),
             is_reply: head("in_reply_to")?.is_some(),
             body,
         })

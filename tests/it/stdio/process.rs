@@ -323,3 +323,21 @@ fn an_interval_of_zero_is_refused() {
     assert_eq!(output.status.code(), Some(64));
     assert!(text(output.stderr).contains("would repeat the action without end"));
 }
+
+#[test]
+fn a_response_that_is_too_long_becomes_an_error_and_the_node_goes_on() {
+    let text = "x".repeat(1_000_000);
+    let add = |id| from_c1(&format!(r#"{{"type": "broadcast", "msg_id": {id}, "message": "{id}{text}"}}"#));
+    let read = from_c1(r#"{"type": "read", "msg_id": 7}"#);
+    let last = from_c1(r#"{"type": "broadcast", "msg_id": 8, "message": 1}"#);
+    let output = serve(
+        &["--set", "fanout=0"],
+        [INIT.to_owned(), add(2), add(3), add(4), add(5), add(6), read, last].join("\n"),
+    );
+    assert!(output.status.success());
+
+    let stdout = String::from_utf8(output.stdout).unwrap();
+    let answers: Vec<_> = stdout.lines().map(Sent::read).filter(|sent| sent.dest == "c1").collect();
+    let [.., read, last] = &answers[..] else { panic!("{stdout}") };
+    assert_eq!((read.in_reply_to, read.code(), last.in_reply_to), (Some(7), Some(13), Some(8)));
+}

@@ -236,21 +236,17 @@ fn values_above_the_maximum_depth_are_refused() {
 }
 
 #[test]
-fn a_msg_id_is_an_integer_below_two_to_the_63() {
+fn a_response_repeats_any_msg_id_and_a_request_without_one_is_logged() {
     let mut host = started_host();
-    let mut read = |msg_id: &str| {
-        let line = from_c1(&format!(r#"{{"type": "read", "msg_id": {msg_id}}}"#));
-        send_line(&mut host, line, Time::ZERO).first().map(|sent| sent.in_reply_to)
-    };
-
-    for msg_id in ["0", "9223372036854775807"] {
-        assert_eq!(read(msg_id), Some(msg_id.parse().ok()));
+    let read = |msg_id: &str| from_c1(&format!(r#"{{"type": "read", "msg_id": {msg_id}}}"#));
+    for msg_id in ["0", "9223372036854775808", "18446744073709551616", "-1", "2.0", "1e400", "\"1\"", "[]"] {
+        let sent = send_line(&mut host, read(msg_id), Time::ZERO);
+        assert!(sent[0].content.ends_with(&format!("\"in_reply_to\": {msg_id}")), "{}", sent[0].line);
     }
 
-    for msg_id in ["9223372036854775808", "18446744073709551616", "-1", "1.5", "1e400", "\"1\"", "null", "[]"]
-    {
-        assert_eq!(read(msg_id), None, "{msg_id}");
-    }
+    host.line(read("null").as_bytes(), Time::ZERO);
+    let output = host.take_output();
+    assert!(output.lines.is_empty() && output.log[0].contains("no `msg_id`"), "{output:?}");
 }
 
 #[test]

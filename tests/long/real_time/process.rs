@@ -328,7 +328,8 @@ fn built_in_protocols_pass_as_processes_with_partitions_and_pauses() {
 
         let storm =
             ["--latency", "20", "--nemesis", "partition,pause", "--nemesis-interval", "0.5", "--json"];
-        let output = Workspace::new().run(test.into_iter().chain(storm).chain(["--", "serve", protocol]));
+        let output =
+            Workspace::new().run(test.into_iter().chain(storm).chain(["--", "serve", protocol, "--memory"]));
         assert_eq!(output.code, 0, "{workload}: {output:?}");
 
         let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();

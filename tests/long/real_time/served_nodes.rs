@@ -46,7 +46,7 @@ protocols! {
 /// It gets no wipes, because a node that forgets its promises can vote twice.
 #[test]
 fn caspaxos_survives_partitions_and_pauses() {
-    assert_survives("partition,pause", "caspaxos", "lin-kv");
+    assert_survives("partition,pause", "caspaxos --memory", "lin-kv");
 }
 
 #[test]

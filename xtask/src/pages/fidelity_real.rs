@@ -128,7 +128,7 @@ impl Row {
 
     fn real(&self, path: &Path, scale: Scale) -> Vec<Summary> {
         let judge = self.named().judge;
-        let mut args = vec!["serve".to_owned(), self.protocol.to_owned()];
+        let mut args = vec!["serve".to_owned(), self.protocol.to_owned(), "--memory".to_owned()];
         args.extend(
             self.knobs.iter().flat_map(|(key, value)| ["--set".to_owned(), format!("{key}={value}")]),
         );

@@ -10,6 +10,11 @@ use crate::node::missing_durable::describe_missing_durable;
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the messages explain the fields")]
 pub enum DataError {
+    /// The node has a durable state or files, but neither a folder nor the permission to do without one.
+    #[error(
+        "the node has a durable state, which a restart would lose; serve it with `serve_in_folder`, or accept the loss with `Stdio::in_memory`"
+    )]
+    NoFolder,
     /// Another process has locked the folder.
     #[error("{folder}: another process uses this folder; stop it, or give each node a folder of its own")]
     InUse { folder: PathBuf },

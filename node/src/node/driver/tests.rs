@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::*;
 use crate::node::data_folder::DataFolder;
-use crate::node::stdio::{Stdio, serve_with_data};
+use crate::node::stdio::{Stdio, serve, serve_with_data};
 use crate::node::{Context, Durability};
 use crate::workload::unique_ids::{Request, Response, UniqueIds};
 
@@ -221,4 +221,50 @@ fn a_line_leaves_only_when_the_state_before_it_is_in_the_file() {
         serve_one_request::<Syncing>(),
         ["init_ok 0", "BeforeSync 0", "generate_ok 1", "DuringSync 1", "Synced 2"]
     );
+}
+
+/// Notes its clocks when it starts.
+struct Clocks(Time, Time);
+
+impl Node for Clocks {
+    type Workload = crate::workload::echo::Echo;
+    type Config = ();
+    type Message = ();
+    type Timer = ();
+    type Durable = ();
+
+    fn start((): &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
+        ctx.note(format_args!("{}", ctx.now().as_nanos()));
+        Clocks(ctx.now(), ctx.monotonic_now())
+    }
+
+    fn on_request(&mut self, _: RequestOf<Self>, _: Call, _: &mut Context<'_, Self>) {}
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+}
+
+#[test]
+fn a_node_that_runs_for_real_has_the_wall_clock_of_the_system() {
+    let year_2001 = Time::ZERO + Span::from_secs(1_000_000_000);
+    let now = Time::from_nanos(5);
+    let real = Driver::<Clocks>::start((), (), NodeId(0), Members::all(1), 1, now);
+    assert!(real.node().0 > year_2001 && real.node().1 == now);
+    let manual = Driver::<Clocks>::start_with_manual_clock((), (), NodeId(0), Members::all(1), 1, now);
+    assert_eq!(manual.node().0, now);
+
+    let init =
+        r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+    let mut log = Vec::new();
+    serve(Stdio::new::<Clocks>((), 1), Box::new(init.as_bytes()), &mut io::sink(), &mut log).unwrap();
+    assert!(Time::from_nanos(String::from_utf8(log).unwrap().trim().parse().unwrap()) > year_2001);
+}
+
+#[test]
+fn a_node_with_a_durable_state_is_served_without_a_folder_only_on_request() {
+    let run = |host| serve(host, Box::new(io::empty()), &mut io::sink(), &mut io::sink());
+    let error = run(Stdio::new::<Waiting>((), 1)).unwrap_err();
+    assert!(error.to_string().contains("a restart would lose"), "{error}");
+    run(Stdio::new::<Waiting>((), 1).in_memory()).unwrap();
 }

@@ -9,11 +9,12 @@ use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
 use crate::node::driver::{Action, Driver};
-use crate::node::file_support::{Root, enter};
+use crate::node::file_support::{Root, enter, has_files};
 use crate::node::log::LogLine;
 use crate::node::missing_durable::detect_missing_durable;
 use crate::node::roles::layout::{RoleLayout, show_role_names};
 use crate::node::service::{Answer, Service};
+use crate::node::wall_clock::WallClock;
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
 use crate::node::{Node, Rejection, RequestOf};
 
@@ -26,8 +27,8 @@ pub(super) enum WireEffect {
     Ask(Service, u64, String),
     /// Store the durable state before the next effect, or stop at this error.
     Store(Result<Box<RawValue>, DataError>),
-    /// Stop serving the node, because one of its messages cannot be sent as JSON.
-    Abort(NotSerializable),
+    /// Report that a message cannot be sent as JSON, or the response to the call with this number.
+    Unsendable(Option<u64>, NotSerializable),
 }
 
 /// A type-erased node.
@@ -42,8 +43,12 @@ pub(super) trait ErasedNode {
         me: NodeId,
         names: &[String],
         folder: Option<&mut DataFolder>,
+        wall_clock: WallClock,
         now: Time,
     ) -> Result<(), DataError>;
+
+    /// Returns whether the node has a durable state or files.
+    fn needs_disk(&self) -> bool;
 
     /// Returns the roles of the protocol, if it has any.
     fn role_layout(&self) -> Option<RoleLayout>;
@@ -135,6 +140,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         me: NodeId,
         names: &[String],
         folder: Option<&mut DataFolder>,
+        wall_clock: WallClock,
         now: Time,
     ) -> Result<(), DataError> {
         // The stored state may contain ids that the node has printed.
@@ -153,15 +159,22 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         let start = move || {
             // The effects of a first start are held back, because peers may not have started yet.
             if earlier_starts == 0 {
-                return Driver::<N>::start_held(config, stored, me, members, seed, now);
+                return Driver::<N>::start_held(config, stored, me, members, seed, now, wall_clock);
             }
             // Even with a fixed seed, each incarnation must draw other nonces.
-            Driver::start(config, stored, me, members, hash_of(&(seed, earlier_starts)), now)
+            let seed = hash_of(&(seed, earlier_starts));
+            let mut driver = Driver::start_held(config, stored, me, members, seed, now, wall_clock);
+            driver.release_start(now);
+            driver
         };
 
         let _files = files.as_ref().map(enter);
         self.driver = Some(if self.has_folder { start_storing(start)? } else { start() });
         Ok(())
+    }
+
+    fn needs_disk(&self) -> bool {
+        size_of::<N::Durable>() > 0 || has_files::<N>()
     }
 
     fn role_layout(&self) -> Option<RoleLayout> {
@@ -218,6 +231,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
 
         let mut effects = Vec::new();
         while let Some(action) = self.driver().next_action() {
+            let call = if let Action::Reply(call, _) = &action { Some(*call) } else { None };
             let effect = match action {
                 Action::Store(state) => Ok(WireEffect::Store(encode_state(&state))),
                 Action::Send(to, message) => {
@@ -232,7 +246,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
                 }
                 Action::Emit(_) => continue,
             };
-            effects.push(effect.unwrap_or_else(WireEffect::Abort));
+            effects.push(effect.unwrap_or_else(|error| WireEffect::Unsendable(call, error)));
         }
         effects
     }

@@ -6,14 +6,16 @@
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Instant;
 
 use super::sleeper::{InputWaker, SleepOffers};
-use super::{LONGEST_LINE, Output, Stdio};
+use super::{LONGEST_LINE, Output, Stdio, Storage};
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::node::data_folder::{DataError, DataFolder};
+use crate::node::wall_clock::WallClock;
 use crate::node::wire::NotSerializable;
 
 /// Maximum number of lines that the reader thread has read and the node has not handled yet.
@@ -41,7 +43,7 @@ pub enum Failure {
         "cannot create a thread to read stdin; raise the limit on processes (ulimit -u), or end other processes: {0}"
     )]
     NoThread(io::Error),
-    /// A message of the node cannot be sent as JSON.
+    /// The type of the node's messages cannot be sent as JSON.
     #[error(transparent)]
     Stranded(#[from] NotSerializable),
     /// The durable state cannot be loaded or stored.
@@ -49,23 +51,42 @@ pub enum Failure {
     Data(DataError),
 }
 
-/// Like [`serve`], but the node starts from the state in `folder`, and stores its state there.
+/// Like [`serve`], but the node keeps its state in a folder of its own inside `parent`, and starts from it.
+/// So all nodes of a cluster can be given the same path. [`DataFolder::open_in`] explains the arguments.
+///
 /// As in the simulator, no effect leaves before the state that precedes it is on disk.
 ///
 /// # Errors
 /// Those of [`serve`], and if the state cannot be loaded or stored.
+pub fn serve_in_folder(
+    host: Stdio,
+    parent: impl AsRef<Path>,
+    protocol: &str,
+    input: Box<dyn Read + Send>,
+    output: &mut dyn Write,
+    log: &mut dyn Write,
+) -> Result<(), Failure> {
+    let storage = Storage::Unopened { parent: parent.as_ref().to_owned(), protocol: protocol.to_owned() };
+    serve(with_storage(host, storage), input, output, log)
+}
+
+/// Like [`serve_in_folder`], for a folder that is open already, and so belongs to one node.
+///
+/// # Errors
+/// Those of [`serve`], and if the state cannot be loaded or stored.
 pub fn serve_with_data(
-    mut host: Stdio,
+    host: Stdio,
     folder: DataFolder,
     input: Box<dyn Read + Send>,
     output: &mut dyn Write,
     log: &mut dyn Write,
 ) -> Result<(), Failure> {
+    serve(with_storage(host, Storage::of_folder(folder)), input, output, log)
+}
+
+fn with_storage(host: Stdio, storage: Storage) -> Stdio {
     assert!(host.node.node().is_none(), "a node gets its folder before `init`");
-    // A service's late answer to an earlier incarnation must not match a request of this one.
-    // So each start gets its own range of 2^32 message ids.
-    host.writer.next_msg_id += folder.starts() << 32;
-    serve(Stdio { folder: Some(folder), ..host }, input, output, log)
+    Stdio { storage, ..host }
 }
 
 /// Serves a node until `input` ends or `output` is closed. Both are normal ends, not errors.
@@ -74,8 +95,9 @@ pub fn serve_with_data(
 /// response, a line in `log` says so.
 ///
 /// # Errors
-/// If reading or writing fails for another reason, if the reader thread cannot be created, or if a message
-/// cannot be sent as JSON.
+/// If reading or writing fails for another reason, if the reader thread cannot be created, or if the type of
+/// the messages cannot be sent as JSON. Also if the node has a durable state or files, unless the host is
+/// [in memory](Stdio::in_memory).
 pub fn serve(
     mut host: Stdio,
     input: Box<dyn Read + Send>,
@@ -85,7 +107,11 @@ pub fn serve(
     if let Some(error) = host.serialization_error() {
         return Err(error.clone().into());
     }
+    if host.node.needs_disk() && matches!(host.storage, Storage::Unchosen) {
+        return Err(Failure::Data(DataError::NoFolder));
+    }
 
+    host.wall_clock = WallClock::System;
     let (sender, receiver) = sync_channel(MAX_UNREAD_LINES);
     let waker = InputWaker::default();
     let offers = SleepOffers::open(waker.clone());
@@ -100,20 +126,18 @@ pub fn serve(
     });
     reader.map_err(Failure::NoThread)?;
 
-    // With a data folder, the clock counts from the node's first start.
-    let clock = Clock::start(host.folder.as_ref().map_or(Span::ZERO, DataFolder::age));
-
+    let clock = Clock::start();
     let mut stop_at = None;
     loop {
         let deadline = host.next_timer().into_iter().chain(stop_at).min();
-        match wait_for_event(&mut host, &receiver, &offers, &clock, deadline) {
-            Some(ReaderEvent::Line(line)) => host.line(&line, clock.now()),
+        let event = wait_for_event(&mut host, &receiver, &offers, &clock, deadline);
+        let now = clock.read(&host);
+        match event {
+            Some(ReaderEvent::Line(line)) => host.line(&line, now),
             Some(ReaderEvent::TooLong) => host.skip_long_line(),
             Some(ReaderEvent::Failed(error)) => return Err(error.into()),
-            Some(ReaderEvent::Ended) if offers.accepted().is_some() => {
-                stop_at = Some(clock.now() + MAX_DRAIN_TIME)
-            }
-            Some(ReaderEvent::Ended) => stop_at = Some(clock.now()),
+            Some(ReaderEvent::Ended) if offers.accepted().is_some() => stop_at = Some(now + MAX_DRAIN_TIME),
+            Some(ReaderEvent::Ended) => stop_at = Some(now),
             None => {}
         }
 
@@ -122,12 +146,12 @@ pub fn serve(
             return Ok(());
         }
 
-        host.fire(clock.now());
+        host.fire(clock.read(&host));
         if flush(&mut host, output, log)?.is_break() {
             return Ok(());
         }
 
-        if stop_at.is_some_and(|time| host.count_open_calls() == 0 || clock.now() >= time) {
+        if stop_at.is_some_and(|time| host.count_open_calls() == 0 || clock.read(&host) >= time) {
             break;
         }
     }
@@ -148,7 +172,7 @@ fn wait_for_event(
     deadline: Option<Time>,
 ) -> Option<ReaderEvent> {
     if let Some(sleep) = offers.accepted() {
-        let now = clock.now();
+        let now = clock.read(host);
         let limit = deadline.unwrap_or(Time::MAX).since(now);
         let event = receiver.try_recv().ok();
         let was_idle = host.node.sleep_if_idle(now, &mut || {
@@ -163,7 +187,7 @@ fn wait_for_event(
 
     match deadline {
         None => receiver.recv().ok(),
-        Some(due) => receiver.recv_timeout(due.since(clock.now()).into()).ok(),
+        Some(due) => receiver.recv_timeout(due.since(clock.read(host)).into()).ok(),
     }
 }
 
@@ -172,35 +196,24 @@ fn flush(host: &mut Stdio, output: &mut dyn Write, log: &mut dyn Write) -> Resul
     let out = host.take_output();
     write_log(&out, log);
     match store_and_write(host, &out.lines, output) {
-        Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
-            return Ok(ControlFlow::Break(()));
-        }
-        result => result?,
-    }
-
-    match host.serialization_error() {
-        Some(error) => Err(error.clone().into()),
-        None => Ok(ControlFlow::Continue(())),
+        Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(ControlFlow::Break(())),
+        result => result.map(ControlFlow::Continue),
     }
 }
 
-/// The real clock of a served node.
-struct Clock {
-    started: Instant,
-    /// The reading at `started`.
-    age: Span,
-}
+/// The monotonic clock of a served node.
+struct Clock(Instant);
 
 impl Clock {
-    fn start(age: Span) -> Clock {
-        #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
-        let started = Instant::now();
-        Clock { started, age }
+    #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
+    fn start() -> Clock {
+        Clock(Instant::now())
     }
 
-    fn now(&self) -> Time {
-        let elapsed_nanos = u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX);
-        Time::from_nanos(elapsed_nanos) + self.age
+    /// Returns the time since the start. With a data folder, it counts from the node's first start.
+    fn read(&self, host: &Stdio) -> Time {
+        let elapsed_nanos = u64::try_from(self.0.elapsed().as_nanos()).unwrap_or(u64::MAX);
+        Time::from_nanos(elapsed_nanos) + host.storage.age()
     }
 }
 
@@ -220,8 +233,9 @@ fn store_and_write(host: &mut Stdio, last_lines: &[u8], output: &mut dyn Write) 
     for store in host.writer.stores.drain(..) {
         output.write_all(&store.lines_before)?;
         output.flush()?;
-        let folder = host.folder.as_mut().expect("only a node with a folder stores");
-        store.state.and_then(|state| folder.store_encoded(state)).map_err(Failure::Data)?;
+        let state = store.state.map_err(Failure::Data)?;
+        let folder = host.storage.folder_mut().expect("only a node with a folder stores");
+        folder.store_encoded(state).map_err(Failure::Data)?;
     }
     output.write_all(last_lines)?;
     Ok(output.flush()?)

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::node::data_folder::DataError;
-use crate::node::wire::{Envelope, Payload as _, write_line};
+use crate::node::wire::{Envelope, Line, Payload as _, write_line};
 use crate::node::{ErrorCode, Rejection};
 
 /// A response that the host sends without involving the node's handlers.
@@ -50,7 +50,33 @@ pub(super) struct PendingStore {
 #[derive(Clone, Debug)]
 pub(super) struct Caller {
     pub(super) name: String,
-    pub(super) msg_id: Option<u64>,
+    pub(super) msg_id: Option<RequestId>,
+}
+
+/// The `msg_id` of a request, which its response repeats.
+#[derive(Clone, Debug)]
+pub(super) enum RequestId {
+    Number(u64),
+    /// Any other JSON, such as `2.0` or `"2"`, as the sender has written it.
+    Other(Box<RawValue>),
+}
+
+impl Caller {
+    /// Returns the sender of a line. A reply is never answered, so its `msg_id` is dropped.
+    pub(super) fn of(line: &Line<'_>) -> Caller {
+        #[derive(Deserialize)]
+        struct Header {
+            msg_id: Box<RawValue>,
+        }
+
+        let parse_other = || {
+            let Header { msg_id } = serde_json::from_str(line.body).ok()?;
+            (msg_id.get() != "null").then_some(RequestId::Other(msg_id))
+        };
+        let msg_id =
+            if line.is_reply { None } else { line.msg_id.map(RequestId::Number).or_else(parse_other) };
+        Caller { name: line.src.clone().into_owned(), msg_id }
+    }
 }
 
 impl Writer {
@@ -71,10 +97,18 @@ impl Writer {
         self.reply_json(src, caller, &response.body());
     }
 
-    /// Sends a response, unless the caller expects none.
+    /// Sends a response. If the caller expects none, that is logged.
     pub(super) fn reply_json(&mut self, src: &str, caller: &Caller, body: &str) {
-        if let Some(msg_id) = caller.msg_id {
-            self.send(src, &caller.name, Some(msg_id), body);
+        match &caller.msg_id {
+            Some(RequestId::Number(msg_id)) => _ = self.send(src, &caller.name, Some(*msg_id), body),
+            Some(RequestId::Other(msg_id)) => {
+                let fields = body.strip_suffix('}').expect("the body of a message is a JSON object");
+                self.send(src, &caller.name, None, &format!("{fields}, \"in_reply_to\": {msg_id}}}"));
+            }
+            None => self.out.log.push(format!(
+                "a request from {:?} was carried out, but gets no response, because it has no `msg_id`",
+                caller.name
+            )),
         }
     }
 
