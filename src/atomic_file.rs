@@ -122,7 +122,7 @@ impl Drop for Draft {
 /// Returns stdout or stderr if `target` is that same file, as with /dev/stdout.
 /// Replacing the file would lose printed output.
 #[cfg(unix)]
-fn stdout_or_stderr(target: &Metadata) -> Option<File> {
+pub(crate) fn stdout_or_stderr(target: &Metadata) -> Option<File> {
     use std::os::fd::AsFd as _;
     use std::os::unix::fs::MetadataExt as _;
     let file_id = |metadata: &Metadata| (metadata.dev(), metadata.ino());
@@ -132,7 +132,7 @@ fn stdout_or_stderr(target: &Metadata) -> Option<File> {
 }
 
 #[cfg(not(unix))]
-fn stdout_or_stderr(_: &Metadata) -> Option<File> {
+pub(crate) fn stdout_or_stderr(_: &Metadata) -> Option<File> {
     None
 }
 

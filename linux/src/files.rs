@@ -26,6 +26,7 @@ pub(crate) mod fence;
 pub(crate) mod host;
 mod host_calls;
 pub(crate) mod host_name;
+pub(crate) mod late_disk;
 mod machine_paths;
 mod objects;
 mod proc_calls;
@@ -37,6 +38,7 @@ use disk_calls::{DiskCall, Handled};
 use disks::StandIns;
 use host::SharedHost;
 use host_calls::HostCall;
+use late_disk::LateDisk;
 use proc_calls::{ProcRead, ProcSnapshot};
 
 /// What the tracer knows about the files of a node.
@@ -45,6 +47,8 @@ pub(crate) struct NodeFiles {
     pub(crate) host: SharedHost,
     /// `None` unless the node has a simulated disk.
     pub(crate) mount: Option<Mount>,
+    /// `None` if the node has had a disk from its start, or may change the machine's files.
+    pub(crate) late_disk: Option<LateDisk>,
     /// Whether the process is to become a template.
     /// It then belongs to no run, and stops before it changes a file or looks at a changed one.
     pub(crate) is_template: bool,
@@ -100,6 +104,10 @@ impl NodeFiles {
     /// Brings the disk up to date before any call.
     /// Returns an action if the disk refuses the call, or if the call must begin again.
     pub(crate) fn prepare_call(&mut self, caller: &mut Caller<'_>) -> Option<Action> {
+        if let Some(action) = self.prepare_late_disk(caller) {
+            return Some(action);
+        }
+
         self.ask_disk(caller, |disk| {
             let row = disk.caller.call.row();
             let arguments = disk.caller.call.arguments;
@@ -145,6 +153,9 @@ impl NodeFiles {
                 return action;
             }
 
+            if let Some(action) = self.mount_before_change(caller, usage, &paths) {
+                return action;
+            }
             if usage == PathCall::ChangeRoot {
                 caller.notes().add_gap(Gap::Named("chroot without a disk"));
             }

@@ -14,7 +14,7 @@ mod manual;
 mod row;
 mod syscall;
 
-pub(crate) use filter::encode_write_filter;
+pub(crate) use filter::{encode_disk_filter, encode_write_filter};
 pub use filter::{trap_environment_calls, trap_file_calls, trap_socket_calls};
 pub(crate) use row::{Awaited, Clock, IdInput, IdKind, IdOutput, InTemplate, Mask, Timeout};
 pub(crate) use syscall::{CallPath, Syscall};

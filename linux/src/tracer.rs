@@ -20,7 +20,9 @@ use rumormill_node::node::wire::JsonBody as Body;
 use rustix::process::Pid;
 use rustix::thread::{CpuSet, sched_setaffinity};
 
+use crate::Disks;
 use crate::files::host::SharedHost;
+use crate::files::late_disk::LateDisk;
 use crate::files::{Mount, NodeFiles};
 use crate::machine::process::Process;
 use crate::network::{OrphanedSockets, SocketTable};
@@ -106,6 +108,17 @@ impl Tracer {
             turns: Default::default(),
             pending_step: None,
         })
+    }
+
+    /// Makes a node without a disk mount one of these before it first changes a file.
+    /// Its syncs then end at once.
+    pub fn keep_changes_on(&mut self, disks: Disks) {
+        self.files.late_disk = Some(LateDisk::new(disks, self.incarnation().node));
+    }
+
+    /// Returns whether the node has mounted a disk.
+    pub fn has_disk(&self) -> bool {
+        self.files.mount.is_some()
     }
 
     /// Gives the node simulated sockets.

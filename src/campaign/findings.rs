@@ -380,7 +380,7 @@ impl Examiner<'_> {
         limits: SearchLimits,
         examined: &mut Examined,
     ) -> Result<(Finding, Cause), Failure> {
-        let path = examined.choose_small_file(file);
+        let path = file.with_extension("small.json");
         let subject = hide_known_failures(self.sorter);
         let mut failing = match &run.observed {
             Some(observed) => FailingRun::after_run(subject, observed, self.progress),
@@ -391,8 +391,15 @@ impl Examiner<'_> {
             ),
         };
 
-        let shrunk = shrink::search(self.built_in, &mut failing, &path, limits, self.interrupt)?;
+        let shrunk = shrink::search(
+            self.built_in,
+            &mut failing,
+            shrink::Destination::Chosen(&path),
+            limits,
+            self.interrupt,
+        )?;
         shrunk.write_result?;
+        let path = shrunk.path;
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
         let cause = find_cause(scenario, summary);
@@ -453,16 +460,6 @@ impl Examined {
         }
     }
 
-    /// Returns the path for the shrunk version of a file, which no finding has. Two searches may begin with
-    /// the same scenario, and end with different ones.
-    fn choose_small_file(&self, file: &Path) -> PathBuf {
-        let is_free =
-            |path: &PathBuf| self.findings.iter().all(|finding| finding.file.as_ref() != Some(path));
-        let numbered = (2..).map(|number| file.with_extension(format!("{number}.small.json")));
-        let mut paths = std::iter::once(file.with_extension("small.json")).chain(numbered);
-        paths.find(is_free).expect("there are more numbers than findings")
-    }
-
     fn count_turns(&self, run: &FailedRun) -> usize {
         self.findings.iter().filter(|finding| finding.identity == run.cause.identity).count()
     }
@@ -490,16 +487,6 @@ mod tests {
             drawables: IndexMap::default(),
             notes: Vec::new(),
             status: Ok(()),
-        }
-    }
-
-    #[test]
-    fn findings_that_begin_with_one_scenario_get_a_file_each() {
-        let mut examined = to_examined(Vec::new());
-        for expected in ["a-seed-1.small.json", "a-seed-1.2.small.json", "a-seed-1.3.small.json"] {
-            let path = examined.choose_small_file(Path::new("a-seed-1.json"));
-            assert_eq!(path, Path::new(expected));
-            examined.findings.push(Finding { file: Some(path), ..finding("a", &[]) });
         }
     }
 

@@ -13,6 +13,7 @@ use rumormill_engine::internal::{
 use crate::atomic_file;
 use crate::deployment::REQUESTS;
 use crate::failure::Failure;
+use crate::output_files::choose_path;
 use crate::report::commands::to_public_option;
 use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
@@ -20,6 +21,7 @@ use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
 use crate::sim::ENGINE;
 use crate::subject::Subject;
+use crate::workload::Verdict;
 
 /// The key of a scenario that has a [`SavedProgram`].
 pub(crate) const PROGRAM_KEY: &str = "tested_program";
@@ -99,15 +101,9 @@ fn save_text(scenario: &Scenario, text: &str, folder: &Path) -> Result<SavedFile
     let to_failure =
         |error| Failure::io(&format!("{}/: cannot save the failing scenario", folder.display()), &error);
     std::fs::create_dir_all(folder).map_err(to_failure)?;
-    let name = format!("{}-seed-{}", sanitize_file_name(&scenario.name), scenario.seed);
-    let numbered_path = |number: u32| match number {
-        1 => folder.join(format!("{name}.json")),
-        _ => folder.join(format!("{name}-{number}.json")),
-    };
-
+    let name = format!("{}-seed-{}.json", sanitize_file_name(&scenario.name), scenario.seed);
     let is_same = |old: Vec<u8>| is_same_apart_from_variables(&old, text.as_bytes());
-    let is_taken = |path: &PathBuf| path.exists() && !std::fs::read(path).is_ok_and(is_same);
-    let path = (1..).map(numbered_path).find(|path| !is_taken(path)).expect("not every numbered file exists");
+    let path = choose_path(&folder.join(name), |path| std::fs::read(path).is_ok_and(is_same));
     let is_new = !path.exists();
     if is_new {
         atomic_file::write(&path, text.as_bytes()).map_err(to_failure)?;
@@ -116,6 +112,7 @@ fn save_text(scenario: &Scenario, text: &str, folder: &Path) -> Result<SavedFile
 }
 
 /// Returns the file of a failure: its explicit scenario, its anchors and its program.
+/// It expects no failure, so that its run exits with 1 until the bug is fixed.
 pub(super) fn format_failure(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -123,7 +120,8 @@ pub(super) fn format_failure(
     found: FoundRun,
     program: Option<&SavedProgram>,
 ) -> String {
-    let scenario = explicit(protocol, scenario);
+    let mut scenario = explicit(protocol, scenario);
+    scenario.expect.verdict.take_if(|verdict| *verdict == Verdict::Fail);
     let anchors = Some(find_anchors(protocol, &scenario, recorded));
     format_new_file(ScenarioFile { scenario, anchors, found }.to_document(), program)
 }

@@ -8,6 +8,7 @@ use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::failure::Failure;
+use crate::output_files::choose_path_for;
 use crate::results::hunt_result::{Finding, HuntResult, UnknownRun};
 use crate::workload::Verdict;
 
@@ -68,24 +69,23 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
             .map_err(|error| Failure::io(&format!("{}: cannot be written", path.display()), &error))
     };
 
-    let mut copies: Vec<PathBuf> = Vec::new();
+    // Each shard makes the runs of the calibration, and may shrink their failure differently.
+    let copy_file = |file: &Path| {
+        let copy = to_copy(folder, file);
+        // The user may take a file away while the hunt goes on.
+        if !file.exists() && copy.exists() {
+            return Ok(copy);
+        }
+
+        let content = read_file(file)?;
+        let copy = choose_path_for(&copy, &content);
+        write(&copy, &content).map(|()| copy)
+    };
+
     for finding in &mut result.failures {
         let Some(file) = &finding.file else { continue };
-        let name = file.file_name().unwrap_or_default();
-        let mut copy = to_copy(folder, file);
-
-        // Each shard makes the runs of the calibration, and may shrink their failure differently.
-        if copies.contains(&copy) {
-            copy.set_file_name(format!("{}-{}", copies.len() + 1, name.to_string_lossy()));
-        }
-
-        // The user may take a file away while the hunt goes on.
-        if file.exists() || !copy.exists() {
-            write(&copy, &read_file(file)?)?;
-        }
-
-        point_to(finding, copy.clone());
-        copies.push(copy);
+        let copy = copy_file(file)?;
+        point_to(finding, copy);
     }
 
     // In a merged hunt, another shard may have found a failure or have made up for the missing verdicts.
@@ -95,8 +95,7 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
     if let Some(run) = &mut result.unknown_run
         && let Some(file) = &run.file
     {
-        let copy = to_copy(folder, file);
-        write(&copy, &read_file(file)?)?;
+        let copy = copy_file(file)?;
         point_run_to(run, copy);
     }
 

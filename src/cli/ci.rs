@@ -6,10 +6,11 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::output_paths::{ReservedFile, check_conflicts};
+use super::output_paths::{Output, ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{CliResult, Exit, Failure, program};
 use crate::base::text::format_count;
+use crate::output_files::Format;
 use crate::report::Report;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
@@ -214,7 +215,7 @@ impl CiArgs {
     ) -> CliResult {
         let path = self.junit.as_deref();
         let started_at = now();
-        check_conflicts(reserved, &[("--junit", path)])?;
+        check_conflicts(reserved, &[Output::new("--junit", Format::Junit, path)])?;
         path.map_or(Ok(()), prepare_path)?;
 
         let is_wanted = path.is_some() || crate::report::ci_log::is_running_actions();

@@ -6,12 +6,13 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::experiment::{ExportAll, command_for_charts};
-use super::output_paths::stored_files;
+use super::output_paths::{Output, stored_files};
 use super::page::{Html, write_picture_file};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
 use crate::base::text::format_count;
+use crate::output_files::Format;
 use crate::picture::compare::{ComparisonPage, drawing, page, sentence};
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
@@ -90,9 +91,9 @@ pub(super) fn compare(
     let mut operands = vec![args.first.as_path()];
     operands.extend(args.others.iter().map(PathBuf::as_path));
     let outputs = [
-        ("--export-csv", args.export_csv.as_deref()),
-        ("--html", args.html.html.as_deref()),
-        ("--svg", args.svg.as_deref()),
+        Output::new("--export-csv", Format::Csv, args.export_csv.as_deref()),
+        args.html.to_output(),
+        Output::new("--svg", Format::Drawing, args.svg.as_deref()),
     ];
     args.all.check_conflicts(&stored_files("a file of the sweep", &operands), &outputs)?;
     if let Some(contenders) = protocols::parse_contenders(protocols, &operands) {

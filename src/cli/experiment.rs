@@ -4,11 +4,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::output_paths::{ReservedFile, check_conflicts};
+use super::output_paths::{Output, ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
+use crate::output_files::{Format, is_empty_or_own};
 use crate::report::commands::to_public_option;
 use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
@@ -19,6 +20,7 @@ const SEED_OPTIONS: [&str; 5] = ["--seeds", "--seed", "--test-count", "--for", F
 /// The only option without a value that is ever removed from a command.
 const FAIL_FAST: &str = "--fail-fast";
 const FILE_NAMES: [&str; 4] = ["table.csv", "plot.svg", "page.html", "command.txt"];
+const FILE_FORMATS: [Format; 4] = [Format::Csv, Format::Drawing, Format::Page, Format::Command];
 
 /// The option `--export-all`, which `sweep`, `merge` and `compare` share.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -31,16 +33,29 @@ pub(super) struct ExportAll {
 
 impl ExportAll {
     /// Returns an error if two outputs, including the files of `--export-all`, have the same path, or if one
-    /// is a reserved file.
+    /// is a file that must be kept.
     pub(super) fn check_conflicts(
         &self,
         reserved: &[ReservedFile<'_>],
-        outputs: &[(&str, Option<&Path>)],
+        outputs: &[Output<'_>],
     ) -> Result<(), Failure> {
         let paths = FILE_NAMES.map(|name| self.export_all.as_ref().map(|folder| folder.join(name)));
         let mut outputs = outputs.to_vec();
-        outputs.extend(paths.iter().map(|path| (EXPORT_ALL, path.as_deref())));
-        check_conflicts(reserved, &outputs)
+        for (path, format) in paths.iter().zip(FILE_FORMATS) {
+            outputs.push(Output::new(EXPORT_ALL, format, path.as_deref()));
+        }
+        check_conflicts(reserved, &outputs)?;
+
+        // The user has not chosen these names, so only an earlier export is replaced. Its command shows that.
+        let [.., Some(command)] = &paths else { return Ok(()) };
+        let is_export = command.is_file() && is_empty_or_own(command, Format::Command);
+        match paths.iter().flatten().find(|path| path.is_file() && !is_export) {
+            Some(path) => Err(Failure::usage(format!(
+                "{EXPORT_ALL}: {} exists, and is not from an earlier export; choose another DIR",
+                path.display()
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Writes the files of `--export-all`, if it is given, and returns report lines about them. `render`

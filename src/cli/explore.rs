@@ -212,7 +212,7 @@ pub(super) fn explore(
 
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
     reserved.push(loaded.reserved_file());
-    check_conflicts(&reserved, &[("--html", args.html.html.as_deref())])?;
+    check_conflicts(&reserved, &[args.html.to_output()])?;
 
     let bounds = args.to_bounds(&loaded.scenario)?;
     let last_node = loaded.scenario.nodes - 1;

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use rumormill_engine::internal::format_percentage;
 use serde::Serialize;
 
+use super::output_paths::{Output, check_conflicts};
 use super::page::write_picture_file;
 use super::probability_format::{self, count_or_dash, describe_loss, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
@@ -15,6 +16,7 @@ use crate::base::topology::Topology;
 use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout};
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting, formula};
 use crate::interrupt::Interrupt;
+use crate::output_files::Format;
 use crate::picture::rumour::{FORMULA_SERIES, FanoutSeries, sizes_with_answer};
 use crate::report;
 
@@ -80,6 +82,7 @@ const NEEDS_ROUNDS: &str = "this needs --rounds";
 const CHART_CLUSTER_SIZES: [u64; 10] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
 pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
+    check_conflicts(&[], &[Output::new("--svg", Format::Drawing, args.svg.as_deref())])?;
     if args.topology != Topology::Total {
         return on_links::fanout(args, out);
     }

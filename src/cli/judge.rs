@@ -77,10 +77,7 @@ pub(super) struct Args {
 
 pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     let path = find_file(&args.file)?;
-    output_paths::check_conflicts(
-        &[("the history", path.clone())],
-        &[("--html", args.html.html.as_deref())],
-    )?;
+    output_paths::check_conflicts(&[("the history", path.clone())], &[args.html.to_output()])?;
 
     let settings = Settings {
         transactions: args.to_txn_config()?,

@@ -1,11 +1,13 @@
-//! Checks before a command runs that it does not overwrite its input, and that no two options write the same
-//! file.
+//! Checks before a command runs that it overwrites neither its input nor a file of another format, and that
+//! no two options write the same file.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use super::Failure;
+use crate::atomic_file::stdout_or_stderr;
 use crate::campaign::tracing::STDOUT;
+use crate::output_files::{Format, may_replace};
 use crate::sweep::folder::FILES;
 
 /// A file that must not be overwritten, with a description for the error.
@@ -16,16 +18,27 @@ pub(super) fn stored_files<'a>(description: &'a str, folders: &[&Path]) -> Vec<R
     folders.iter().flat_map(|folder| FILES.map(|name| (description, folder.join(name)))).collect()
 }
 
-/// Returns an error if an output would overwrite a `reserved` file or another output.
-/// An output is a pair such as `("--trace", path)`.
-pub(super) fn check_conflicts(
-    reserved: &[ReservedFile<'_>],
-    outputs: &[(&str, Option<&Path>)],
-) -> Result<(), Failure> {
+/// The file that an option names for its output, if the option is given.
+#[derive(Clone, Copy)]
+pub(super) struct Output<'a> {
+    option: &'a str,
+    format: Format,
+    path: Option<&'a Path>,
+}
+
+impl<'a> Output<'a> {
+    pub(super) fn new(option: &'a str, format: Format, path: Option<&'a Path>) -> Output<'a> {
+        Output { option, format, path }
+    }
+}
+
+/// Returns an error if an output would overwrite a `reserved` file, another output, or a file that it
+/// [may not replace](may_replace).
+pub(super) fn check_conflicts(reserved: &[ReservedFile<'_>], outputs: &[Output<'_>]) -> Result<(), Failure> {
     let mut reserved: Vec<_> =
         reserved.iter().map(|(description, path)| (canonical_path(path), description.to_string())).collect();
-    for (option, path) in outputs {
-        if *option != "--trace" && path.is_some_and(|path| path == Path::new("-")) {
+    for &Output { option, format, path } in outputs {
+        if format != Format::Trace && path.is_some_and(|path| path == Path::new("-")) {
             return Err(Failure::usage(format!("{option} -: only a trace can go to stdout; name a file")));
         }
 
@@ -37,9 +50,22 @@ pub(super) fn check_conflicts(
             return Err(Failure::usage(text));
         }
 
+        if !may_replace(path, format) && !is_output_stream(path) {
+            return Err(Failure::usage(format!(
+                "{option} {}: this file exists, and is not of the kind that {option} writes; choose another \
+                 file, or remove this one",
+                path.display()
+            )));
+        }
+
         reserved.push((resolved, format!("the output of {option}")));
     }
     Ok(())
+}
+
+/// Returns whether a path is stdout or stderr, to which output is appended.
+fn is_output_stream(path: &Path) -> bool {
+    path == Path::new(STDOUT) || path.metadata().is_ok_and(|file| stdout_or_stderr(&file).is_some())
 }
 
 /// Returns the canonical path, also for a file that does not exist yet.

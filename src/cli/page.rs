@@ -6,10 +6,12 @@ use std::sync::Arc;
 use rumormill_engine::internal::add_neighbours;
 
 use super::Failure;
+use super::output_paths::Output;
 use crate::atomic_file;
 use crate::base::id::{Members, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
+use crate::output_files::Format;
 use crate::packets::new_recorder;
 use crate::picture::run::{RunDescription, page, svg_file};
 use crate::picture::{RunView, TimeRange};
@@ -26,6 +28,12 @@ pub(super) struct Html {
     /// Write an HTML page to FILE that shows what happened. It works in any browser, also offline.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     pub(super) html: Option<PathBuf>,
+}
+
+impl Html {
+    pub(super) fn to_output(&self) -> Output<'_> {
+        Output::new("--html", Format::Page, self.html.as_deref())
+    }
 }
 
 /// A recorded run, with the settings of its page or drawing.

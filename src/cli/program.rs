@@ -71,6 +71,10 @@ pub(super) struct ExternalProgramArgs {
     pub(super) sockets: bool,
     #[command(flatten)]
     pub(super) disk: DiskArgs,
+    /// Let the program change your real files. Without it, each node of a traced program changes only its own
+    /// copies, which end with the run. With --disk, this applies to absolute paths. This needs --virtual.
+    #[arg(long, requires = "in_virtual_time", conflicts_with = "system", help_heading = PROGRAM)]
+    real_files: bool,
     /// The date at which the program's clocks begin, in UTC, such as 2030-05-17 or 2030-05-17T08:30:00Z.
     /// Unless the scenario sets `start_date`, it is 2037-01-01. With --sockets it is the coming midnight, so
     /// that today's certificates are valid. This needs --virtual, or a node in Rust that sets `AMBIENT`,
@@ -207,6 +211,7 @@ impl ExternalProgramArgs {
             setup: saved.setup,
             client: saved.client,
             sockets: saved.sockets,
+            real_files: saved.real_files,
             environment: EnvironmentArgs { clean_env: saved.clean_env, env: saved.env },
             args: saved.arguments,
             ..
@@ -245,6 +250,7 @@ pub(super) fn to_words(program: &SavedProgram) -> Vec<String> {
     words.extend(program.sockets.then(|| "--sockets".to_owned()));
     let is_implied = |word: &String| program.client.is_some() && word == "--disk";
     words.extend(program.disk.iter().flat_map(SavedDisk::to_words).filter(|word| !is_implied(word)));
+    words.extend(program.real_files.then(|| "--real-files".to_owned()));
     words.extend(program.clean_env.then(|| "--clean-env".to_owned()));
     words.extend(program.env.iter().flat_map(|variable| with_value(("--env", to_public_option(variable)))));
 

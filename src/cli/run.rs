@@ -8,13 +8,14 @@ use super::determinism_check::{
     NOT_DETERMINISTIC, describe_same_runs, find_nondeterminism, format_difference, format_difference_as_json,
 };
 use super::load::LoadedScenario;
-use super::output_paths::{check_conflicts, choose_report_writer};
+use super::output_paths::{Output, check_conflicts, choose_report_writer};
 use super::page::{Html, RunPage};
 use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::{RunArgs, program_arguments};
 use super::{CliResult, Failure, format_row, print, regress};
 use crate::campaign::tracing::{self, RecordOptions, TracedRun};
 use crate::interrupt::Interrupt;
+use crate::output_files::Format;
 use crate::registry::Protocols;
 use crate::report::short::{Findings, list_quote_rows};
 use crate::report::terminal::{Row, Terminal};
@@ -73,7 +74,10 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     }
 
     let html = args.html.html.as_deref();
-    check_conflicts(&[loaded.reserved_file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
+    check_conflicts(
+        &[loaded.reserved_file()],
+        &[Output::new("--trace", Format::Trace, args.trace.as_deref()), args.html.to_output()],
+    )?;
     let interrupt = Interrupt::install()?;
     let page_window = html.map(|_| Window::ALL);
     let options = RecordOptions {

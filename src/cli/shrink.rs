@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use rumormill_engine::internal::SearchPosition;
 
-use super::output_paths::check_conflicts;
+use super::output_paths::{Output, check_conflicts};
 use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::progress_output;
 use super::tested_program::RunArgs;
@@ -15,9 +15,10 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::failing_run::FailingRun;
-use crate::campaign::findings::shrink::{SearchEnd, SearchLimits, ShrinkResult, search};
+use crate::campaign::findings::shrink::{Destination, SearchEnd, SearchLimits, ShrinkResult, search};
 use crate::campaign::scenario_run::ScenarioRun;
 use crate::interrupt::Interrupt;
+use crate::output_files::Format;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
@@ -49,7 +50,8 @@ pub(super) struct Args {
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
-    /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json).
+    /// Write the smallest scenario to FILE (default: next to the scenario, with the extension .small.json,
+    /// and a number if that file has another scenario).
     /// With --resume, the default is the scenario's own file.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     out: Option<PathBuf>,
@@ -77,7 +79,7 @@ pub(super) fn shrink(
     let path = if is_replaced { input } else { args.out.clone().unwrap_or_else(|| to_small_path(&input)) };
 
     // An unusable path is reported before the search, which can take long.
-    let outputs = [("--out", (!is_replaced).then_some(&*path)), ("--html", args.html.html.as_deref())];
+    let outputs = [Output::new("--out", Format::Scenario, args.out.as_deref()), args.html.to_output()];
     check_conflicts(&[loaded.reserved_file()], &outputs)?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     if path.is_dir() || folder.is_some_and(|folder| !folder.is_dir()) {
@@ -93,7 +95,9 @@ pub(super) fn shrink(
     failing.found.clone_from(&loaded.found);
 
     let limits = SearchLimits { start: args.resume, ..SearchLimits::new(args.budget, args.jobs) };
-    let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
+    let is_named = is_replaced || args.out.is_some();
+    let destination = if is_named { Destination::Named(&path) } else { Destination::Chosen(&path) };
+    let result = search(built_in, &mut failing, destination, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);
     let text = if args.json {
         format_json(&result)
@@ -206,7 +210,7 @@ fn label_needs(result: &ShrinkResult) -> &'static str {
 fn format_unwritten(result: &ShrinkResult) -> String {
     match result.write_result {
         Ok(()) => String::new(),
-        Err(_) => format!("the file could not be written; this is the scenario:\n\n{}\n", result.to_json()),
+        Err(_) => format!("the file could not be written; this is the scenario:\n\n{}\n", result.json),
     }
 }
 

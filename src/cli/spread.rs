@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use clap::ValueEnum;
 use rumormill_engine::internal::format_percentage;
 
+use super::output_paths::{Output, check_conflicts};
 use super::page::write_picture_file;
 use super::probability_format::{self, format_json, format_percent, method_and_bound};
 use super::progress::progress_output;
@@ -19,6 +20,7 @@ use crate::epidemic::estimate::Estimate;
 use crate::epidemic::monte_carlo::{self, Trials, TrialsError};
 use crate::epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
 use crate::interrupt::Interrupt;
+use crate::output_files::Format;
 use crate::picture::rumour::rounds;
 use crate::report;
 use crate::results::progress::ProgressBar;
@@ -132,6 +134,7 @@ impl Args {
 }
 
 pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
+    check_conflicts(&[], &[Output::new("--svg", Format::Drawing, args.svg.as_deref())])?;
     let setting = args.to_setting()?;
     let interrupt = Interrupt::install()?;
     let exact = if args.topology == Topology::Total {

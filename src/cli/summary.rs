@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use super::early_stop::CoveredSeeds;
 use super::experiment::{ExportAll, command_for_charts};
 use super::load::{self, LoadedScenario, Overrides};
-use super::output_paths::{ReservedFile, stored_files};
+use super::output_paths::{Output, ReservedFile, stored_files};
 use super::page::Html;
 use super::{
     CliResult, Failure, extend_json, print, print_note, regress, shell_word, shell_words, tested_program,
@@ -17,6 +17,7 @@ use crate::atomic_file;
 use crate::base::figure::Figure;
 use crate::base::time::Span;
 use crate::campaign::save;
+use crate::output_files::Format;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
@@ -95,11 +96,11 @@ impl Exports {
         let mut reserved: Vec<_> = reserved.into_iter().collect();
         reserved.extend(stored_files("a file of the sweep", folders));
         let outputs = [
-            ("--export-json", self.export_json.as_deref()),
-            ("--export-csv", self.export_csv.as_deref()),
-            ("--export-markdown", self.export_markdown.as_deref()),
-            ("--html", self.html.html.as_deref()),
-            ("--svg", self.svg.as_deref()),
+            Output::new("--export-json", Format::JsonReport, self.export_json.as_deref()),
+            Output::new("--export-csv", Format::Csv, self.export_csv.as_deref()),
+            Output::new("--export-markdown", Format::Markdown, self.export_markdown.as_deref()),
+            self.html.to_output(),
+            Output::new("--svg", Format::Drawing, self.svg.as_deref()),
         ];
 
         self.all.check_conflicts(&reserved, &outputs)
@@ -336,7 +337,7 @@ fn save_first_failure(
         system.failure = Some(first.fingerprint.clone());
     }
 
-    scenario.expect.digest = Some(first.digest.clone());
+    scenario.expect.pin_failure(first.digest.clone());
     scenario.expect.engine = match sweep.manifest.engines.as_slice() {
         [engine] => Some(*engine),
         _ => None,

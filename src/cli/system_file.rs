@@ -20,9 +20,8 @@ use crate::campaign::known;
 use crate::campaign::save::{has_key, sanitize_file_name};
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::registry::Protocols;
-use crate::report::commands::{
-    MIN_GUESSED_SECRET_BYTES, MIN_SECRET_BYTES, program_path, set_secret_options, to_public_option,
-};
+use crate::report::commands::{MIN_SECRET_BYTES, program_path, set_secret_options, to_public_option};
+use crate::report::secret_variables::list_secret_values;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::maelstrom_timeout;
 
@@ -183,7 +182,8 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
         deployment.resolve_names(&find_option).map_err(|error| to_failure(deployment, error))?;
 
     // Another variable may contain a secret, as the URL of a database does.
-    let mut secrets = list_secrets(deployment, options);
+    let mut secrets =
+        list_secrets(deployment, options.iter().filter(|option| !option.contains('=')).cloned());
     secrets.retain(|secret| secret.len() >= MIN_SECRET_BYTES);
     let is_secret = |option: &&String| {
         option.split_once('=').is_some_and(|(name, value)| {
@@ -196,22 +196,16 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
     Ok(())
 }
 
-/// Returns the values of the variables that templates use, and of those that `--env NAME` passes on.
-/// The latter are no secrets if they are short, paths of this machine, or listed in `[vary]`.
-pub(super) fn list_secrets(deployment: &Deployment, options: &[String]) -> Vec<String> {
-    let mut secrets: Vec<_> = deployment.clients.secrets.values().cloned().collect();
-    for name in options.iter().filter(|option| !option.contains('=')) {
-        let Some(value) = read_variable(name) else { continue };
-        let is_path = std::env::split_paths(&value).any(|path| path.is_absolute() && path.exists());
+/// Returns the values of the variables that templates use, and the secret ones among those with these `names`.
+/// A value that `[vary]` lists is no secret.
+pub(super) fn list_secrets(deployment: &Deployment, names: impl Iterator<Item = String>) -> Vec<String> {
+    let is_varied = |name: &String| {
         let mut listed = deployment.vary.get(name).into_iter().flatten();
-        if value.len() >= MIN_GUESSED_SECRET_BYTES
-            && !is_path
-            && !listed.any(|listed| listed.to_string() == value)
-        {
-            secrets.push(value);
-        }
-    }
-    secrets
+        listed.any(|listed| Some(listed.to_string()) == read_variable(name))
+    };
+
+    let inherited = list_secret_values(names.filter(|name| !is_varied(name)));
+    deployment.clients.secrets.values().cloned().chain(inherited).collect()
 }
 
 #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]

@@ -7,6 +7,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use rumormill_engine::internal::ProblemKind;
+
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::{
     NOT_DETERMINISTIC, describe_same_runs, find_nondeterminism_of_options, format_difference,
@@ -16,7 +18,7 @@ use super::early_stop::StopArgs;
 use super::experiment::command_for_seed;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
-use super::output_paths::check_conflicts;
+use super::output_paths::{Output, check_conflicts};
 use super::page::Html;
 use super::program::ExternalProgramArgs;
 use super::settings::{ScenarioArgs, load_settings};
@@ -29,14 +31,18 @@ use crate::campaign::save;
 use crate::campaign::settings::kinds;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::interrupt::Interrupt;
+use crate::output_files::Format;
 use crate::registry::Protocols;
 use crate::report::Report;
 use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::{Row, Terminal};
 use crate::results::progress::now;
-use crate::run::QuietPanics;
+use crate::results::tally::NO_FAULT_BEGAN;
+use crate::run::{QuietPanics, Summary};
+use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
 use crate::subject::Subject;
+use crate::workload::{Problem, Verdict};
 
 mod failure;
 mod findings;
@@ -141,7 +147,9 @@ impl Args {
         if !self.nodes.is_empty() {
             options.network.node_count = Some(self.nodes.len() as u32);
         }
-        options.to_settings(protocols, &self.program, &self.overrides, None)
+        let mut settings = options.to_settings(protocols, &self.program, &self.overrides, None)?;
+        settings.fit_interval_to_load();
+        Ok(settings)
     }
 
     /// Formats the report of one run.
@@ -208,12 +216,11 @@ fn load_and_test(
 
     let overrides = Overrides { seed: Some(seeds.start), ..args.overrides.clone() };
     let loaded = load_settings(protocols, &settings, &overrides)?;
-    let html = args.html.html.as_deref();
     let outputs = [
-        ("--trace", args.trace.as_deref()),
-        ("--save", args.save.as_deref()),
-        ("--html", html),
-        ("--junit", args.ci.junit.as_deref()),
+        Output::new("--trace", Format::Trace, args.trace.as_deref()),
+        Output::new("--save", Format::Scenario, args.save.as_deref()),
+        args.html.to_output(),
+        Output::new("--junit", Format::Junit, args.ci.junit.as_deref()),
     ];
 
     suite.name.clone_from(&loaded.scenario.name);
@@ -232,7 +239,7 @@ fn load_and_test(
             return Err(Failure::usage(text));
         }
 
-        if (args.seeds.is_some() || is_timed) && html.is_some() {
+        if (args.seeds.is_some() || is_timed) && args.html.html.is_some() {
             print_note("--html is not written with --seeds in real time; use --seed, or add --virtual");
         }
 
@@ -285,6 +292,15 @@ fn load_and_test(
 
     // An error of `--save` is reported only after the results.
     save_result.transpose().map(|_| code)
+}
+
+/// Takes the verdict from a run that has passed without any of the faults that the test asks for.
+fn require_fault(scenario: &Scenario, summary: &mut Summary) {
+    let has_fault = summary.faults.iter().any(|fault| fault.at <= summary.ended);
+    if summary.verdict == Verdict::Pass && scenario.nemesis.is_some() && !has_fault {
+        summary.verdict = Verdict::Unknown;
+        summary.problems.insert(0, Problem::new(ProblemKind::Undecided, NO_FAULT_BEGAN.to_owned()));
+    }
 }
 
 /// Prints a note if a correct node need not survive the faults.

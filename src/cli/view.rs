@@ -11,7 +11,7 @@ use rumormill_engine::internal::{Capture, CaptureFile, NodeLabels};
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::node_option::{find_in_scenario, find_in_trace};
-use super::output_paths::check_conflicts;
+use super::output_paths::{Output, check_conflicts, stored_files};
 use super::page::{Annotations, RunPage, format_verdict, write_picture_file};
 use super::program::ExternalProgramArgs;
 use super::stored_sweep::StoredSweep;
@@ -27,6 +27,7 @@ use crate::base::value::Value;
 use crate::campaign::difference::{is_trace_file, open_text, read_first_line};
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::interrupt::{Interrupt, WorkerOutput};
+use crate::output_files::{self, choose_path, is_empty_or_own};
 use crate::packets::new_recorder;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
@@ -141,12 +142,11 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
             ("--value", args.value.is_some()),
         ];
         note_unused(&options, "it selects a part of one run, and a sweep has many");
+        check_conflicts(&stored_files("a file of the sweep", &[file]), &[args.to_picture_output()])?;
         return view_sweep(protocols, args, file, out);
     }
 
-    let page_path = args.page_path();
-    let output = args.svg.as_deref().map_or(("--out", Some(&*page_path)), |svg| ("--svg", Some(svg)));
-    check_conflicts(&[("the input", file.to_owned())], &[output])?;
+    check_conflicts(&[("the input", file.to_owned())], &[args.to_picture_output()])?;
     if is_trace_file(file)? {
         return view_trace(args, file, out);
     }
@@ -178,9 +178,16 @@ impl Args {
         note_unused(&self.overrides.given(), reason);
     }
 
-    fn page_path(&self) -> PathBuf {
-        let default = || to_path(&self.input).with_extension("html").file_name().map(PathBuf::from);
-        self.out.clone().or_else(default).unwrap_or_else(|| "run.html".into())
+    fn to_picture_output(&self) -> Output<'_> {
+        match &self.svg {
+            Some(path) => Output::new("--svg", output_files::Format::Drawing, Some(path)),
+            None => Output::new("--out", output_files::Format::Page, self.out.as_deref()),
+        }
+    }
+
+    fn default_page_path(&self) -> PathBuf {
+        let path = to_path(&self.input).with_extension("html");
+        path.file_name().map_or_else(|| "run.html".into(), PathBuf::from)
     }
 
     fn window(&self) -> Window {
@@ -210,11 +217,11 @@ impl Args {
             print(out, &format!("{}\n", page.annotations.note))?;
         }
 
-        self.write_picture(out, &|| page.to_svg(), &|| page.to_html(), &self.page_path())
+        self.write_picture(out, &|| page.to_svg(), &|| page.to_html(), &self.default_page_path())
     }
 
     /// Writes the drawing if `--svg` is given.
-    /// Otherwise writes the page to `--out`, or else to `default_path`.
+    /// Otherwise writes the page to `--out`, or else to `default_path`, which gets a number if it is taken.
     fn write_picture(
         &self,
         out: &mut dyn Write,
@@ -228,7 +235,8 @@ impl Args {
                 print(out, &format_row("written", &path.display().to_string()))?;
             }
             None => {
-                let path = self.out.as_deref().unwrap_or(default_path);
+                let is_own_page = |path: &Path| is_empty_or_own(path, output_files::Format::Page);
+                let path = &self.out.clone().unwrap_or_else(|| choose_path(default_path, is_own_page));
                 write_picture_file(path, "--out", &html())?;
                 print(out, &format_row("written", &format!("{}: open it in a browser", path.display())))?;
             }
@@ -257,7 +265,17 @@ fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn W
 /// Exports the events of a scenario or a trace.
 fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn Write) -> CliResult {
     let file = &*to_path(&args.input);
-    check_conflicts(&[("the input", file.to_owned())], &[("--out", args.out.as_deref())])?;
+    let file_format = match format {
+        FormatName::Csv => output_files::Format::Csv,
+        FormatName::Mermaid => output_files::Format::Mermaid,
+        FormatName::Perfetto => output_files::Format::JsonReport,
+        FormatName::Pcapng => output_files::Format::Capture,
+    };
+    check_conflicts(
+        &[("the input", file.to_owned())],
+        &[Output::new("--out", file_format, args.out.as_deref())],
+    )?;
+
     let value = args.value.as_deref().map(Value::parse).transpose();
     let value = value.map_err(|error| Failure::usage(format!("--value: {error}")))?;
     // A capture has no `Format`, because it cannot be written event by event.

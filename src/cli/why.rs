@@ -71,7 +71,7 @@ fn parse_positive(text: &str) -> Result<NonZeroU32, String> {
 pub(super) fn why(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
-    check_conflicts(&[loaded.reserved_file()], &[("--html", args.html.html.as_deref())])?;
+    check_conflicts(&[loaded.reserved_file()], &[args.html.to_output()])?;
     let jobs = args.jobs.map_or_else(crate::base::thread_pool::core_count, |jobs| jobs.get().min(MAX_JOBS));
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
     let interrupt = Interrupt::install()?;

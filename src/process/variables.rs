@@ -10,6 +10,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 use super::process_handle::Environment;
+use crate::report::secret_variables::is_listed;
 
 /// Returns where a program sees a path of the machine, or `None` if that is the path itself.
 type PathMap<'a> = &'a dyn Fn(&Path) -> Option<PathBuf>;
@@ -31,10 +32,7 @@ const SESSION_VARIABLES: &str = "_ SHLVL OLDPWD PS1 PS2 PS4 PROMPT_COMMAND HISTS
 const FIXED_VARIABLES: [(&str, &str); 2] = [("SHELL", "/bin/sh"), ("TERM", "dumb")];
 
 fn describes_session(name: &OsStr) -> bool {
-    SESSION_VARIABLES.split(' ').any(|pattern| match pattern.strip_suffix('*') {
-        Some(prefix) => name.as_encoded_bytes().starts_with(prefix.as_bytes()),
-        None => name == pattern,
-    })
+    is_listed(name, SESSION_VARIABLES)
 }
 
 /// The variables that the command line has chosen for its programs.

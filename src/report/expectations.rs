@@ -46,7 +46,9 @@ pub(super) fn check<'a>(
             .filter(|(name, bound)| !bound.is_satisfied_by(summary.metric(name).unwrap_or(Metric::None)))
     };
 
-    let pinned = expect.digest.as_deref().filter(|pinned| overridden == Overridden::No && *pinned != digest);
+    let is_fixed = expect.digest_of_failure && summary.fingerprint(scenario).is_none();
+    let is_compared = overridden == Overridden::No && !is_fixed;
+    let pinned = expect.digest.as_deref().filter(|pinned| is_compared && *pinned != digest);
     // Digests depend on the engine, so a mismatch with the digest of another engine is only a note.
     let is_binding = expect.engine == Some(ENGINE);
     misses.extend(missed(&expect.bounds).map(|(name, bound)| Miss::Bound(name, bound)));

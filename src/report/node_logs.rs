@@ -12,6 +12,7 @@ use super::ci_log::escape_commands;
 use crate::base::id::{Members, NodeId};
 use crate::base::text::printable;
 use crate::base::time::Time;
+use crate::output_files::{Format, is_empty, is_empty_or_own};
 
 mod logged_protocol;
 
@@ -131,9 +132,25 @@ fn node_path(folder: &Path, node: NodeId) -> PathBuf {
     folder.join(format!("{node}.log"))
 }
 
+/// Returns a file that the logs would replace, unless they are those of an earlier run.
+/// The timeline shows that.
+fn find_foreign_file(folder: &Path, members: &Members) -> Option<PathBuf> {
+    let timeline = folder.join(TIMELINE);
+    if timeline.is_file() && is_empty_or_own(&timeline, Format::Timeline) {
+        return None;
+    }
+    members.iter().map(|node| node_path(folder, node)).chain([timeline]).find(|path| !is_empty(path))
+}
+
 impl LogFiles {
     fn create(folder: &Path, members: &Members) -> io::Result<LogFiles> {
         std::fs::create_dir_all(folder)?;
+        if let Some(path) = find_foreign_file(folder, members) {
+            let text =
+                format!("{} exists, and is not from an earlier run; choose another DIR", path.display());
+            return Err(io::Error::other(text));
+        }
+
         for path in members.iter().map(|node| node_path(folder, node)) {
             if members.present_count() <= MAX_EMPTY_FILES || path.exists() {
                 File::create(path)?;

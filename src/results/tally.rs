@@ -20,6 +20,9 @@ pub(crate) use known::{CountedEntry, KnownRun, KnownTally};
 pub(crate) use outcome::{Cause, RunOutcome};
 pub(crate) use verdict_count::VerdictCount;
 
+/// Why a test has no verdict although nothing has failed.
+pub(crate) const NO_FAULT_BEGAN: &str = "the test asks for faults, but none began; raise --time-limit, lower --nemesis-interval, or try more seeds";
+
 /// Maximum number of kinds of failures that are counted apart.
 const MAX_KINDS: usize = 32;
 
@@ -76,6 +79,11 @@ impl SeedResults {
     pub(crate) fn has_judged_too_little(&self) -> bool {
         let known = &self.breakdown.known;
         (self.tally.runs > 0 && known.unjudged_runs == self.tally.runs) || known.has_judged_too_little()
+    }
+
+    /// Returns whether the runs ask for faults, but none began in any of them.
+    pub(crate) fn lacks_faults(&self) -> bool {
+        self.has_only_idle_faults() && self.breakdown.fault_kinds.is_empty()
     }
 
     /// Returns whether the runs ask for faults, but none took effect in any of them.

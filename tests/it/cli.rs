@@ -282,6 +282,9 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
     let broken = SMALL.replace(r#""500ms""#, "null").replace("0.1", "0.9");
     let workspace = Workspace::with("s.json", broken);
     assert_eq!(workspace.run(["shrink", "s.json", "--out", "small.json"]).code, 0);
+    let expects_failure =
+        workspace.read("small.json").replace(r#""verdict": "pass""#, r#""verdict": "fail""#);
+    workspace.write("small.json", expects_failure);
     assert_eq!(workspace.run(["run", "small.json"]).code, 0, "it fails as expected");
 
     let mended =
@@ -699,7 +702,8 @@ fn results_are_printed_before_a_failed_save_is_reported() {
 #[test]
 fn a_failed_write_keeps_the_old_file() {
     let workspace = small_workspace();
-    workspace.write("before", "what was there");
+    let before = r#"{"trace":"what was there"}"#;
+    workspace.write("before", before);
     for line in [
         "run s.json --trace before",
         "run s.json --trace new",
@@ -709,7 +713,7 @@ fn a_failed_write_keeps_the_old_file() {
         assert!(output.code == 74 && output.has_header("PASS", "small"), "{line}: {output:?}");
     }
 
-    assert_eq!(workspace.read("before"), "what was there");
+    assert_eq!(workspace.read("before"), before);
     assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 2, "nothing half is left");
 }
 

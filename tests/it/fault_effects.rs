@@ -70,10 +70,10 @@ fn links_of_a_single_node_are_no_faults() {
 
 #[test]
 fn seeds_without_a_fault_claim_nothing_and_name_the_cure() {
-    let test = "test -w broadcast --time-limit 2 --nemesis crash --nemesis-delay 1.999 --seeds 0..3";
+    let test = "test -w broadcast --time-limit 2 --nemesis crash --nemesis-interval 10 --nemesis-delay 1.999 --seeds 0..3";
     for (options, claim) in [("", "would have been found"), ("--verbose", "confidence")] {
         let output = run(&format!("{test} {options}"));
-        assert!(output.code == 0 && first_line(&output).contains("no fault took effect"), "{output:?}");
+        assert!(output.code == 2 && first_line(&output).contains("no fault took effect"), "{output:?}");
         assert!(!output.contains(claim), "{output:?}");
         assert!(output.contains("--nemesis-delay"), "{output:?}");
     }

@@ -90,7 +90,7 @@ fn non_utf8_file_names_are_accepted() {
     let shrunk = run(&["shrink".as_ref(), &scenario, "--out".as_ref(), &small]);
     assert!(shrunk.contains("100% caf\\xe9's.json"), "{shrunk:?}");
     let replayed = replay(&workspace, &shrunk);
-    assert!(replayed.code == 0 && replayed.contains("as expected"), "{replayed:?}");
+    assert!(replayed.code == 1 && replayed.contains("value lost"), "{replayed:?}");
 
     let trace = OsString::from_vec(b"tr\xe4ce.jsonl".to_vec());
     assert_eq!(run(&["run".as_ref(), &scenario, "--trace".as_ref(), &trace]).code, 1);

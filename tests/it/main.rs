@@ -115,6 +115,7 @@ mod supervision;
 mod sweep;
 mod test_defaults;
 mod unknown_runs;
+mod user_files;
 mod variation;
 mod walks;
 mod why;

@@ -134,7 +134,8 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
             .output()
             .unwrap();
 
-        assert!(tested.status.code() == Some(1) && contains(&tested, why), "{}", text(&tested));
+        let log = String::from_utf8_lossy(&tested.stderr);
+        assert!(tested.status.code() == Some(1) && log.contains(why), "{}{log}", text(&tested));
     }
 }
 

@@ -267,7 +267,7 @@ fn a_failing_run_with_regions_shrinks_to_a_valid_scenario() {
     let shrunk = workspace.run_verbose(["shrink", "s.json", "--out", "small.json"]);
     assert!(!shrunk.stderr.contains("panicked"), "{shrunk:?}");
     let again = workspace.run_verbose(["run", "small.json"]);
-    assert!(again.code == 0 && again.contains("as expected"), "{again:?}");
+    assert!(again.code == 1 && again.contains("never got it"), "{again:?}");
 }
 
 #[test]

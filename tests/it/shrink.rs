@@ -209,7 +209,10 @@ fn the_command_writes_a_smaller_scenario_that_fails_the_same_way() {
     }
 
     let ran = workspace.run_verbose(["run", "lossy-without-repair.small.json"]);
-    assert!(ran.code == 0 && ran.stdout.starts_with("FAIL (as expected)"), "{ran:?}");
+    assert!(
+        ran.code == 1 && ran.stdout.starts_with("FAIL") && !ran.contains("expected the digest"),
+        "{ran:?}"
+    );
     let again = workspace.run_verbose([
         "shrink",
         "lossy-without-repair.small.json",
@@ -277,7 +280,7 @@ fn the_result_is_printed_if_it_cannot_be_written() {
     let (_, scenario) =
         output.stdout.split_once("\nthe file could not be written; this is the scenario:\n\n").unwrap();
     workspace.write("small.json", scenario);
-    assert_eq!(workspace.run(["run", "small.json"]).code, 0);
+    assert_eq!(workspace.run(["run", "small.json"]).code, 1);
 }
 
 #[test]

@@ -48,7 +48,7 @@ fn a_hunt_draws_both_and_names_only_what_the_failure_needs() {
         let saved: Value = serde_json::from_str(&workspace.read(file)).unwrap();
         assert_eq!(saved["protocol"]["cached-echo"]["@rare_paths"], json!({ "evict": 1.0 }));
         let rerun = run_in(&workspace, &format!("run {file}"));
-        assert_says(&rerun, 0, &["FAIL", &format!("cache.size={needed} · retries=0"), "evict (1 time)"]);
+        assert_says(&rerun, 1, &["FAIL", &format!("cache.size={needed} · retries=0"), "evict (1 time)"]);
     }
 }
 

@@ -248,6 +248,6 @@ fn names_stand_for_nodes_and_outlive_their_file() {
     assert_eq!(workspace.run(["merge", "stored", "--out", "merged"]).code, 1);
 
     let small = workspace.run(["run", "small.json", "--json"]);
-    assert_eq!((small.code, &small.json()["verdict"]), (0, &json!("fail")), "{small:?}");
+    assert_eq!((small.code, &small.json()["verdict"]), (1, &json!("fail")), "{small:?}");
     assert_eq!(small.json()["names"][0], "Oslo");
 }

@@ -37,6 +37,9 @@ pub struct SavedProgram {
     /// The disks of the nodes, if the program ran with `--disk`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<SavedDisk>,
+    /// Whether the program ran with `--real-files`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub real_files: bool,
     /// Whether the program ran with `--clean-env`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clean_env: bool,
@@ -64,6 +67,7 @@ impl SavedProgram {
             client: None,
             sockets: false,
             disk: None,
+            real_files: false,
             clean_env: false,
             env: Vec::new(),
             arguments: Vec::new(),

@@ -37,6 +37,8 @@ pub struct Mount {
     pub(super) disk: SharedDisk,
     /// The threads that wait for a sync, with its step, oldest first.
     syncs: Vec<(ThreadId, u64)>,
+    /// Whether syncs end at once, because no simulator ends them.
+    has_instant_syncs: bool,
     /// The addresses of shared maps that are read-only, but that mprotect(2) could make writable.
     read_only_maps: IndexSet<(Range<u64>, Inode)>,
     last_executed: Option<paths::ExecutedPath>,
@@ -77,12 +79,17 @@ impl Mount {
         Ok(Mount {
             disk: disks.mount(incarnation, machine)?,
             syncs: Vec::new(),
+            has_instant_syncs: false,
             read_only_maps: IndexSet::default(),
             last_executed: None,
             checked_copies: IndexMap::default(),
             open_files: open_files::OpenFiles::default(),
             python_sources: IndexSet::default(),
         })
+    }
+
+    pub(super) fn with_instant_syncs(self) -> Mount {
+        Mount { has_instant_syncs: true, ..self }
     }
 
     /// Wakes the threads whose syncs have ended. Returns whether there were any.
@@ -289,6 +296,11 @@ impl DiskCall<'_, '_> {
     /// If it succeeds, the call returns `result`.
     fn begin_sync(&mut self, target: SyncTarget, paths: &[&Path], result: u64) -> Handled {
         let step = self.disk().begin_sync(target, paths)?;
+        if self.mount.has_instant_syncs {
+            self.disk().end_sync(SyncOutcome::Durable);
+            return Ok(Some(Action::Return(result.cast_signed())));
+        }
+
         self.mount.syncs.push((self.caller.id, step));
         Ok(Some(self.caller.wait_for_sync(result)))
     }

@@ -111,6 +111,11 @@ impl Disks {
         lock(&self.0).prepared.extend(prepared);
     }
 
+    /// Returns whether a process of a node has mounted its disk.
+    pub fn has_disk(&self, node: NodeId) -> bool {
+        self.find(node).is_some()
+    }
+
     /// Returns whether the data folder of a node has any entry.
     pub fn has_data(&self, node: NodeId) -> bool {
         let entries = self.find(node).and_then(|disk| lock(&disk).root().join(paths::DATA).read_dir().ok());

@@ -93,9 +93,7 @@ impl SharedHost {
             Some(_) => {
                 "this one is not on the node's disk, so use a relative path, or one in $RUMORMILL_DATA"
             }
-            None => {
-                "with --disk, each node has files of its own behind relative paths and in $RUMORMILL_DATA"
-            }
+            None => "without --real-files, each node has files of its own",
         };
 
         Some(format!(

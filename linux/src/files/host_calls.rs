@@ -147,6 +147,31 @@ impl HostCall<'_, '_> {
         self.run_then(name, |this, _| write_record(this.caller.memory(), address, layout, record))
     }
 
+    /// Returns whether a call may change a stored file or name at this path.
+    /// Python's compiled modules do not count: without them, each node would compile its imports again.
+    pub(super) fn would_change(&self, usage: PathCall, name: CallPath) -> bool {
+        let is_open = matches!(usage, PathCall::Open { .. } | PathCall::OpenHow(_));
+        let flags = if is_open { read_open_flags(usage, self.caller.memory()) } else { None };
+        if !flags.map_or(usage.is_change(), is_for_change) {
+            return false;
+        }
+
+        let Some(file) = self.resolve(name) else { return false };
+        let is_cache = |path: &Path| path.ends_with("__pycache__");
+        if file.path.ancestors().take(2).any(is_cache) {
+            return false;
+        }
+
+        let is_stored = |path: &Path| path.metadata().is_ok_and(|real| Files::is_stored(path, &real));
+        match file.metadata() {
+            // Devices, pipes and files without a name keep nothing.
+            Some(real) if is_open || name.address == 0 => {
+                real.nlink() > 0 && Files::is_stored(&file.path, &real)
+            }
+            Some(_) | None => file.path.parent().is_some_and(is_stored),
+        }
+    }
+
     /// Lets the kernel carry out the call, which must not block. If it succeeds, `finish` gets its result.
     fn run_then(
         &mut self,

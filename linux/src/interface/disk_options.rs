@@ -21,6 +21,24 @@ pub struct DiskOptions {
     pub private_paths: PrivatePaths,
 }
 
+impl DiskOptions {
+    /// The size of a disk unless the user chooses one, in bytes.
+    pub const DEFAULT_BYTES: u64 = 1 << 30;
+
+    /// Returns the settings of a disk that only keeps a node's changes from the machine's files.
+    pub fn for_private_files(working_folder: PathBuf) -> DiskOptions {
+        DiskOptions {
+            model: DiskModel::Ordered,
+            size_bytes: DiskOptions::DEFAULT_BYTES,
+            initial_content: None,
+            grace: None,
+            keep_in: None,
+            working_folder,
+            private_paths: PrivatePaths::AllExcept(Vec::new()),
+        }
+    }
+}
+
 /// The paths at which a node's changes go to its own disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PrivatePaths {

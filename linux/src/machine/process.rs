@@ -49,6 +49,8 @@ pub(crate) struct Process {
     /// The real folder that chroot(2) has made the root of a process with a disk.
     /// The kernel does not know of it.
     pub(crate) root: Option<PathBuf>,
+    /// Whether it has got or inherited the filter for a [late disk](crate::files::late_disk).
+    pub(crate) has_late_disk_filter: bool,
     pub(crate) clock: VdsoClock,
     pub(crate) timers: KernelTimers,
     pub(super) rng: Stream,
@@ -119,6 +121,7 @@ impl Process {
             exec_count: 0,
             rdtsc_count: 0,
             root: None,
+            has_late_disk_filter: false,
             incarnation,
             machine,
             memory,

@@ -144,17 +144,7 @@ impl SocketCaller<'_> {
     /// Injects seccomp(2), so that all threads of the process and its later children stop at short writes,
     /// too.
     pub(super) fn trap_all_writes(&self) -> io::Result<()> {
-        let instructions = encode_write_filter();
-        // A `struct sock_fprog`, followed by its instructions.
-        let address = self.tracee.scratch_address(size_of::<libc::sock_fprog>() + 8 * instructions.len());
-        let header = [instructions.len() as u64, address + size_of::<libc::sock_fprog>() as u64];
-        let program = self.put_on_stack(&[&header[..], &instructions].concat())?;
-        let arguments =
-            [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, program.address];
-
-        // Any other result is the id of a thread that has a filter of its own.
-        let result = self.tracee.inject(&Syscall::new(libc::SYS_seccomp, &arguments))?;
-        if result == 0 { Ok(()) } else { fail(libc::ESRCH) }
+        self.tracee.inject_filter(&self.process.memory, &encode_write_filter())
     }
 
     /// Injects socketpair(2) into the program.

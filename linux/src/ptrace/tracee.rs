@@ -21,7 +21,7 @@ mod injection;
 
 pub(crate) use injection::Injection;
 
-use super::memory::{BorrowedBytes, Memory};
+use super::memory::{BorrowedBytes, Memory, encode_words};
 use super::signals::SignalInfo;
 use crate::STOP_COUNTS;
 use crate::table::Syscall;
@@ -257,6 +257,20 @@ impl Tracee {
             .registers()
             .and_then(|registers| memory.read(registers.rip - SYSCALL_INSTRUCTION_BYTES, 2).ok());
         code.is_some_and(|code| code == [0x0f, 0x05])
+    }
+
+    /// Injects seccomp(2), which adds a filter to all threads of the process and to its later children.
+    pub(crate) fn inject_filter(self, memory: &Memory, instructions: &[u64]) -> io::Result<()> {
+        // A `struct sock_fprog`, followed by its instructions.
+        let address = self.scratch_address(size_of::<libc::sock_fprog>() + size_of_val(instructions));
+        let header = [instructions.len() as u64, address + size_of::<libc::sock_fprog>() as u64];
+        let program = self.put_on_stack(memory, &encode_words(&[&header[..], instructions].concat()))?;
+        let arguments =
+            [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, program.address];
+
+        // Any other result is the id of a thread that has a filter of its own.
+        let result = self.inject(&Syscall::new(libc::SYS_seccomp, &arguments))?;
+        if result == 0 { Ok(()) } else { Err(io::Error::from_raw_os_error(libc::ESRCH)) }
     }
 
     /// Injects `call` into a thread that is stopped in a system call.

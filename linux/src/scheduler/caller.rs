@@ -193,6 +193,12 @@ impl<'a> Caller<'a> {
         run_undisturbed(self.node, self.id, call)
     }
 
+    /// Adds a seccomp filter to the process. The thread's own call must have been postponed.
+    pub(crate) fn add_filter(&mut self, instructions: &[u64]) -> std::io::Result<()> {
+        self.node.watchdog.flush();
+        self.tracee.inject_filter(self.memory(), instructions)
+    }
+
     /// Writes bytes to the program, and returns their number to it.
     pub(crate) fn answer(&self, address: u64, bytes: &[u8]) -> Action {
         self.memory().write(address, bytes).map_or(fail(EFAULT), |()| Action::Return(bytes.len() as i64))

@@ -63,10 +63,19 @@ pub fn trap_socket_calls() -> io::Result<()> {
 /// one word.
 pub(crate) fn encode_write_filter() -> Vec<u64> {
     let write = super::call(libc::SYS_write, "write").or_in_any_run(Condition::Between(0, 3..=u32::MAX));
-    let encode = |each: &sock_filter| {
+    encode(&compile(&[write], |row| &row.trap_in_any_run, ALLOW))
+}
+
+/// Returns the instructions of the filter of [`trap_file_calls`], each as one word.
+pub(crate) fn encode_disk_filter() -> Vec<u64> {
+    encode(&compile(ROWS, |row| &row.trap_with_disk, TRAP))
+}
+
+fn encode(code: &Code) -> Vec<u64> {
+    let to_word = |each: &sock_filter| {
         u64::from(each.code) | u64::from(each.jt) << 16 | u64::from(each.jf) << 24 | u64::from(each.k) << 32
     };
-    compile(&[write], |row| &row.trap_in_any_run, ALLOW).iter().map(encode).collect()
+    code.iter().map(to_word).collect()
 }
 
 /// Returns a filter that traps a call if the condition in this column of its row holds.

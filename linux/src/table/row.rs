@@ -309,9 +309,9 @@ impl Row {
     }
 
     /// Names the paths of a call.
-    /// It is then trapped with sockets, too, because the files of the resolver are the node's own.
+    /// It is then trapped in every run, because it may change a file of the machine.
     pub(super) const fn paths(self, paths: &'static [PathIndices], follows: Follows) -> Row {
-        Row { paths, follows, trap_with_sockets: Condition::Always, ..self }
+        Row { paths, follows, trap_in_any_run: Condition::Always, ..self }
     }
 
     pub(super) const fn looks_up(self, paths: &'static [PathIndices], follows: Follows) -> Row {

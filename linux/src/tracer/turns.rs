@@ -371,7 +371,8 @@ impl Tracer {
         let filter_count =
             |status: &str| find_field(&read_proc(status), "Seccomp_filters:")?.parse::<u32>().ok();
         let counts = filter_count(&format!("{pid}/status")).zip(filter_count("self/status"));
-        let further_count = u32::from(self.files.mount.is_some()) + u32::from(self.sockets.is_some());
+        let has_disk_filter = self.files.mount.is_some() && self.files.late_disk.is_none();
+        let further_count = u32::from(has_disk_filter) + u32::from(self.sockets.is_some());
         self.turns.lacks_filter = counts.is_some_and(|(node, own)| node <= own + further_count);
 
         if self.turns.lacks_filter && further_count > 0 {

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use rumormill_engine::internal::{
-    AnchoredFault, Finding, FoundRun, Needs, ScenarioFile, Search, SearchError, SearchPosition, Shrunk,
-    Timeline, add_neighbours,
+    Finding, Needs, ScenarioFile, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
 };
 
 use super::budget::{Budget, COSTLY_EVENTS, Reserve};
@@ -24,14 +23,13 @@ use crate::campaign::tracing::record_events;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
+use crate::output_files::choose_path_for;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, run_command};
 use crate::results::progress::{StatusLine, now};
 use crate::run::Protocol;
 use crate::run::shrink::End;
 use crate::scenario::Scenario;
-use crate::subject::Subject;
-use crate::workload::Verdict;
 
 /// The options `--budget`, `--jobs` and `--resume`.
 #[derive(Clone, Copy, Debug)]
@@ -64,6 +62,15 @@ impl SearchLimits {
     }
 }
 
+/// The file for the result of a search.
+#[derive(Clone, Copy)]
+pub(crate) enum Destination<'a> {
+    /// The user has named it, so it is replaced.
+    Named(&'a Path),
+    /// The command has chosen the name, which gets a number if its file has another content.
+    Chosen(&'a Path),
+}
+
 /// Why a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SearchEnd {
@@ -75,13 +82,11 @@ pub(crate) enum SearchEnd {
 
 /// The result of a search.
 pub(crate) struct ShrinkResult {
-    subject: Subject,
     pub(crate) before: ScenarioRun,
     /// The smallest scenario, as it was written. Its summary has the digest and the stories of lost values.
     pub(crate) after: ScenarioRun,
-    /// The steps after which its faults begin.
-    anchors: Option<Vec<AnchoredFault>>,
-    found: FoundRun,
+    /// The content of its file.
+    pub(crate) json: String,
     /// The events of the smallest run, for its diagram.
     pub(crate) timeline: Timeline,
     /// The judge and the kind of failure, which both runs share.
@@ -105,17 +110,6 @@ pub(crate) struct ShrinkResult {
 }
 
 impl ShrinkResult {
-    /// Returns the contents of the file of the smallest scenario.
-    pub(crate) fn to_json(&self) -> String {
-        let file = ScenarioFile {
-            scenario: self.after.scenario.clone(),
-            anchors: self.anchors.clone(),
-            found: self.found.clone(),
-        };
-        let program = self.subject.to_saved_program();
-        format_new_file(file.to_concise_document(), program.as_ref())
-    }
-
     /// Returns the error with which the command ends, after it has printed the result: the file was not
     /// written, or a signal came.
     pub(crate) fn into_status(self) -> Result<(), Failure> {
@@ -129,14 +123,14 @@ impl ShrinkResult {
     }
 }
 
-/// Shrinks a failing scenario, and writes the result to `path`.
+/// Shrinks a failing scenario, and writes the result to a file.
 ///
 /// A candidate is rejected if the workload's default protocol in `built_in` fails it too, because it is
 /// probably unsolvable.
 pub(crate) fn search(
     built_in: &Protocols,
     failing: &mut FailingRun,
-    path: &Path,
+    destination: Destination<'_>,
     limits: SearchLimits,
     interrupt: &Interrupt,
 ) -> Result<ShrinkResult, Failure> {
@@ -212,7 +206,6 @@ pub(crate) fn search(
     let described = with_identity(Scenario { about, ..scenario.clone() }, &after);
     let finding = Finding::new(protocol, failing, &described, &after, &earlier);
     let ScenarioFile { scenario: mut smallest, anchors, found } = finding.file.clone();
-    smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
 
     let mut timeline = timeline;
     let mut needs = Needs::default();
@@ -249,7 +242,7 @@ pub(crate) fn search(
     run_side_by_side(threads, vec![Box::new(complete_timeline), Box::new(repeat), Box::new(list_needs)]);
     drop(status);
     if is_repeatable {
-        smallest.expect.pin(after.digest.to_string());
+        smallest.expect.pin_failure(after.digest.to_string());
     }
 
     let end = match end {
@@ -258,12 +251,19 @@ pub(crate) fn search(
         End::FixedPoint | End::Stopped => SearchEnd::BudgetUsedUp,
     };
 
+    let document = ScenarioFile { scenario: smallest.clone(), anchors, found }.to_concise_document();
+    let json = format_new_file(document, subject.to_saved_program().as_ref());
+    let path = match destination {
+        Destination::Named(path) => path.to_owned(),
+        Destination::Chosen(path) => choose_path_for(path, json.as_bytes()),
+    };
+    let write_result = atomic_file::write(&path, json.as_bytes())
+        .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error));
+
     let file = shell_word(&from_os(path.as_os_str()));
-    let mut result = ShrinkResult {
-        subject,
+    Ok(ShrinkResult {
         needs: needs.words,
-        anchors,
-        found,
+        json,
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)
@@ -274,13 +274,9 @@ pub(crate) fn search(
         fingerprint,
         end,
         candidates_tried: candidate_count,
-        path: path.to_owned(),
-        write_result: Ok(()),
-    };
-
-    result.write_result = atomic_file::write(path, result.to_json().as_bytes())
-        .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error));
-    Ok(result)
+        path,
+        write_result,
+    })
 }
 
 /// Does the tasks on up to `jobs` threads.
@@ -343,6 +339,7 @@ mod tests {
     use crate::run::{DrawnSchedule, RepeatedRuns, Summary, of, read};
     use crate::scenario::document::{Document, ScenarioError};
     use crate::sim::Observer;
+    use crate::subject::Subject;
 
     /// Gossip, with a simulated signal during the tenth run.
     struct InterruptingGossip {
@@ -388,7 +385,9 @@ mod tests {
         let limits = SearchLimits::new(Budget::Runs(1_000), Some(1));
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("small.json");
-        let result = search(&crate::registry::all(), &mut failing, &path, limits, &signal).unwrap();
+        let result =
+            search(&crate::registry::all(), &mut failing, Destination::Named(&path), limits, &signal)
+                .unwrap();
         assert!(result.after.request_count() < result.before.request_count() && path.exists());
         assert_eq!(result.end, SearchEnd::Interrupted);
         assert!(result.continue_command.is_some());

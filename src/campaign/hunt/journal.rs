@@ -155,6 +155,7 @@ impl<'a> Journal<'a> {
             if !result.failures.iter().any(|finding| finding.stands_for(saved)) {
                 continue;
             }
+            let content = std::fs::read(path).ok();
             if *is_new && !examined.contains(path) {
                 _ = std::fs::remove_file(path);
             }
@@ -167,8 +168,10 @@ impl<'a> Journal<'a> {
                 && !is_reported
             {
                 let copy = stored_hunt::to_copy(folder, path);
-                // With `--out .` the copy is the file itself.
-                if copy.canonicalize().ok() != path.canonicalize().ok() {
+                // With `--out .` the copy is the file itself. A file with another content is not ours.
+                if copy.canonicalize().ok() != path.canonicalize().ok()
+                    && std::fs::read(&copy).ok() == content
+                {
                     _ = std::fs::remove_file(copy);
                 }
             }

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::{LatencyShape, Settings};
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use crate::campaign::save::has_key;
 use crate::campaign::settings::kinds;
 use crate::deployment::Deployment;
@@ -23,6 +23,9 @@ const MAX_FAULTS_WITH_DISKS: u32 = 16;
 
 /// Upper limit of the default time before the first fault.
 const MAX_DEFAULT_DELAY: Span = Span::from_secs(5);
+
+/// The shortest load in which a fault is certain to begin with the default interval of a nemesis.
+const MIN_LOAD_FOR_DEFAULT_INTERVAL: Span = Span::from_secs(20);
 
 /// A key of the scenario. Null leaves it as it is.
 struct Key {
@@ -128,21 +131,34 @@ impl Settings {
         keys
     }
 
-    fn list_nemesis_keys(&self, document: &Document) -> Vec<Key> {
-        let mut delay = self.faults.delay;
-        let mut max_faults = None;
-        if self.nodes.has_disks() {
-            delay.get_or_insert(Span::from_nanos(self.time_limit().as_nanos() / 4).min(MAX_DEFAULT_DELAY));
-            if self.faults.kinds.iter().any(kinds::is_strategy) && !has_key(document, "nemesis.max_faults") {
-                max_faults = Some(MAX_FAULTS_WITH_DISKS);
-            }
+    /// Returns the time before the first fault, if there is one.
+    fn to_fault_delay(&self) -> Option<Span> {
+        let default = Span::from_nanos(self.time_limit().as_nanos() / 4).min(MAX_DEFAULT_DELAY);
+        self.faults.delay.or(self.nodes.has_disks().then_some(default))
+    }
+
+    /// Shortens the default interval of the faults if a load may end before the first one.
+    /// A strategy draws its own intervals.
+    pub(crate) fn fit_interval_to_load(&mut self) {
+        let load =
+            (Time::ZERO + self.time_limit()).since(Time::ZERO + self.to_fault_delay().unwrap_or_default());
+        let interval = Span::from_nanos(load.as_nanos() / 4);
+        let is_short = load < MIN_LOAD_FOR_DEFAULT_INTERVAL && !interval.is_zero();
+        if is_short && !self.faults.kinds.iter().any(kinds::is_strategy) {
+            self.faults.interval.get_or_insert(interval);
         }
+    }
+
+    fn list_nemesis_keys(&self, document: &Document) -> Vec<Key> {
+        let is_swarm_with_disks = self.nodes.has_disks() && self.faults.kinds.iter().any(kinds::is_strategy);
+        let max_faults = (is_swarm_with_disks && !has_key(document, "nemesis.max_faults"))
+            .then_some(MAX_FAULTS_WITH_DISKS);
 
         vec![
             key("nemesis", "--nemesis", if has_key(document, "nemesis") { Value::Null } else { json!({}) }),
             key("nemesis.kinds", "--nemesis", json!(kinds::to_drawn(self))),
             key("nemesis.interval", "--nemesis-interval", json!(self.faults.interval)),
-            key("nemesis.delay", "--nemesis-delay", json!(delay)),
+            key("nemesis.delay", "--nemesis-delay", json!(self.to_fault_delay())),
             key("nemesis.max_faults", "--nemesis", json!(max_faults)),
         ]
     }

@@ -144,7 +144,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario, terminal:
 
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
-    scenario.expect.pin(summary.digest.to_string());
+    scenario.expect.pin_failure(summary.digest.to_string());
     let timeline = record_timeline(protocol, &scenario, &summary).unwrap_or_default();
     let [plain_diagram, diagram] =
         [Terminal::PIPE, terminal].map(|terminal| terminal.draw_diagram(&timeline, &summary, DIAGRAM_LINES));

@@ -13,8 +13,6 @@ use crate::deployment::Deployment;
 use crate::process::{DiskOptions, PrivatePaths};
 use crate::scenario::document::ScenarioError;
 
-/// The size of a disk without `--disk-size`, in bytes.
-const DEFAULT_BYTES: u64 = 1 << 30;
 const MIN_BYTES: u64 = 64 << 10;
 const MAX_BYTES: u64 = 1 << 40;
 
@@ -30,7 +28,7 @@ const UNITS: [(&str, u64); 6] = [
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(in crate::cli) struct DiskArgs {
     /// Give each node a simulated disk, on which a crash acts like a power loss. The disk holds
-    /// $RUMORMILL_DATA and all relative paths. It loses the unsynced data that ext4 may lose or, with
+    /// $RUMORMILL_DATA and all files that the node changes. It loses the unsynced data that ext4 may lose or, with
     /// --disk=strict, all that POSIX permits. This needs --virtual, on x86-64 Linux.
     #[arg(long, value_name = "MODEL", value_parser = parse_model, num_args = 0..=1, require_equals = true, default_missing_value = "ordered", requires = "in_virtual_time", help_heading = PROGRAM)]
     disk: Option<DiskModel>,
@@ -169,12 +167,27 @@ impl ExternalProgramArgs {
 
         Ok(Some(DiskOptions {
             model,
-            size_bytes: disk_size.map_or(DEFAULT_BYTES, |size| size.bytes),
+            size_bytes: disk_size.map_or(DiskOptions::DEFAULT_BYTES, |size| size.bytes),
             initial_content: disk_from,
             grace: grace.or(file.and_then(|file| file.grace)),
             working_folder,
             keep_in: keep_disks,
-            private_paths: file.map(list_real_paths).map_or(PrivatePaths::Usual, PrivatePaths::AllExcept),
+            private_paths: if self.real_files {
+                PrivatePaths::Usual
+            } else {
+                PrivatePaths::AllExcept(file.map(list_real_paths).unwrap_or_default())
+            },
         }))
+    }
+
+    /// Returns the disks that keep the changes of a program without `--disk` from the user's files.
+    /// Returns `None` if the nodes have other disks, or may change those files.
+    #[cfg(all(unix, feature = "cli"))]
+    pub(super) fn to_private_files(&self) -> Result<Option<DiskOptions>, Failure> {
+        if self.real_files || self.has_disks() {
+            return Ok(None);
+        }
+        let folder = std::env::current_dir().map_err(|error| Failure::io("the working directory", &error))?;
+        Ok(Some(DiskOptions::for_private_files(folder)))
     }
 }

@@ -83,6 +83,7 @@ pub(in crate::cli) fn list_missing_options(
         }
     }
 
+    words.extend((saved.real_files && !given.real_files).then(|| "--real-files".to_owned()));
     let folder_of = |program: &SavedProgram| program.disk.as_ref()?.from.clone();
     if folder_of(given).is_none() {
         words.extend(folder_of(saved).map(|folder| format!("--disk-from={folder}")));

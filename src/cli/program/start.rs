@@ -8,8 +8,9 @@ use super::{ExternalProgramArgs, format_options};
 use crate::cli::{Failure, print_note, system_file};
 use crate::deployment::Deployment;
 use crate::process::system::{Software, System};
-use crate::process::{Program, ProgramPool};
+use crate::process::{Program, ProgramPool, Secrets};
 use crate::registry::Protocols;
+use crate::report::secret_variables::list_secret_values;
 use crate::scenario::Date;
 use crate::scenario::document::ScenarioError;
 use crate::subject::{RunningProgram, StartDate};
@@ -65,10 +66,24 @@ impl ExternalProgramArgs {
             None => Software::Program(self.to_program()?),
         };
         let disk = self.to_disk_options(deployment)?;
-        let variables = choose_variables(options, deployment)?.into();
-        let secrets = deployment.map(|deployment| system_file::list_secrets(deployment, &options.env));
-        let secrets = secrets.unwrap_or_default();
-        Ok(System { software, has_sockets: self.has_sockets(), disk, variables, secrets, probe_date })
+        let private_files = self.to_private_files()?;
+        let variables = choose_variables(options, deployment)?;
+        let is_assigned = |name: &String| variables.assigned.iter().any(|(assigned, _)| assigned == name);
+        let names = variables.inherited_names().into_iter().filter(|name| !is_assigned(name));
+        let secrets = match deployment {
+            Some(deployment) => system_file::list_secrets(deployment, names),
+            None => list_secret_values(names),
+        };
+
+        Ok(System {
+            software,
+            has_sockets: self.has_sockets(),
+            disk,
+            private_files,
+            variables: variables.into(),
+            secrets: Secrets::new(&secrets),
+            probe_date,
+        })
     }
 
     fn has_sockets(&self) -> bool {
@@ -87,8 +102,11 @@ impl ExternalProgramArgs {
         let start = |options: &SavedProgram| {
             let system = self.to_system(deployment, options, date)?;
             let path = system.node_program().path;
-            ProgramPool::start(system, format!(" {}", format_options(options)))
-                .map_err(|error| start_failure(self.syntax, &path, error))
+            let secrets = system.secrets.clone();
+            ProgramPool::start(system, format!(" {}", format_options(options))).map_err(|error| {
+                let failure = start_failure(self.syntax, &path, error);
+                Failure { text: secrets.mask(&failure.text), ..failure }
+            })
         };
 
         let mut options = self.to_saved(deployment);

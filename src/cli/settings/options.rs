@@ -83,7 +83,8 @@ pub(in crate::cli) struct ClientArgs {
     /// Share of the operations that must succeed: a number from 0 to 1, or "total" for all.
     #[arg(long, value_name = "SHARE", value_parser = parse_share, allow_hyphen_values = true)]
     pub(in crate::cli) availability: Option<String>,
-    /// Time without faults and requests before the final reads: 10 or 10s (default: 10s).
+    /// Time without faults and requests before the final reads: 10 or 10s (default: 10s; in `test`, a
+    /// quarter of a load that is shorter than 20s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
     pub(in crate::cli) settle: Option<f64>,
     /// How long a client waits for a response (default: 5s). For lin-kv without --client, the default is ten

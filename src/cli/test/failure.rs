@@ -8,7 +8,7 @@ use super::{VirtualTest, replay_command};
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::campaign::findings::failing_run::FailingRun;
-use crate::campaign::findings::shrink::{SearchLimits, ShrinkResult, search};
+use crate::campaign::findings::shrink::{Destination, SearchLimits, ShrinkResult, search};
 use crate::campaign::known::hide_known_failures;
 use crate::campaign::tracing::quote_unserved_run;
 use crate::cli::ci::{Case, Suite};
@@ -194,8 +194,8 @@ impl VirtualTest<'_> {
     ) -> Result<ShrinkResult, Failure> {
         let limits = SearchLimits::new(self.args.budget, self.args.jobs);
         let subject = std::mem::replace(&mut failing.subject, hide_known_failures(self.sorter));
-        let result =
-            search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt);
+        let path = saved_path.with_extension("small.json");
+        let result = search(self.built_in, failing, Destination::Chosen(&path), limits, self.interrupt);
         failing.subject = subject;
 
         let result = result?;

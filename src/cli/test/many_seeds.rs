@@ -31,13 +31,14 @@ use crate::report::{Overridden, Report};
 use crate::results::exit_code;
 use crate::results::progress::now;
 use crate::results::seed_stats::{FAULT_EVENTS, Rate, SeedStats};
-use crate::results::tally::{CountedFailure, CountedWarning, SeedResults};
+use crate::results::tally::{CountedFailure, CountedWarning, NO_FAULT_BEGAN, SeedResults};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::subject::Subject;
 use crate::sweep::columns::{Quantiles, distributions, in_json};
 use crate::sweep::manifest::format_seeds;
 use crate::watch::transcript::Window;
+use crate::workload::Verdict;
 
 pub(super) fn test(
     test: &VirtualTest<'_>,
@@ -68,11 +69,9 @@ pub(super) fn test(
     };
 
     suite.add_known(&results.breakdown.known);
-    if results.has_judged_too_little() {
-        suite.add(Case {
-            message: NOTHING_TO_JUDGE.to_owned(),
-            ..Case::new("test".to_owned(), Outcome::Unknown)
-        });
+    if results.has_judged_too_little() || (results.lacks_faults() && report.verdict() == Verdict::Unknown) {
+        let message = if results.lacks_faults() { NO_FAULT_BEGAN } else { NOTHING_TO_JUDGE };
+        suite.add(Case { message: message.to_owned(), ..Case::new("test".to_owned(), Outcome::Unknown) });
     }
 
     let sorted = example.map(|run| run.sorted);

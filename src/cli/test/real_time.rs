@@ -4,10 +4,12 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_engine::internal::{ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs};
+use rumormill_engine::internal::{
+    ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs, mask_summary,
+};
 
 use super::failure::FollowUp;
-use super::{Args, many_seeds, replay_command};
+use super::{Args, many_seeds, replay_command, require_fault};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::campaign::known::SortedRun;
@@ -26,15 +28,15 @@ use crate::interrupt::Interrupt;
 use crate::process::forwarding::find_forwarding;
 use crate::process::sized_values::{CopyCounter, size_error};
 use crate::process::{
-    FullRun, RealTimeResult, is_caused_by_slowness, max_parallel_runs, run_in_full, size_and_absent,
-    with_stories,
+    ChosenVariables, FullRun, MaskedObserver, RealTimeResult, Secrets, is_caused_by_slowness, mask_log,
+    max_parallel_runs, run_in_full, size_and_absent, with_stories,
 };
+use crate::report::secret_variables::list_secret_values;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::exit_code;
 use crate::results::progress::now;
-use crate::results::tally::VerdictCount;
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::fault::{FaultKind, NemesisKind};
@@ -58,6 +60,8 @@ struct RealTimeTest<'a> {
     args: &'a Args,
     loaded: &'a LoadedScenario<'a>,
     nodes: Vec<NodeId>,
+    /// The secrets among the variables that the processes inherit.
+    secrets: Secrets,
     interrupt: Interrupt,
     terminal: Terminal,
 }
@@ -110,7 +114,8 @@ pub(super) fn test(
     document.get::<()>(&protocol_key).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
     let nodes = args.list_nodes();
-    let test = RealTimeTest { args, loaded, nodes, interrupt, terminal };
+    let secrets = Secrets::new(&list_secret_values(ChosenVariables::default().inherited_names()));
+    let test = RealTimeTest { args, loaded, nodes, secrets, interrupt, terminal };
     suite.name = test.scenario(seeds.start).name;
     if args.seeds.is_some() || args.stop.duration.is_some() {
         return test.test_many_seeds(seeds, suite, out);
@@ -181,9 +186,9 @@ impl RealTimeTest<'_> {
             Some(&scenario),
             judge,
             program,
-            logs.open(&members),
+            logs.open(&members).map(|log| mask_log(log, &self.secrets)),
             self.interrupt.flag(),
-            observers.as_observer(),
+            Some(&mut MaskedObserver::new(&mut observers, &self.secrets, &scenario)),
         );
 
         let FullRun { result, incidents, evidence, mut recovery, held } =
@@ -230,7 +235,9 @@ impl RealTimeTest<'_> {
         let mut summary = summary.with_warnings(newer_warnings, &self.scenario(seed));
         let mut observers = MultiObserver(vec![&mut timeline]);
         observers.0.extend(tracer.as_mut().map(|tracer| tracer as &mut dyn Observer));
-        recovery.extend_run(&mut summary, held, observers.as_observer());
+        let mut observer = MaskedObserver::new(&mut observers, &self.secrets, &scenario);
+        recovery.extend_run(&mut summary, held, Some(&mut observer));
+        mask_summary(&mut summary, &|text| self.secrets.mask(text));
         Ok(Some(RecordedRun { summary, recording, timeline }))
     }
 
@@ -255,6 +262,7 @@ impl RealTimeTest<'_> {
             return Err(Failure::interrupted("interrupted; all nodes were stopped"));
         };
 
+        require_fault(scenario, &mut summary);
         if scenario.profile == Profile::Ideal {
             let note =
                 "ideal: client requests do not wait behind messages of other nodes; under Maelstrom they do";
@@ -341,8 +349,7 @@ impl RealTimeTest<'_> {
         let ending =
             many_seeds::format_ending(self.args, self.terminal, report, &covered, &FollowUp::new(None));
         print(out, &(text + &ending))?;
-        many_seeds::check_complete(&results.stats, requested_runs)
-            .map(|()| exit_code(VerdictCount::of(&results.tally).verdict()))
+        many_seeds::check_complete(&results.stats, requested_runs).map(|()| exit_code(report.verdict()))
     }
 
     /// Returns the short report of a run that does not pass.

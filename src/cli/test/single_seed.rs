@@ -4,7 +4,7 @@ use std::io::Write;
 
 use super::failure::FollowUp;
 use super::findings::{self, add_further_cases, list_control_rows};
-use super::{VirtualTest, replay_command};
+use super::{VirtualTest, replay_command, require_fault};
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::known::SortedRun;
 use crate::campaign::scenario_run::ScenarioRun;
@@ -51,6 +51,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         run.summary = sorted.first.summary.clone();
     }
 
+    require_fault(scenario, &mut run.summary);
     let TracedRun { summary, trace_result, recording, mut timeline } = run;
     if scenario.program.is_some()
         && !args.shrink

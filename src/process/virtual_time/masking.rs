@@ -1,8 +1,8 @@
 //! The exit of a run with secrets. Its summary, its events and its log are masked here, and all reports and
 //! files are made from these three.
 //!
-//! Inside the run, and so for its checks, all texts are real. Events and logs wait for its end, because a
-//! server sends and logs a token before the client knows that it is one.
+//! Inside the run, and so for its checks, all texts are real. If a client can learn secrets, events and
+//! logs wait for the end, because a server sends and logs a token before the client knows that it is one.
 //!
 //! Masking any later would come after texts have been cut and escaped, and could not tell a password from our
 //! own words.
@@ -22,7 +22,7 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::process::lock;
 use crate::scenario::Scenario;
-use crate::sim::Observer;
+use crate::sim::{Observer, TraceEvent};
 use crate::watch::trace::{FORMAT, Header, Tracer};
 use crate::watch::trace_reader::replay_trace;
 
@@ -48,7 +48,7 @@ impl SingleRun<'_> {
         if let Some(log) = &log
             && !learns_secrets
         {
-            log.release(&Secrets::new(&system.secrets));
+            log.release(&system.secrets);
         }
 
         let sink = log.clone().map(|log| log as Arc<dyn LogSink>);
@@ -56,6 +56,9 @@ impl SingleRun<'_> {
 
         let mut result = match observer {
             // The observer of a search shows nothing.
+            Some(observer) if self.extras.steering.is_none() && !learns_secrets => {
+                run.run_steps(Some(&mut MaskedObserver::new(observer, &system.secrets, self.scenario)))
+            }
             Some(observer) if self.extras.steering.is_none() => {
                 let mut events = hold_events(self.scenario);
                 let result = run.run_steps(Some(&mut events));
@@ -72,6 +75,75 @@ impl SingleRun<'_> {
         mask_summary(&mut result.summary, &|text| result.secrets.mask(text));
         result
     }
+}
+
+/// An observer that passes each event on at once, and masks secrets that are known beforehand.
+pub(crate) struct MaskedObserver<'a> {
+    observer: &'a mut dyn Observer,
+    secrets: &'a Secrets,
+    scenario: &'a Scenario,
+}
+
+impl<'a> MaskedObserver<'a> {
+    pub(crate) fn new(
+        observer: &'a mut dyn Observer,
+        secrets: &'a Secrets,
+        scenario: &'a Scenario,
+    ) -> MaskedObserver<'a> {
+        MaskedObserver { observer, secrets, scenario }
+    }
+
+    /// Returns a trace of this event alone with masks, or `None` if the event has no secret.
+    fn mask(&self, now: Time, event: &TraceEvent<'_>) -> Option<String> {
+        if self.secrets.is_empty() {
+            return None;
+        }
+
+        let mut events = hold_events(self.scenario);
+        events.see(now, event);
+        let trace = to_text(events);
+        let (header, line) = trace.trim_end().split_once('\n')?;
+        let masked = mask_event(line, self.secrets);
+        (masked != line).then(|| format!("{header}\n{masked}\n"))
+    }
+}
+
+impl Observer for MaskedObserver<'_> {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match self.mask(now, event) {
+            Some(trace) => {
+                _ = replay_trace(trace.as_bytes(), self.observer).expect("a masked trace is valid")
+            }
+            None => self.observer.see(now, event),
+        }
+    }
+
+    fn wants_logs(&self) -> bool {
+        self.observer.wants_logs()
+    }
+
+    fn wants_sends(&self) -> bool {
+        self.observer.wants_sends()
+    }
+
+    fn see_send(&mut self, now: Time, src: NodeId, dst: &dyn std::fmt::Display, body: &str) {
+        self.observer.see_send(now, src, dst, &mask_body(body, self.secrets));
+    }
+
+    fn reset(&mut self) -> bool {
+        self.observer.reset()
+    }
+}
+
+/// Returns a log that masks secrets which are known beforehand.
+pub(crate) fn mask_log(sink: Arc<dyn LogSink>, secrets: &Secrets) -> Arc<dyn LogSink> {
+    let log = MaskedLog::new(sink);
+    log.release(secrets);
+    Arc::new(log)
+}
+
+fn to_text(events: Tracer<Vec<u8>>) -> String {
+    String::from_utf8_lossy(&events.finish().expect("writing to memory succeeds")).into_owned()
 }
 
 fn hold_events(scenario: &Scenario) -> Tracer<Vec<u8>> {
@@ -91,9 +163,8 @@ fn hold_events(scenario: &Scenario) -> Tracer<Vec<u8>> {
 }
 
 fn replay_masked(events: Tracer<Vec<u8>>, secrets: &Secrets, observer: &mut dyn Observer) {
-    let trace = events.finish().expect("writing to memory succeeds");
     let mut masked = String::new();
-    for line in String::from_utf8_lossy(&trace).lines() {
+    for line in to_text(events).lines() {
         masked += &mask_event(line, secrets);
         masked.push('\n');
     }
@@ -151,8 +222,12 @@ fn map_strings(json: &str, map: &dyn Fn(&str) -> String) -> String {
         let mut literals = serde_json::Deserializer::from_str(&rest[start..]).into_iter::<String>();
         let Some(Ok(text)) = literals.next() else { break };
         mapped += &rest[..start];
-        mapped += &Value::from(map(&text)).to_string();
-        rest = &rest[start + literals.byte_offset()..];
+        let end = start + literals.byte_offset();
+        match map(&text) {
+            new_text if new_text == text => mapped += &rest[start..end],
+            new_text => mapped += &Value::from(new_text).to_string(),
+        }
+        rest = &rest[end..];
     }
     mapped + rest
 }

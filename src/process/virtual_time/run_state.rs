@@ -134,7 +134,7 @@ impl RunState {
             driver: None,
             check_warnings: Warnings::new(),
             baseline: Baseline::default(),
-            secrets: Secrets::new(&system.secrets),
+            secrets: system.secrets.clone(),
             command_peers: IndexMap::default(),
             reached: Vec::new(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),

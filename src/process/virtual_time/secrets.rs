@@ -34,7 +34,7 @@ pub(crate) struct Secrets {
 }
 
 impl Secrets {
-    pub(super) fn new(values: &[String]) -> Secrets {
+    pub(crate) fn new(values: &[String]) -> Secrets {
         let mut secrets = Secrets::default();
         for value in values {
             secrets.add(value);

@@ -16,7 +16,7 @@ use crate::report::system;
 use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::results::column::{Column, Quantiles};
 use crate::results::seed_stats::{FAULT_EVENTS, SeedStats, format_excluded_rate};
-use crate::results::tally::{CountedFailure, SeedResults, VerdictCount};
+use crate::results::tally::{CountedFailure, NO_FAULT_BEGAN, SeedResults, VerdictCount};
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
 
@@ -99,7 +99,9 @@ pub(crate) struct SeedsReport<'a> {
 impl SeedsReport<'_> {
     pub(crate) fn verdict(&self) -> Verdict {
         match VerdictCount::of(&self.results.tally).verdict_of(self.requested_runs) {
-            Verdict::Pass if self.results.has_judged_too_little() => Verdict::Unknown,
+            Verdict::Pass if self.results.has_judged_too_little() || self.results.lacks_faults() => {
+                Verdict::Unknown
+            }
             verdict => verdict,
         }
     }
@@ -144,6 +146,8 @@ impl SeedsReport<'_> {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
         } else if self.results.has_judged_too_little() {
             (Verdict::Unknown, format!("This proves nothing: {NOTHING_TO_JUDGE}."))
+        } else if self.results.lacks_faults() {
+            (Verdict::Unknown, format!("No seed failed: {NO_FAULT_BEGAN}."))
         } else if self.results.breakdown.known.runs > 0 {
             (Verdict::Pass, "No seed had a new failure.".to_owned())
         } else if self.results.has_only_idle_faults() {

@@ -94,6 +94,7 @@ fn after_an_invalid_init_the_node_accepts_a_valid_one() {
         < {"src": "c1", "dest": "n1", "body": {"type": "init", "msg_id": 4, "node_id": 4}}
         > {"src": "n1", "dest": "c1", "body": {"type": "init_ok", "in_reply_to": 4, "msg_id": 11}}
         < {"src": "c1", "dest": "n1", "body": {"type": "init"}}
+        ! skipped
         < {"src": "c1", "dest": "n1", "body": {"type": "read", "msg_id": 5}}
         > {"src": "n1", "dest": "c1", "body": {"type": "read_ok", "messages": [], "in_reply_to": 5, "msg_id": 12}}
     "#]].assert_eq(&transcript(&mut gossip_without_repair(), &lines));

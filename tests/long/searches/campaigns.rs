@@ -212,7 +212,7 @@ fn a_hunt_keeps_the_nodes_and_the_load_of_a_scenario_file() {
         &["mine · gossip · broadcast · 3 nodes", "value lost", "4 s, 7 requests/s", "ignores `expect`"],
     );
 
-    assert_says(&workspace.shell(found.row("next")), 0, &["value lost"]);
+    assert_says(&workspace.shell(found.row("next")), 1, &["value lost"]);
     assert_says(
         &run(&workspace, "hunt s.json --seeds 0..6 -p gossip --settle 20 --rate 9"),
         0,

@@ -167,7 +167,7 @@ fn one_kind_of_problem_is_saved_twice_if_either_of_two_faults_causes_it() {
 
     assert_eq!(workspace.read("junit.xml").matches("<failure").count(), 2);
     for failure in failures {
-        assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 0, &["FAIL", "value lost"]);
+        assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 1, &["FAIL", "value lost"]);
     }
 }
 
@@ -185,7 +185,7 @@ fn shards_add_up_to_the_whole_hunt() {
     let merged = run(&workspace, "merge part-1 moved --out all --json").json();
     assert_eq!((&merged["runs"], &merged["reached"]), (&whole["runs"], &whole["reached"]));
     assert_eq!(merged["failures"][0]["runs"], whole["failures"][0]["runs"]);
-    assert_says(&workspace.shell(merged["failures"][0]["rerun"].as_str().unwrap()), 0, &["value lost"]);
+    assert_says(&workspace.shell(merged["failures"][0]["rerun"].as_str().unwrap()), 1, &["value lost"]);
     assert_says(&run(&workspace, "merge moved --out half"), 1, &["lacks 1 shard"]);
     assert_says(&run(&workspace, "merge part-1 part-1 --out twice"), 64, &["repeats seeds"]);
     run(&workspace, &format!("{FLOOD} --nemesis crash --seeds 8..9 --out other"));

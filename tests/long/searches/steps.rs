@@ -99,7 +99,7 @@ fn with_all_kinds_some_runs_have_the_strict_disk_and_a_failure_says_that_it_need
     assert_says(&drawn, 1, &[]);
 
     let shrunk = workspace.shell(drawn.row("next"));
-    assert_says(&shrunk, 0, &["FAIL (as expected)", "BUG: a listed file is missing"]);
+    assert_says(&shrunk, 1, &["FAIL", "BUG: a listed file is missing"]);
     assert_says(&run(&workspace, &format!("{arguments} --seed {seed} --disk=ordered")), 0, &[]);
 }
 

@@ -139,7 +139,7 @@ fn a_fork_reads_and_writes_files_like_a_started_process() {
         let workspace = Workspace::with("node.py", program);
         workspace.write("count", "0");
         let output = workspace.shell(
-            "\"$RUMORMILL\" test -w echo --virtual --node-count 1 --time-limit 1 --seeds 0..4 --jobs 1 --bin python3 -- node.py",
+            "\"$RUMORMILL\" test -w echo --virtual --real-files --node-count 1 --time-limit 1 --seeds 0..4 --jobs 1 --bin python3 -- node.py",
         );
         assert_eq!((output.code, workspace.read("count").as_str()), (0, "4"), "{output:?}");
 

@@ -69,8 +69,8 @@ fn only_new_runs_with_sockets_begin_at_the_coming_midnight() {
     assert_eq!(log, format!("{date} 00:00\n"));
     workspace.write("old.json", saved.to_string());
 
-    let rerun =
-        workspace.shell("\"$RUMORMILL\" run old.json --virtual --sockets --bin python3 -- node.py date");
+    let rerun = workspace
+        .shell("\"$RUMORMILL\" run old.json --virtual --real-files --sockets --bin python3 -- node.py date");
     assert_eq!((rerun.code, workspace.read("date.txt").as_str()), (0, "2037-01-01 00:00"));
 }
 
@@ -237,7 +237,8 @@ fn only_a_failing_report_names_gaps_and_written_files() {
         "{passing:?}"
     );
 
-    let report = run(&workspace, &format!("{TEST} --start-date {PAST} {NODE} gaps")).0.in_one_line();
+    let report =
+        run(&workspace, &format!("{TEST} --start-date {PAST} --real-files {NODE} gaps")).0.in_one_line();
     assert!(
         report.contains("refuses: clock_settime")
             && report.contains("does not simulate: inotify, io_uring, system call 600"),
@@ -245,7 +246,8 @@ fn only_a_failing_report_names_gaps_and_written_files() {
     );
 
     assert!(
-        report.contains("n0 wrote ./state.db; files outlive a run") && report.contains("--disk"),
+        report.contains("n0 wrote ./state.db; files outlive a run")
+            && report.contains("without --real-files"),
         "{report}"
     );
 }

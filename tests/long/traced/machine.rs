@@ -135,7 +135,7 @@ fn a_node_without_a_disk_cannot_replace_the_hosts_of_the_machine() {
         &workspace,
         "sed -i s/a/b/ /etc/hosts || rm /etc/hosts || cat /etc/hosts",
         &[],
-        "--sockets",
+        "--sockets --real-files",
     );
 
     let outer = format!(

@@ -143,7 +143,7 @@ fn a_change_outside_the_disk_is_named_also_without_a_sync() {
         ),
     ] {
         workspace.write("file", "");
-        let output = workspace.shell(&script_command(&workspace, &script, &[], "--disk"));
+        let output = workspace.shell(&script_command(&workspace, &script, &[], "--disk --real-files"));
         assert_eq!(output.code, 0, "{output:?}");
         assert_eq!(output.contains("outside its simulated disk"), is_named, "{script}: {output:?}");
         assert_eq!(output.contains(&file), is_named, "{script}: {output:?}");

@@ -56,7 +56,10 @@ pub(crate) fn fault(seconds: u32, kind: &str) -> Value {
 fn a_power_loss_leaves_only_states_that_the_model_allows() {
     let Some(workspace) = workspace() else { return };
     let oracle = |options: &str, arguments: &str| {
-        test(&workspace, &format!("-w echo {options} {CRASHES} oracle.py notes=\"$PWD\" {arguments}"))
+        test(
+            &workspace,
+            &format!("-w echo --real-files {options} {CRASHES} oracle.py notes=\"$PWD\" {arguments}"),
+        )
     };
 
     for (model, arguments) in [("ordered", ""), ("strict", "posix")] {
@@ -296,7 +299,7 @@ fn the_folders_of_a_killed_simulator_are_removed() {
 
     let command = format!(
         "exec {}",
-        script_command(&workspace, &script, &[], "--disk --set workload.echo.time_limit=1000s")
+        script_command(&workspace, &script, &[], "--disk --real-files --set workload.echo.time_limit=1000s")
     );
 
     let mut shell = fixed_command("sh");
@@ -317,7 +320,7 @@ fn the_folders_of_a_killed_simulator_are_removed() {
 }
 
 #[test]
-fn calls_on_files_stop_only_programs_with_a_disk() {
+fn calls_on_open_files_stop_only_programs_with_a_disk() {
     let Some(workspace) = workspace() else { return };
     let count_stops = |options: &str, rounds: u32| {
         let script = format!(
@@ -331,8 +334,10 @@ fn calls_on_files_stop_only_programs_with_a_disk() {
         counts["stops"].as_i64().unwrap()
     };
 
-    let [without, with] = ["", "--disk"].map(|options| count_stops(options, 500) - count_stops(options, 0));
-    assert!(without < 100 && (3_500..4_500).contains(&with), "{without} and {with}");
+    let [without, with] =
+        ["--real-files", "--disk"].map(|options| count_stops(options, 500) - count_stops(options, 0));
+    // The two calls with a path stop every program.
+    assert!(without < 1_100 && (3_500..4_500).contains(&with), "{without} and {with}");
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn test_node(workspace: &Workspace, file: &str, script: &str) -> CommandOutput {
     workspace.write("node.sh", format!("{answer}; read -r _; {script}"));
     workspace.shell(&format!(
         "unshare -rm sh -c 'mount --bind {file} /proc/{file} && \
-         exec \"$RUMORMILL\" test -w echo --node-count 1 --time-limit 1 --virtual --bin sh -- node.sh'"
+         exec \"$RUMORMILL\" test -w echo --node-count 1 --time-limit 1 --virtual --real-files --bin sh -- node.sh'"
     ))
 }
 

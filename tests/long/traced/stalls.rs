@@ -39,7 +39,7 @@ fn a_lost_update_is_found_shown_shrunk_and_repeated() {
     let rerun = workspace.shell(&format!("{run} --trace run.jsonl"));
     assert!(rerun.contains("stalls for"), "{rerun:?}");
     let compared = workspace.shell(&format!("{run} --check-determinism"));
-    assert!(compared.code == 0 && !failure.contains("not repeatable"), "{compared:?}");
+    assert!(compared.code == 1 && !failure.contains("not repeatable"), "{compared:?}");
 
     let stored = workspace.run(["replay", "run.jsonl"]);
     assert!(stored.contains("before write"), "{stored:?}");

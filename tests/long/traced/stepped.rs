@@ -517,7 +517,7 @@ fn a_forked_process_behaves_like_a_new_one() {
     // Most processes of the many runs were forked, but none of these.
     let small = "failures/broadcast-python3-seed-0.small.json";
     let alone = workspace.run_verbose(["run", small].into_iter().chain(program("nothing")));
-    assert!(alone.code == 0 && digest(&alone).is_some(), "{alone:?}");
+    assert!(alone.code == 1 && digest(&alone).is_some(), "{alone:?}");
     assert_eq!(digest(&output), digest(&alone), "{output:?} {alone:?}");
 
     // Output that all forked processes have in common is not mistaken for constant output.

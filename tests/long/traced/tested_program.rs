@@ -121,11 +121,7 @@ fn a_correct_program_passes_the_smaller_scenario() {
     let output = run(&workspace, &format!("shrink line.json --out small.json {LAZY}"));
     assert!(output.code == 0 && output.contains("operations      7 -> 1"), "{output:?}");
     let correct = run(&workspace, "run small.json --bin python3 --virtual -- node.py");
-    assert!(
-        correct.contains("PASS (a failure was expected)"),
-        "{correct:?}\n{}",
-        workspace.read("small.json")
-    );
+    assert!(correct.code == 0 && correct.contains("PASS"), "{correct:?}\n{}", workspace.read("small.json"));
 }
 
 #[test]

@@ -118,7 +118,7 @@ impl Disk {
     }
 
     /// Ends the oldest sync.
-    pub(super) fn end_sync(&mut self, outcome: SyncOutcome) {
+    pub(crate) fn end_sync(&mut self, outcome: SyncOutcome) {
         let Some(operations) = self.sync_operations.pop_front() else { return };
         if self.volume.end_sync(outcome) == SyncOutcome::Failed {
             self.note_failed_sync(operations);

@@ -13,7 +13,7 @@ use rumormill_node::internal::volume::{PAGE, WHOLE_FILE, ZEROS, to_pages};
 use super::Disks;
 use super::disk::{Disk, walk};
 use super::lower_layer::FIRST_REVEALED_INODE;
-use super::paths::{HELD, HOST, UNLISTED};
+use super::paths::{DATA, HELD, HOST, TEMPORARY, UNLISTED};
 use super::real_files::visit_pages;
 use super::real_folder::remove_tree;
 use crate::system::{lock, shortage};
@@ -61,6 +61,10 @@ impl Disk {
     /// Replaces a folder by the files that the node has made or changed.
     fn copy_to(&mut self, folder: &Path) -> io::Result<()> {
         if fs::symlink_metadata(folder).is_ok() {
+            // Every kept disk has these two.
+            if ![DATA, TEMPORARY].iter().all(|name| folder.join(name).is_dir()) {
+                return Err(io::Error::other(format!("{} exists, and is not a kept disk", folder.display())));
+            }
             remove_tree(folder)?;
         }
 

@@ -51,6 +51,8 @@ pub(crate) struct TracedMachines {
     pub(crate) killed_children: Vec<String>,
     pub(crate) host: SharedHost,
     pub(crate) disks: Option<Disks>,
+    /// Without `disks`, those of the nodes that have changed a file. The simulator does not know of them.
+    private_files: Option<Disks>,
     /// Caveats of this run, each with the first node that it affected.
     caveats: Vec<(NodeId, Caveat)>,
     /// Gaps of this run, each with the first node that met it.
@@ -119,6 +121,7 @@ impl TracedMachines {
             killed_children: Vec::new(),
             host,
             disks,
+            private_files: run.system.private_files.as_ref().map(Disks::new),
             caveats: Vec::new(),
             gaps: Vec::new(),
             child_exits: ChildExits::default(),
@@ -225,6 +228,12 @@ impl TracedMachines {
     /// Tells the simulator what the processes of this node have done to its disk.
     /// The node gets a tick at the end of each sync.
     pub(crate) fn report_disk_use(&self, ctx: &mut NodeContext<'_>) {
+        if let Some(disks) = &self.private_files {
+            // Without faults of disks they explain nothing, and would only use memory.
+            disks.take_operations(ctx.me());
+            disks.take_log_lines(ctx.me());
+        }
+
         let Some(disks) = &self.disks else { return };
         for operation in
             disks.take_operations(ctx.me()).into_iter().filter(|operation| operation.path != HISTORY_FILE)
@@ -262,14 +271,20 @@ impl Machines for TracedMachines {
         self.faults.prepare_start(me, log.now, &self.host.subnet());
         let incarnation = self.incarnation(me, run.count_start(me)?);
 
-        // A template has read the host name and the address with which the node began.
-        let may_fork =
-            run.spawn_mode == SpawnMode::Fork && !self.host.is_renamed(me) && incarnation.move_count == 0;
+        // A template has read the host name, the address and the files with which the node began.
+        let has_changed = self.host.is_renamed(me)
+            || incarnation.move_count > 0
+            || self.private_files.as_ref().is_some_and(|disks| disks.has_disk(me));
+        let may_fork = run.spawn_mode == SpawnMode::Fork && !has_changed;
         let fork_server = if may_fork { self.pool.fork_server.as_ref() } else { None };
         let mut traced = match fork_server.and_then(|server| server.fork(incarnation)) {
             Some(fork) => fork,
             None => TracedProcess::spawn(&self.pool.invocation, incarnation, self.disks.as_ref())?,
         };
+
+        if let Some(disks) = &self.private_files {
+            traced.tracer.keep_changes_on(disks.clone());
+        }
 
         let host = Host::of_node(me);
         let mut clocks = run.read_clocks(me, log.now);
@@ -363,7 +378,7 @@ impl Machines for TracedMachines {
     }
 
     fn take_error(&mut self) -> Option<io::Error> {
-        self.disks.as_ref()?.take_error()
+        self.disks.as_ref().or(self.private_files.as_ref())?.take_error()
     }
 
     fn list_caveats(&mut self, verdict: Verdict) -> Warnings {
@@ -403,6 +418,10 @@ impl Machines for TracedMachines {
             summary,
             Concern::WrittenFile.with(self.host.describe_written_file(self.disks.as_ref())),
         );
+
+        if let Some([full_disk, _]) = self.private_files.as_ref().map(Disks::list_warnings) {
+            add_warnings(summary, Concern::FullDisk.with(full_disk));
+        }
 
         let Some(disks) = &self.disks else { return };
         let [full_disk, inherited_file] = disks.list_warnings();

@@ -83,6 +83,8 @@ impl Launcher for TracedPool {
         if let [pid] = probe.tracer.pids()[..]
             && self.invocation.launch == Launch::Plain
             && probe.tracer.has_started_children()
+            // The program may need the files that its wrapper has made.
+            && !probe.tracer.has_disk()
         {
             let direct = Invocation { launch: Launch::SameAs(pid), ..self.invocation.clone() };
             if TracedProcess::start_alone(&direct, system.probe_date, None).is_ok() {

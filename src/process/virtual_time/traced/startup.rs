@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use rumormill_engine::internal::format_stderr_tail;
 use rumormill_linux::system::proc::{read_proc, read_thread_state};
-use rumormill_linux::{Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps};
+use rumormill_linux::{
+    DiskOptions, Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps,
+};
 use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
@@ -75,6 +77,8 @@ pub(crate) struct Invocation {
     pub(super) launch: Launch,
     pub(super) variables: Arc<ChosenVariables>,
     pub(super) machine: Arc<MachineOptions>,
+    /// What a process outside of any run gets as [`System::private_files`].
+    pub(super) private_files: Option<DiskOptions>,
 }
 
 /// How a traced process is started.
@@ -123,6 +127,7 @@ impl Invocation {
             launch,
             variables: system.variables.clone(),
             machine: Arc::new(describe_machine(system)),
+            private_files: system.private_files.clone(),
         }
     }
 
@@ -160,6 +165,10 @@ impl TracedProcess {
         let _pinned = PinnedCpu::pin();
         let incarnation = Incarnation { start_date, ..Incarnation::first(NodeId(0)) };
         let mut process = TracedProcess::spawn(invocation, incarnation, disks)?;
+        if let Some(options) = &invocation.private_files {
+            process.tracer.keep_changes_on(Disks::new(options));
+        }
+
         match disks {
             Some(_) => process.boot(ClockReading::default())?,
             None => process.run_until_reading()?,

@@ -19,11 +19,11 @@ fn with_saved_failures() -> Workspace {
 }
 
 #[test]
-fn it_fails_where_run_finds_what_it_expects() {
+fn it_agrees_with_run_before_and_after_a_fix() {
     let workspace = with_saved_failures();
-    let as_expected = run(&workspace, "run kept/small.json");
-    assert_eq!((as_expected.code, workspace.shell(as_expected.row("in CI")).code), (0, 1));
-    assert_eq!(run(&workspace, "run kept/old/fixed.json").code, 1);
+    let failure = run(&workspace, "run kept/small.json");
+    assert_eq!((failure.code, workspace.shell(failure.row("in CI")).code), (1, 1));
+    assert_eq!(run(&workspace, "run kept/old/fixed.json").code, 0);
 
     let fixed = run(&workspace, "regress kept/old");
     assert!(fixed.code == 0 && fixed.stdout.starts_with("PASS  1 of 1 saved failure passes"), "{fixed:?}");

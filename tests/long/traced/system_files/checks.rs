@@ -31,7 +31,7 @@ fn a_failure_shrinks_to_the_cited_request_and_the_settings_that_it_needs() {
     assert!(!workspace.read("page.html").contains("<b>7"));
     // The file has its requests, and its digest.
     workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace("seq -f", "false"));
-    assert_says(&workspace.shell(output.row("rerun")), 0, &["FAIL (as expected)"]);
+    assert_says(&workspace.shell(output.row("rerun")), 1, &["FAIL"]);
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn a_failure_keeps_its_disk_in_every_command() {
     let shrink = "shrink large.json --budget 0runs --out strict.json --disk=strict --disk-size 9MB";
     find_seed(expect!["1"], &["check: kept"], |seed| run(&workspace, &format!("{shrink} --seed {seed}")));
 
-    assert_says(&run(&workspace, "run strict.json"), 0, &["check: kept", "--disk=strict --disk-size=9MB"]);
+    assert_says(&run(&workspace, "run strict.json"), 1, &["check: kept", "--disk=strict --disk-size=9MB"]);
     let both = run(&workspace, "regress strict.json large.json --neighbours 0 --json").json();
     assert_eq!([&both["files"][0]["result"], &both["files"][1]["result"]], ["fail", "pass"], "{both}");
     assert_says(&run(&workspace, "regress strict.json --neighbours 0 --disk=ordered"), 0, &["--disk=strict"]);

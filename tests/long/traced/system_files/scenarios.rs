@@ -79,7 +79,7 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
     let shrunk = run(&workspace, &format!("shrink {file} --out small.json"));
     assert_eq!(read_saved(&workspace, &shrunk)["faults"][0]["fault"], json!({ "kill": ["db"] }));
     for (command, code, words) in [
-        ("replay small.json", 0, "db"),
+        ("replay small.json", 1, "db"),
         ("view small.json --out page.html", 0, "page.html"),
         ("check small.json", 0, "\"db\""),
         ("why small.json --samples 2", 0, "on db, the check exited"),
