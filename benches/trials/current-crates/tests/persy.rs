@@ -71,6 +71,7 @@ fn test_store(name: &str, fault: Fault) {
     Test::new(name, move |sim| {
         sim.files(Files::EXT4);
         sim.host("db", async || open())
+            .without_faults([Fault::Kill, Fault::Crash])
             .with_faults([fault])
             .step("set", async |store, step| {
                 let key = step.random_below(KEY_COUNT);

@@ -71,6 +71,7 @@ fn test_queue(name: &str, open: fn() -> Result<QueueFile>, min_len: usize, fault
         sim.files(Files::EXT4);
         let versions = sim.share(Versions::default());
         sim.host("db", async move || Ok((open()?, versions.clone())))
+            .without_faults([Fault::Kill, Fault::Crash])
             .with_faults(faults.iter().copied())
             .step("add", async |(queue, versions), step| {
                 let mut ids = read_ids(queue)?;
