@@ -111,6 +111,7 @@ pub(crate) fn circuit_breaker(sim: &mut Sim) {
         Ok(Breaker { client, errors_in_a_row: 0, open_until: Instant::now() })
     })
     .with_faults([Fault::ClockSkew])
+    .recovers_within(Duration::from_secs(30))
     .step("echo", async |breaker, step| {
         let request = step.id().to_string();
         assert_eq!(breaker.call(&request).await.or_unknown()?, request);
