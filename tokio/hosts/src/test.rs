@@ -93,7 +93,7 @@ impl Test {
     }
 
     /// Retests the saved failures, makes a few runs without faults, and then searches on all cores until the
-    /// budget is used up, or somewhat longer if that was enough for only a few runs. A pass prints what was
+    /// budget is used up. A slow test overruns a budget of seconds for its first runs with faults. A pass prints what was
     /// tried and left out, and the warnings of its runs.
     ///
     /// # Panics

@@ -109,7 +109,6 @@ pub struct Storms {
     cases: Mutex<Cases>,
     /// Draws further runs for a case. Only tests of hosts have any.
     draw_further_runs: Option<DrawFurtherRuns>,
-    first_case: batch::FirstCase,
 }
 
 /// Gets the usual scenario and a seed, and returns the further runs that belong to its case.
@@ -149,7 +148,6 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
         plan: OnceLock::new(),
         cases: Mutex::default(),
         draw_further_runs: None,
-        first_case: batch::FirstCase::Whole,
     }
 }
 

@@ -10,9 +10,7 @@ use rumormill_engine::internal::hosts::{
     run_quietly,
 };
 use rumormill_engine::internal::plan::IdleCost;
-use rumormill_engine::internal::{
-    ProblemKind, find_differing_event, has_abandoned_run, show_role_names, spare_work,
-};
+use rumormill_engine::internal::{ProblemKind, find_differing_event, show_role_names};
 use rumormill_engine::run::of;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::strategy::storms;
@@ -47,15 +45,6 @@ use report::{Lack, NoVerdict, Report, TestError};
 use shrinking::examine_failure;
 
 const CALM_RUN_COUNT: u64 = 4;
-
-/// If a budget of seconds has allowed fewer runs than this, and they prove nothing, so many further cases
-/// follow. Otherwise a busy machine could fail a test.
-const MIN_RUNS: u64 = 100;
-const FURTHER_CASES: u32 = 6;
-
-const FAULTLESS_WARNING: &str = "the budget was used up before the first case with faults had ended, so this \
-    pass says nothing about faults. Look for retries without a pause, or raise the budget";
-const UNREPEATED_WARNING: &str = "the budget was used up before the test had checked that its runs repeat";
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
@@ -167,23 +156,17 @@ fn check_stages(
     }
     let fixed_count = retest_saved_failures(session, budget)?;
 
-    match search_runs(session, search, allowance) {
+    match search_runs(session, search, allowance).ok_or(TestError::Lack(Lack::Time))? {
         SearchEnd::Pass => {}
         SearchEnd::Fail(run) => return Err(examine_failure(session, &run)),
         SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
-    }
-    if !search.has_enough_verdicts() {
-        return conclude_without_faults(session, search, fixed_count);
     }
     if let Some(lack) = find_lack(session) {
         return Err(TestError::Lack(lack));
     }
 
     let outages = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
-    let repetition_warning = match allowance.spend_with_reserve(|| check_repetition(session, search)) {
-        Some(result) => result?,
-        None => Some(UNREPEATED_WARNING.to_owned()),
-    };
+    let repetition_warning = check_repetition(session, search)?;
     check_no_lost_failure(session)?;
 
     let mut note = describe_pass(session, search, fixed_count);
@@ -226,51 +209,28 @@ fn check_no_lost_failure(session: &Session) -> Result<(), TestError> {
     if has_failed { Err(to_lost_failure(session)) } else { Ok(()) }
 }
 
-/// Ends a test whose time was over before its first case had ended.
-fn conclude_without_faults(
-    session: &Session,
-    search: &HostSearch,
-    fixed_count: u64,
-) -> Result<String, TestError> {
-    if search.count_runs() == 0 {
-        return Err(TestError::Lack(Lack::Time));
-    }
-    check_no_lost_failure(session)?;
-
-    Ok(describe_pass(session, search, fixed_count)
-        + &search.describe_caveats(&[])
-        + &format!("\nwarning: {FAULTLESS_WARNING}{}", describe_slowness(session)))
-}
-
 fn new_search(session: &Session) -> HostSearch {
     let usual = scenarios::to_usual(session);
     HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::list_further_runs)
 }
 
 /// Makes the first runs without faults, and then searches with faults for as long as the budget allows.
-fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> SearchEnd {
+/// Returns `None` if not even the first run has ended, or if the test must begin again without some files.
+fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> Option<SearchEnd> {
     let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
     let failing = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT);
 
-    // Not even the first run has ended, or the test must begin again without some real files.
     if search.count_runs() == 0 || !find_leftovers(session).is_empty() {
-        return SearchEnd::Pass;
+        return None;
     }
     if let Some(run) = failing {
-        return SearchEnd::Fail(Box::new(run));
+        return Some(SearchEnd::Fail(Box::new(run)));
     }
 
     session.planned_syncing_roles.get_or_init(|| lock(&session.syncing_roles).clone());
     search.plan(scenarios::to_plan(session));
     lock(&session.counts).forget_steps();
-    let end = search.run(allowance, cycle);
-
-    // On a busy machine, the time may have been too short for the steps to prove anything.
-    let is_too_short = allowance.is_timed() && search.count_runs() < MIN_RUNS && find_lack(session).is_some();
-    if matches!(end, SearchEnd::Pass) && search.has_enough_verdicts() && is_too_short {
-        return search.run(Allowance::start(Budget::Cases(FURTHER_CASES)), cycle.wrapping_add(1));
-    }
-    end
+    Some(search.run(allowance, cycle))
 }
 
 /// Makes the first runs, which have no faults, and returns one that fails.
@@ -283,7 +243,7 @@ fn try_calm_runs(
 ) -> Option<FailingRun> {
     // What the retest of a saved failure has measured does not count.
     lock(&session.measured_idle_cost).take();
-    let failing = search.try_first_run(scenarios::to_measuring(session, seed), allowance);
+    let failing = search.try_run(scenarios::to_measuring(session, seed), allowance);
     // A run that does not even reach its end is costly.
     session.idle_cost.get_or_init(|| lock(&session.measured_idle_cost).unwrap_or(IdleCost::High));
 
@@ -313,12 +273,6 @@ fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<Str
     let protocol = of::<Machine>();
     let scenario = &scenarios::to_stormy(session, session.seed());
     let (first, repetition) = repeat_run(protocol, scenario);
-    if has_abandoned_run() {
-        return Ok(None);
-    }
-
-    // The report of a failure or a difference is not abandoned when the time is over.
-    spare_work();
     search.add_run(scenario, &first);
     if first.verdict == Verdict::Fail {
         return Err(examine_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));

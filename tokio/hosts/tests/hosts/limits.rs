@@ -121,8 +121,8 @@ fn a_lack_of_threads_ends_the_test() {
     }
 }
 
-/// Adds a client that, after its first error or from the start, retries in ever more tasks.
-fn add_retry_storm(sim: &mut Sim, needs_error: bool) {
+/// Adds a client that retries in ever more tasks.
+fn add_retry_storm(sim: &mut Sim) {
     async fn call() -> std::io::Result<u8> {
         let mut stream = TcpStream::connect("db:7").await?;
         stream.write_u8(1).await?;
@@ -131,27 +131,34 @@ fn add_retry_storm(sim: &mut Sim, needs_error: bool) {
 
     sim.host("db", echo);
     sim.clients("app", 1, async |_| Ok(())).step("ask", async move |(), _| {
-        if !needs_error || !matches!(tokio::time::timeout(SECOND / 20, call()).await, Ok(Ok(_))) {
-            for _ in 0..10 {
-                tokio::spawn(async {
-                    loop {
-                        _ = call().await;
-                    }
-                });
-            }
+        for _ in 0..10 {
+            tokio::spawn(async {
+                loop {
+                    _ = call().await;
+                }
+            });
         }
         Ok(())
     });
 }
 
 #[test]
-fn a_budget_of_seconds_also_ends_the_first_run_and_the_first_case() {
-    let test = new_test("storm", |sim| add_retry_storm(sim, false));
+fn a_budget_of_seconds_also_ends_the_first_run() {
+    let test = new_test("storm", add_retry_storm);
     let report = internal::check(test.seed(1), Budget::Seconds(1)).unwrap_err().to_string();
     assert_says(Some(&report), &["UNKNOWN", "before the first run"]);
     assert_says(Some(&report), &[" % of the time, and 100 % of the packets go between app0 and db:7"]);
+}
 
-    let test = new_test("storm-after-faults", |sim| add_retry_storm(sim, true));
-    let note = internal::check(test.seed(1), Budget::Seconds(1)).unwrap();
-    assert_says(Some(&note), &["warning: the budget was used up before the first case", "\n  time    "]);
+#[test]
+fn a_test_whose_seconds_are_over_still_tries_faults() {
+    static DELAY: std::sync::Once = std::sync::Once::new();
+    let test = new_test("over-budget", |sim| {
+        DELAY.call_once(|| std::thread::sleep(2 * SECOND));
+        crate::store::add_store(sim, crate::store::Bug::NeverReconnects);
+    });
+    let report = internal::check(internal::limit_shrinking(test, 0).seed(1), Budget::Seconds(1))
+        .unwrap_err()
+        .to_string();
+    assert_says(Some(&report), &["FAIL", "Broken pipe"]);
 }

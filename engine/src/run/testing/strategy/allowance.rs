@@ -73,15 +73,6 @@ impl Allowance {
         self.is_exceeded_by(GRACE)
     }
 
-    /// Returns a condition for abandonment that holds once the time is over, and the reserve is used up.
-    pub(super) fn is_over_with_reserve(self) -> impl Fn() -> bool {
-        let event_count = Cell::new(0);
-        move || {
-            event_count.update(|count| count + EVENTS_PER_CHECK);
-            event_count.get() > RESERVED_EVENTS && self.is_over()
-        }
-    }
-
     /// Returns whether a budget of seconds and this margin after it have passed. That never holds for a
     /// budget of cases.
     fn is_exceeded_by(self, margin: Duration) -> bool {
@@ -135,6 +126,11 @@ impl Allowance {
 
     /// Like [`spend`](Allowance::spend), but short runs end even if the time is over.
     pub fn spend_with_reserve<T>(self, work: impl FnOnce() -> T) -> Option<T> {
-        with_abandonment(self.is_over_with_reserve(), work)
+        let event_count = Cell::new(0);
+        let is_over = move || {
+            event_count.update(|count| count + EVENTS_PER_CHECK);
+            event_count.get() > RESERVED_EVENTS && self.is_over()
+        };
+        with_abandonment(is_over, work)
     }
 }

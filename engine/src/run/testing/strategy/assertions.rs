@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use super::Storms;
 use super::allowance::Allowance;
-use super::batch::{Batch, FirstCase};
+use super::batch::Batch;
 use super::variables::draw_first_seed;
 use super::verdicts::{JudgedCase, StormVerdict};
 use crate::base::text::{format_count, printable};
@@ -98,16 +98,15 @@ impl Storms {
     /// which is small, was abandoned.
     fn search(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
         let mut batch = Batch::new(first_seed, jobs);
-        batch.first_case = self.first_case;
 
         let mut final_case = None;
-        if allowance.is_timed() && self.first_case == FirstCase::Whole {
+        if allowance.is_timed() {
             final_case = self.run_least_cases(&mut batch);
         }
         if final_case.is_none() {
             final_case = self.run_batch(&mut batch, allowance);
         }
-        while final_case.is_none() && !batch.has_abandoned_first_case && !lock(&self.cases).may_pass() {
+        while final_case.is_none() && !lock(&self.cases).may_pass() {
             final_case = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
 

@@ -14,36 +14,18 @@ use crate::base::thread_pool::run_in_order;
 /// The final seed of a search while no case has ended it.
 const NO_SEED: u64 = u64::MAX;
 
-/// What happens to the first case of a search when the time is over.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum FirstCase {
-    /// It runs to its end, because its scenario bounds its cost.
-    Whole,
-    /// It is abandoned once its reserve of events is used up.
-    Limited,
-}
-
 /// The seeds of one search.
 pub(crate) struct Batch {
     first_seed: u64,
     next_seed: u64,
     jobs: usize,
-    pub(super) first_case: FirstCase,
-    pub(super) has_abandoned_first_case: bool,
     /// The warning that a long case was abandoned.
     pub(crate) abandonment_warning: Option<String>,
 }
 
 impl Batch {
     pub(crate) fn new(first_seed: u64, jobs: usize) -> Batch {
-        Batch {
-            first_seed,
-            next_seed: first_seed,
-            jobs,
-            first_case: FirstCase::Whole,
-            has_abandoned_first_case: false,
-            abandonment_warning: None,
-        }
+        Batch { first_seed, next_seed: first_seed, jobs, abandonment_warning: None }
     }
 
     pub(crate) fn first_seed(&self) -> u64 {
@@ -61,9 +43,8 @@ impl Batch {
         is_final: fn(&C) -> bool,
         mut count: impl FnMut(u64, C) -> ControlFlow<B>,
     ) -> Option<B> {
-        let Batch { first_seed, next_seed: start, jobs, first_case, .. } = *self;
-        let cutoff =
-            Cutoff { allowance, first_seed, first_case, final_seed: Arc::new(AtomicU64::new(NO_SEED)) };
+        let Batch { first_seed, next_seed: start, jobs, .. } = *self;
+        let cutoff = Cutoff { allowance, first_seed, final_seed: Arc::new(AtomicU64::new(NO_SEED)) };
         let seeds = (start..).take_while(|&seed| {
             cutoff.is_before_final_seed(seed) && (seed == start || allowance.allows_case(seed - start))
         });
@@ -86,7 +67,8 @@ impl Batch {
             let flow = match result {
                 Ok(case) => count(seed, case),
                 Err(duration) => {
-                    self.note_abandonment(seed, allowance.warn_of_abandonment(duration));
+                    let warning = allowance.warn_of_abandonment(duration);
+                    self.abandonment_warning = warning.or(self.abandonment_warning.take());
                     ControlFlow::Continue(())
                 }
             };
@@ -98,13 +80,6 @@ impl Batch {
 
         run_in_order(seeds, &mut vec![(); jobs], run, deliver)
     }
-
-    fn note_abandonment(&mut self, seed: u64, warning: Option<String>) {
-        self.has_abandoned_first_case |= seed == self.first_seed;
-        if warning.is_some() {
-            self.abandonment_warning = warning;
-        }
-    }
 }
 
 /// The rule by which the cases of a search are abandoned.
@@ -112,7 +87,6 @@ impl Batch {
 struct Cutoff {
     allowance: Allowance,
     first_seed: u64,
-    first_case: FirstCase,
     /// The lowest seed whose case has ended the search, or [`NO_SEED`].
     final_seed: Arc<AtomicU64>,
 }
@@ -130,18 +104,15 @@ impl Cutoff {
     ///
     /// Once a case has ended the search, later ones are needless. Earlier ones go on only with a budget of
     /// cases, whose result must not depend on the machine. Until then, a case is abandoned when the time is
-    /// over, except the first one, for which [`FirstCase`] decides.
+    /// over, except the first one.
     fn to_condition(&self, seed: u64) -> impl Fn() -> bool + 'static {
-        let Cutoff { allowance, first_seed, first_case, final_seed } = self.clone();
-        let is_over_with_reserve = allowance.is_over_with_reserve();
+        let Cutoff { allowance, first_seed, final_seed } = self.clone();
         move || {
             let final_seed = final_seed.load(Ordering::Relaxed);
             if final_seed != NO_SEED {
                 seed > final_seed || allowance.is_timed()
-            } else if seed == first_seed {
-                first_case == FirstCase::Limited && is_over_with_reserve()
             } else {
-                allowance.is_over()
+                seed != first_seed && allowance.is_over()
             }
         }
     }

@@ -2,7 +2,6 @@
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
 pub use super::allowance::Allowance;
-use super::batch::FirstCase;
 use super::verdicts::{JudgedCase, StormVerdict};
 use super::{DrawFurtherRuns, Storms};
 use crate::base::thread_pool::{lock, run_on_worker};
@@ -67,11 +66,7 @@ pub struct HostSearch(Storms);
 impl HostSearch {
     /// Prepares a search whose cases also make the runs of `draw_further_runs`.
     pub fn new(storms: Storms, draw_further_runs: DrawFurtherRuns) -> HostSearch {
-        HostSearch(Storms {
-            draw_further_runs: Some(draw_further_runs),
-            first_case: FirstCase::Limited,
-            ..storms.once()
-        })
+        HostSearch(Storms { draw_further_runs: Some(draw_further_runs), ..storms.once() })
     }
 
     /// Sets what the cases draw from. Call it once, before they run.
@@ -79,18 +74,10 @@ impl HostSearch {
         self.0.plan.get_or_init(|| Plan::from_scenarios(self.0.template.protocol, scenarios));
     }
 
-    /// Makes and counts one run before the search, and returns it if it fails.
+    /// Makes and counts one run before the search, and returns it if it fails. A run of the usual size ends
+    /// even if the time is over.
     pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
-        self.count(self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.run_single(scenario)))?)
-    }
-
-    /// Like [`try_run`](HostSearch::try_run), but a run of the usual size ends even if the time is over.
-    pub fn try_first_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
-        self.count(allowance.spend_with_reserve(|| self.0.run_single(scenario))?)
-    }
-
-    /// Counts a run before the search, and returns it if it fails.
-    fn count(&self, case: JudgedCase) -> Option<FailingRun> {
+        let case = allowance.spend_with_reserve(|| self.0.run_single(scenario))?;
         lock(&self.0.cases).add_to_tally(&case);
         case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
     }
@@ -134,12 +121,6 @@ impl HostSearch {
     pub fn list_examples(&self, kind: Forgivable) -> Vec<Scenario> {
         let cases = lock(&self.0.cases);
         cases.examples.iter().filter(|(of, _)| *of == kind).map(|(_, scenario)| scenario.clone()).collect()
-    }
-
-    /// Returns whether enough runs with faults have a verdict. After a search that passes, that is so unless
-    /// the time was over before its first case had ended.
-    pub fn has_enough_verdicts(&self) -> bool {
-        lock(&self.0.cases).may_pass()
     }
 }
 

@@ -7,7 +7,7 @@ use rumormill_engine::internal::hosts::{Allowance, SearchEnd, run_quietly};
 use rumormill_engine::run::of;
 
 use super::long_outages::try_outages;
-use super::report::{Report, TestError};
+use super::report::{Lack, Report, TestError};
 use super::scenarios;
 use super::{examine_unknown, find_lack, new_search, search_runs, to_lost_failure};
 use crate::simulation::host::machine::Machine;
@@ -38,7 +38,9 @@ pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
     let session = Session::open(test);
     let result = run_quietly(|| {
         let search = new_search(&session);
-        let run = match search_runs(&session, &search, Allowance::start(budget)) {
+        let run = match search_runs(&session, &search, Allowance::start(budget))
+            .ok_or(TestError::Lack(Lack::Time))?
+        {
             SearchEnd::Fail(run) => run,
             SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(&session, &search, &scenario)),
             // A failure in a long outage counts even if the search has proved too little.
