@@ -83,6 +83,9 @@ pub use crate::run::search::unknown_runs::{
 };
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, OpenSettings, SMALL_BATCH_COUNT, Walks};
 pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};
+pub use crate::run::testing::secret_variables::{
+    MIN_GUESSED_SECRET_BYTES, MIN_SECRET_BYTES, is_listed, list_secret_values, mask_text,
+};
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
 pub use crate::scenario::gone_nodes::JudgedFaults;
 pub use crate::scenario::names::{is_usable_name, with_node_names};
@@ -168,10 +171,9 @@ pub mod hosts {
     pub use crate::run::execution::callers::list_callers_in;
     pub use crate::run::execution::stack_text::format_stack;
     pub use crate::run::testing::determinism::{Repetition, repeat_run};
-    pub use crate::run::testing::notes::print_note;
     pub use crate::run::testing::strategy::host_failures::ShrunkRun;
     pub use crate::run::testing::strategy::hosts::{
-        Allowance, FailingRun, HostSearch, Retest, SearchEnd, retest, run_quietly,
+        Allowance, FailingRun, HostSearch, Retest, SearchEnd, print_note, retest, run_quietly,
     };
     pub use crate::run::testing::strategy::variables::choose_test_seed;
     pub use crate::run::testing::test_failure::explain;

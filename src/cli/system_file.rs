@@ -8,6 +8,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
+use rumormill_engine::internal::{MIN_SECRET_BYTES, list_secret_values};
 use rumormill_engine::internal::{SystemChoices, with_node_names};
 use serde_json::{Value, json};
 
@@ -20,8 +21,7 @@ use crate::campaign::known;
 use crate::campaign::save::{has_key, sanitize_file_name};
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::registry::Protocols;
-use crate::report::commands::{MIN_SECRET_BYTES, program_path, set_secret_options, to_public_option};
-use crate::report::secret_variables::list_secret_values;
+use crate::report::commands::{program_path, set_secret_options, to_public_option};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::maelstrom_timeout;
 

@@ -9,8 +9,9 @@ use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::internal::is_listed;
+
 use super::process_handle::Environment;
-use crate::report::secret_variables::is_listed;
 
 /// Returns where a program sees a path of the machine, or `None` if that is the path itself.
 type PathMap<'a> = &'a dyn Fn(&Path) -> Option<PathBuf>;

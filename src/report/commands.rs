@@ -7,12 +7,6 @@ use crate::base::text::shell_word;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// Minimum length of a value that is masked, in bytes. A shorter one is a part of too many other words.
-pub(crate) const MIN_SECRET_BYTES: usize = 4;
-/// Minimum length of a cookie or a passed-on variable that counts as a secret, in bytes.
-/// Shorter ones are settings, such as a language or `test`.
-pub(crate) const MIN_GUESSED_SECRET_BYTES: usize = 8;
-
 /// The values of `--env` that set a secret, such as "PASSWORD=x".
 /// Like the path of the program, they belong to the command line of this process.
 static SECRET_OPTIONS: OnceLock<Vec<String>> = OnceLock::new();

@@ -9,6 +9,7 @@ pub(crate) mod notes;
 #[cfg(feature = "proptest")]
 pub mod replicas;
 pub(crate) mod saved_failures;
+pub(crate) mod secret_variables;
 pub mod strategy;
 pub(crate) mod test_failure;
 mod totals;

@@ -1,6 +1,7 @@
 //! Turns the options into what runs on the nodes, and starts it in virtual time.
 
 use rumormill_engine::internal::SavedProgram;
+use rumormill_engine::internal::list_secret_values;
 
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};
@@ -10,7 +11,6 @@ use crate::deployment::Deployment;
 use crate::process::system::{Software, System};
 use crate::process::{Program, ProgramPool, Secrets};
 use crate::registry::Protocols;
-use crate::report::secret_variables::list_secret_values;
 use crate::scenario::Date;
 use crate::scenario::document::ScenarioError;
 use crate::subject::{RunningProgram, StartDate};

@@ -4,6 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
+use rumormill_engine::internal::list_secret_values;
 use rumormill_engine::internal::{
     ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs, mask_summary,
 };
@@ -31,7 +32,6 @@ use crate::process::{
     ChosenVariables, FullRun, MaskedObserver, RealTimeResult, Secrets, is_caused_by_slowness, mask_log,
     max_parallel_runs, run_in_full, size_and_absent, with_stories,
 };
-use crate::report::secret_variables::list_secret_values;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};

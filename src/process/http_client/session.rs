@@ -1,5 +1,7 @@
 //! What a client remembers between flows: the values of its login, and its cookies. It sends nothing.
 
+use rumormill_engine::internal::MIN_GUESSED_SECRET_BYTES;
+
 use super::cookies::Cookies;
 use super::links::{resolve_link, without_query};
 use super::response::{Response, decode_cookie};
@@ -7,7 +9,6 @@ use super::{HttpClient, Kept};
 use crate::deployment::http::selector::{SelectorKind, to_text};
 use crate::deployment::http::{Cause, HttpRequest, Objection, Selector, is_write};
 use crate::deployment::templates::NamedValue;
-use crate::report::commands::MIN_GUESSED_SECRET_BYTES;
 
 /// The last segments of paths that are login pages, without `-`, `_` and an extension.
 const LOGIN_WORDS: [&str; 3] = ["login", "logon", "signin"];

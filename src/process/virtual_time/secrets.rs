@@ -7,12 +7,12 @@
 use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode_str;
+use rumormill_engine::internal::MIN_SECRET_BYTES;
 use serde_json::Value;
 
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::text::printable;
 use crate::deployment::templates::Syntax;
-use crate::report::commands::MIN_SECRET_BYTES;
 
 /// Length from which any piece of a secret is masked, in bytes. Programs and quotes cut long texts.
 const PIECE_BYTES: usize = 12;

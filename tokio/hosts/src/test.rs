@@ -93,8 +93,8 @@ impl Test {
     }
 
     /// Retests the saved failures, makes a few runs without faults, and then searches on all cores until the
-    /// budget is used up. A slow test overruns a budget of seconds for its first runs with faults. A pass prints what was
-    /// tried and left out, and the warnings of its runs.
+    /// budget is used up. A slow test overruns a budget of seconds for its first runs with faults.
+    /// A pass prints what was tried and left out, and the warnings of its runs.
     ///
     /// # Panics
     /// - If a run fails. It is shrunk and saved, and the message has its diagram and the files of the
@@ -111,7 +111,7 @@ impl Test {
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
             Ok(note) => rumormill_engine::internal::hosts::print_note(&note),
-            Err(report) => panic!("{report}"),
+            Err(report) => panic!("{}", rumormill_engine::internal::mask_text(&report.to_string())),
         }
     }
 
@@ -156,7 +156,7 @@ impl Test {
                     rumormill_engine::internal::hosts::print_note(&note);
                 }
             }
-            Err(report) => panic!("{report}"),
+            Err(report) => panic!("{}", rumormill_engine::internal::mask_text(&report.to_string())),
         }
     }
 

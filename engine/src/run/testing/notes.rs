@@ -8,7 +8,7 @@ use crate::run::judging::warnings::is_about_differing_runs;
 use crate::run::search::tally::Tally;
 
 /// Prints a text on stderr. The test harness would hide the output of `eprintln!` if the test passes.
-pub fn print_note(text: &str) {
+pub(crate) fn print_note(text: &str) {
     _ = std::io::stderr().write_all(format!("note: {text}\n").as_bytes());
 }
 

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use rumormill_node::internal::NodeLabels;
 use serde_json::json;
 
+use super::secret_variables::mask_bytes;
 use super::test_failure::describe_verdict;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
@@ -180,7 +181,11 @@ impl RunFile {
     /// Writes the file, and returns its row. `command` opens it.
     fn write(&self, label: &str, command: &str, path: &Path) -> String {
         let name = format_path(path);
-        let text = match write_at_once(path, &self.bytes) {
+        // The code under test may send or log a variable, and CI jobs upload these files.
+        let mut bytes = self.bytes.clone();
+        mask_bytes(&mut bytes);
+
+        let text = match write_at_once(path, &bytes) {
             Ok(()) if self.is_cut => format!("{command}{name}  (only the first {MAX_FILE_MEGABYTES} MB)"),
             Ok(()) => format!("{command}{name}"),
             Err(error) => format!("{name} cannot be written: {}", printable(&error.to_string())),

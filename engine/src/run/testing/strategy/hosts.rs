@@ -11,7 +11,9 @@ use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::walks::FailingWalk;
+use crate::run::testing::notes;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
+use crate::run::testing::secret_variables::mask_text;
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
 use crate::sim::active_faults::is_ruled_out;
@@ -49,6 +51,11 @@ pub enum Retest {
     Outdated(String),
     /// It fails, with this verdict and diagram.
     Fails(String),
+}
+
+/// Prints a note of a test of hosts, whose code may have read a secret from the list of all variables.
+pub fn print_note(text: &str) {
+    notes::print_note(&mask_text(text));
 }
 
 /// Does some work on a thread that has the stack of a worker, and does not print the panics of nodes.

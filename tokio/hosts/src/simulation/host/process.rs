@@ -108,7 +108,7 @@ impl Process {
         may_stop() || self.read_failed_at.get().is_some_and(|at| self.run.now.get() <= at + MAX_EXIT_DELAY)
     }
 
-    /// Tells the session that the process has synced a file, and the run that it has had an error of its disk.
+    /// Tells the session of a sync of the process, and the run of an error of its disk.
     pub(super) fn report_use_of_disk(&self) {
         if !self.has_synced.get() && has_synced() {
             self.has_synced.set(true);
