@@ -1,9 +1,8 @@
-//! The one rule for a file that exists where a command wants to write: it is replaced only by its like.
+//! The one rule for a file that exists where a command wants to write: only our own output of the same
+//! [`Format`] is replaced, and its content shows that.
 //!
-//! - A file that the user has named is replaced only if it has the [`Format`] of the output.
-//! - A name that a command has chosen gets a number, unless its file has nothing that would be lost.
-//!
-//! This module knows no command and no option, and writes nothing.
+//! A name that a command has chosen gets a number instead. This module knows no command and no option, and
+//! writes nothing.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -12,14 +11,17 @@ use std::path::{Path, PathBuf};
 use crate::base::time::Time;
 
 /// Number of bytes at the start of a file by which its format is recognised.
-const HEAD_BYTES: u64 = 4_096;
+const HEAD_BYTES: u64 = 1 << 20;
+
+/// Some columns of each table that commands write: of a sweep, of a comparison, and of events.
+const CSV_COLUMNS: [&str; 3] = ["runs,failures,failure_rate,", "at,figure,pairs,", "at_ns,kind,src,dst,"];
 
 /// The format of a file that a command writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
     Scenario,
-    /// Any JSON but a scenario.
-    JsonReport,
+    SweepJson,
+    Perfetto,
     Trace,
     Junit,
     Page,
@@ -35,37 +37,44 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    /// Returns the usual extensions of the format's files.
-    pub(crate) fn extensions(self) -> &'static [&'static str] {
-        match self {
-            Format::Scenario | Format::JsonReport => &["json"],
-            Format::Trace => &["jsonl", "ndjson", "trace"],
+    /// Returns whether a path has the usual extension of the format.
+    /// A format that shares its extension with scenarios has none.
+    pub(crate) fn is_named_by(self, path: &Path) -> bool {
+        let extensions: &[&str] = match self {
+            Format::Scenario => &["json"],
+            Format::Trace => &["jsonl"],
             Format::Junit => &["xml"],
             Format::Page => &["html", "htm"],
             Format::Drawing => &["svg"],
             Format::Csv => &["csv"],
             Format::Markdown => &["md"],
             Format::Mermaid => &["mmd", "mermaid"],
-            Format::Capture => &["pcapng", "pcap"],
-            Format::Command | Format::Timeline => &[],
-        }
+            Format::Capture => &["pcapng"],
+            Format::SweepJson | Format::Perfetto | Format::Command | Format::Timeline => &[],
+        };
+        path.extension().is_some_and(|extension| extensions.iter().any(|usual| extension == *usual))
     }
 
     /// Returns whether a file begins as those do that this program writes in the format.
     fn is_start(self, head: &str) -> bool {
         let first_line = head.lines().next().unwrap_or_default();
         match self {
-            Format::Scenario => head.starts_with('{') && head.contains("\"workload\""),
-            Format::JsonReport => head.starts_with(['{', '[']),
+            Format::Scenario => {
+                head.starts_with("{\n  \"format\": ") && head.contains("\n  \"operations\": ")
+            }
+            Format::SweepJson => head.starts_with("{\n  \"complete\": ") && head.contains("\"engines\""),
+            Format::Perfetto => head.starts_with("{\"displayTimeUnit\": \"ms\", \"traceEvents\""),
             Format::Trace => head.starts_with("{\"trace\""),
-            Format::Junit => head.starts_with("<?xml") && head.contains("<testsuite"),
+            Format::Junit => head.starts_with("<?xml") && head.contains("<testsuites name=\"rumormill\""),
             Format::Page => {
                 head.starts_with("<!doctype html>") && head.contains("img-src data:; script-src 'nonce-")
             }
-            Format::Drawing => head.starts_with("<svg xmlns"),
-            Format::Csv => first_line.contains(',') && !first_line.contains([' ', '{']),
-            Format::Markdown => head.starts_with("| "),
-            Format::Mermaid => head.starts_with("sequenceDiagram"),
+            Format::Drawing => {
+                head.starts_with("<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\"")
+            }
+            Format::Csv => CSV_COLUMNS.iter().any(|columns| first_line.contains(columns)),
+            Format::Markdown => first_line.contains("| runs | failed |"),
+            Format::Mermaid => head.starts_with("sequenceDiagram\n  participant "),
             Format::Capture => head.starts_with("\n\r\r\n"),
             Format::Command => head.starts_with("# rumormill "),
             Format::Timeline => {
@@ -93,27 +102,6 @@ pub(crate) fn is_empty(path: &Path) -> bool {
 /// Returns whether a path has no content, or what this program writes in the format.
 pub(crate) fn is_empty_or_own(path: &Path, format: Format) -> bool {
     read_head(path).is_some_and(|head| head.is_empty() || format.is_start(&head))
-}
-
-/// Returns whether an output may replace the file that the user has named for it.
-/// Its extension or its start must be that of the format, and only a scenario replaces a scenario.
-pub(crate) fn may_replace(path: &Path, format: Format) -> bool {
-    let extension = path.extension().unwrap_or_default();
-    let has_extension = format.extensions().iter().any(|usual| extension.eq_ignore_ascii_case(usual));
-    (has_extension || is_empty_or_own(path, format)) && (format == Format::Scenario || !is_scenario(path))
-}
-
-/// Returns whether a file is a JSON object with a workload, and without the results of a run.
-fn is_scenario(path: &Path) -> bool {
-    #[derive(serde::Deserialize)]
-    struct Keys {
-        #[serde(rename = "workload")]
-        _workload: serde_json::Map<String, serde_json::Value>,
-        verdict: Option<serde::de::IgnoredAny>,
-    }
-
-    let Some(file) = path.is_file().then(|| File::open(path).ok()).flatten() else { return false };
-    serde_json::from_reader(std::io::BufReader::new(file)).is_ok_and(|keys: Keys| keys.verdict.is_none())
 }
 
 /// Returns the first of `NAME.EXT`, `NAME-2.EXT` and so on that is new, or whose file `is_replaceable`.

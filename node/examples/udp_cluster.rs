@@ -98,7 +98,7 @@ fn run_node(me: NodeId, socket: &UdpSocket, addresses: &[SocketAddr], folder: &P
     let now = || Time::from_nanos(started.elapsed().as_nanos() as u64) + age;
     #[allow(clippy::disallowed_types, reason = "each start needs another seed")]
     let seed = std::hash::RandomState::new().hash_one(me);
-    let mut driver = Driver::<Replica>::start((), stored, me, members, seed, now());
+    let mut driver = Driver::<Replica>::start_with_system_clock((), stored, me, members, seed, now());
 
     let mut callers: BTreeMap<u64, SocketAddr> = BTreeMap::new();
     let mut next_call = 0;

@@ -9,7 +9,7 @@ use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
-use crate::output_files::{Format, is_empty_or_own};
+use crate::output_files::Format;
 use crate::report::commands::to_public_option;
 use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
@@ -44,18 +44,7 @@ impl ExportAll {
         for (path, format) in paths.iter().zip(FILE_FORMATS) {
             outputs.push(Output::new(EXPORT_ALL, format, path.as_deref()));
         }
-        check_conflicts(reserved, &outputs)?;
-
-        // The user has not chosen these names, so only an earlier export is replaced. Its command shows that.
-        let [.., Some(command)] = &paths else { return Ok(()) };
-        let is_export = command.is_file() && is_empty_or_own(command, Format::Command);
-        match paths.iter().flatten().find(|path| path.is_file() && !is_export) {
-            Some(path) => Err(Failure::usage(format!(
-                "{EXPORT_ALL}: {} exists, and is not from an earlier export; choose another DIR",
-                path.display()
-            ))),
-            None => Ok(()),
-        }
+        check_conflicts(reserved, &outputs)
     }
 
     /// Writes the files of `--export-all`, if it is given, and returns report lines about them. `render`

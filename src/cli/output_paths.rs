@@ -1,4 +1,4 @@
-//! Checks before a command runs that it overwrites neither its input nor a file of another format, and that
+//! Checks before a command runs that it overwrites neither its input nor another file of the user, and that
 //! no two options write the same file.
 
 use std::io::{self, Write};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::Failure;
 use crate::atomic_file::stdout_or_stderr;
 use crate::campaign::tracing::STDOUT;
-use crate::output_files::{Format, may_replace};
+use crate::output_files::{Format, is_empty_or_own};
 use crate::sweep::folder::FILES;
 
 /// A file that must not be overwritten, with a description for the error.
@@ -24,20 +24,27 @@ pub(super) struct Output<'a> {
     option: &'a str,
     format: Format,
     path: Option<&'a Path>,
+    /// Whether it also replaces a file that only has the extension of its format.
+    trusts_extension: bool,
 }
 
 impl<'a> Output<'a> {
     pub(super) fn new(option: &'a str, format: Format, path: Option<&'a Path>) -> Output<'a> {
-        Output { option, format, path }
+        Output { option, format, path, trusts_extension: false }
+    }
+
+    /// Returns the output of `--out`, with which a user overrides the name that a command would choose.
+    pub(super) fn of_out(format: Format, path: Option<&'a Path>) -> Output<'a> {
+        Output { option: "--out", format, path, trusts_extension: true }
     }
 }
 
-/// Returns an error if an output would overwrite a `reserved` file, another output, or a file that it
-/// [may not replace](may_replace).
+/// Returns an error if an output would overwrite a `reserved` file, another output, or a file that is
+/// not [its earlier version](is_empty_or_own).
 pub(super) fn check_conflicts(reserved: &[ReservedFile<'_>], outputs: &[Output<'_>]) -> Result<(), Failure> {
     let mut reserved: Vec<_> =
         reserved.iter().map(|(description, path)| (canonical_path(path), description.to_string())).collect();
-    for &Output { option, format, path } in outputs {
+    for &Output { option, format, path, trusts_extension } in outputs {
         if format != Format::Trace && path.is_some_and(|path| path == Path::new("-")) {
             return Err(Failure::usage(format!("{option} -: only a trace can go to stdout; name a file")));
         }
@@ -50,9 +57,10 @@ pub(super) fn check_conflicts(reserved: &[ReservedFile<'_>], outputs: &[Output<'
             return Err(Failure::usage(text));
         }
 
-        if !may_replace(path, format) && !is_output_stream(path) {
+        let is_replaceable = is_empty_or_own(path, format) || (trusts_extension && format.is_named_by(path));
+        if !is_replaceable && !is_output_stream(path) {
             return Err(Failure::usage(format!(
-                "{option} {}: this file exists, and is not of the kind that {option} writes; choose another \
+                "{option} {}: this file exists, and is no earlier output of {option}; choose another \
                  file, or remove this one",
                 path.display()
             )));

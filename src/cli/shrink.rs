@@ -79,7 +79,7 @@ pub(super) fn shrink(
     let path = if is_replaced { input } else { args.out.clone().unwrap_or_else(|| to_small_path(&input)) };
 
     // An unusable path is reported before the search, which can take long.
-    let outputs = [Output::new("--out", Format::Scenario, args.out.as_deref()), args.html.to_output()];
+    let outputs = [Output::of_out(Format::Scenario, args.out.as_deref()), args.html.to_output()];
     check_conflicts(&[loaded.reserved_file()], &outputs)?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     if path.is_dir() || folder.is_some_and(|folder| !folder.is_dir()) {

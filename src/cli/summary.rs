@@ -96,7 +96,7 @@ impl Exports {
         let mut reserved: Vec<_> = reserved.into_iter().collect();
         reserved.extend(stored_files("a file of the sweep", folders));
         let outputs = [
-            Output::new("--export-json", Format::JsonReport, self.export_json.as_deref()),
+            Output::new("--export-json", Format::SweepJson, self.export_json.as_deref()),
             Output::new("--export-csv", Format::Csv, self.export_csv.as_deref()),
             Output::new("--export-markdown", Format::Markdown, self.export_markdown.as_deref()),
             self.html.to_output(),

@@ -181,7 +181,7 @@ impl Args {
     fn to_picture_output(&self) -> Output<'_> {
         match &self.svg {
             Some(path) => Output::new("--svg", output_files::Format::Drawing, Some(path)),
-            None => Output::new("--out", output_files::Format::Page, self.out.as_deref()),
+            None => Output::of_out(output_files::Format::Page, self.out.as_deref()),
         }
     }
 
@@ -268,13 +268,10 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
     let file_format = match format {
         FormatName::Csv => output_files::Format::Csv,
         FormatName::Mermaid => output_files::Format::Mermaid,
-        FormatName::Perfetto => output_files::Format::JsonReport,
+        FormatName::Perfetto => output_files::Format::Perfetto,
         FormatName::Pcapng => output_files::Format::Capture,
     };
-    check_conflicts(
-        &[("the input", file.to_owned())],
-        &[Output::new("--out", file_format, args.out.as_deref())],
-    )?;
+    check_conflicts(&[("the input", file.to_owned())], &[Output::of_out(file_format, args.out.as_deref())])?;
 
     let value = args.value.as_deref().map(Value::parse).transpose();
     let value = value.map_err(|error| Failure::usage(format!("--value: {error}")))?;

@@ -704,17 +704,18 @@ fn a_failed_write_keeps_the_old_file() {
     let workspace = small_workspace();
     let before = r#"{"trace":"what was there"}"#;
     workspace.write("before", before);
+    workspace.write("empty", "");
     for line in [
         "run s.json --trace before",
         "run s.json --trace new",
-        "sweep s.json --seeds 0..3 --export-json before --verbose",
+        "sweep s.json --seeds 0..3 --export-json empty --verbose",
     ] {
         let output = workspace.shell(&format!("trap '' XFSZ; ulimit -f 1; exec \"$RUMORMILL\" -v {line}"));
         assert!(output.code == 74 && output.has_header("PASS", "small"), "{line}: {output:?}");
     }
 
-    assert_eq!(workspace.read("before"), before);
-    assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 2, "nothing half is left");
+    assert_eq!([workspace.read("before"), workspace.read("empty")], [before, ""]);
+    assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 3, "nothing half is left");
 }
 
 #[cfg(unix)]

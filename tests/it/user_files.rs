@@ -29,7 +29,7 @@ fn a_name_that_a_command_has_chosen_gets_a_number() {
 }
 
 #[test]
-fn an_output_replaces_neither_a_scenario_nor_a_file_of_another_format() {
+fn an_output_replaces_no_file_of_the_user() {
     let workspace = Workspace::with("lossy.json", LOSSY);
     workspace.write("other.json", LOSSY);
     workspace.write("notes.txt", NOTES);
@@ -49,6 +49,27 @@ fn an_output_replaces_neither_a_scenario_nor_a_file_of_another_format() {
         }
     }
     assert_says(&run(&workspace, "shrink lossy.json --out notes.txt"), 64, &["this file exists"]);
+    assert_says(&run(&workspace, "test -w echo --save other.json"), 64, &["this file exists"]);
+}
+
+#[test]
+fn the_extension_of_a_format_does_not_make_a_file_replaceable() {
+    let workspace = Workspace::with("lossy.json", LOSSY);
+    for (option, name, content) in [
+        ("--export-markdown", "README.md", "| a | b |\n"),
+        ("--export-csv", "links.csv", "from,to\n"),
+        ("--export-json", "package.json", "{\n  \"version\": \"1\"\n}"),
+        ("--junit", "pom.xml", "<?xml version=\"1.0\"?>"),
+        ("--html", "index.html", "<!doctype html>"),
+    ] {
+        workspace.write(name, content);
+        assert_says(
+            &run(&workspace, &format!("sweep lossy.json --seeds 0..1 {option} {name}")),
+            64,
+            &["this file exists"],
+        );
+        assert_eq!(workspace.read(name), content);
+    }
 }
 
 #[test]
@@ -61,7 +82,6 @@ fn an_output_replaces_its_earlier_version_whatever_its_name() {
         "view lossy.json --format mermaid --out k",
         "view lossy.json --format csv --out l",
         "view lossy.json --format perfetto --out m",
-        "view lossy.json --format pcapng --out n",
     ] {
         let [first, second] = [(); 2].map(|()| run(&workspace, command));
         assert!(
@@ -79,7 +99,7 @@ fn a_folder_keeps_files_that_are_not_from_an_earlier_output() {
     {
         workspace.write(name, NOTES);
         let output = run(&workspace, command);
-        assert!(output.stderr.contains(&format!("{name} exists")), "{output:?}");
+        assert!(output.stderr.contains(name) && output.stderr.contains("exists"), "{output:?}");
         assert_eq!(workspace.read(name), NOTES);
     }
 }

@@ -142,8 +142,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         let disk = self.disks[node.index()].clone();
         let seed = self.rng.next_word();
         let now = self.clocks[node.index()];
-        self.files[node.index()]
-            .run(|| Driver::start_with_manual_clock(config.clone(), disk, node, members.clone(), seed, now))
+        self.files[node.index()].run(|| Driver::start(config.clone(), disk, node, members.clone(), seed, now))
     }
 
     /// Returns the node that has got an input, if any has.

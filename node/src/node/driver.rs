@@ -1,6 +1,6 @@
 //! Runs a node from an event loop of your own, with any transport and any storage.
 //!
-//! A [`Driver`] does no I/O. The loop passes in each input with the time of its monotonic clock, and then
+//! A [`Driver`] does no I/O. The loop passes in each input with the current time, and then
 //! performs the [`Action`]s in their order. `examples/udp_cluster.rs` is a complete program.
 
 use std::collections::VecDeque;
@@ -133,8 +133,8 @@ impl Environment {
 impl<N: Node> Driver<N> {
     /// Starts a node from the state that it has stored last, or for the first time from the default state.
     ///
-    /// `now` is the time of a monotonic clock, here and in all other methods. The node's
-    /// [wall clock](crate::node::Context::now) is that of the system, so all nodes of a machine agree.
+    /// The node's [wall clock](crate::node::Context::now) shows the `now` of each call, so the driver reads no
+    /// clock. A node that runs for real needs [`start_with_system_clock`](Driver::start_with_system_clock).
     ///
     /// Use another `seed` for each start, because nodes draw nonces that must not repeat.
     /// Start a node with [files](Node::FILES) within `fs::Root::run`. It keeps that root.
@@ -149,17 +149,17 @@ impl<N: Node> Driver<N> {
         seed: u64,
         now: Time,
     ) -> Driver<N> {
-        let mut driver = Driver::start_held(config, stored, me, members, seed, now, WallClock::System);
+        let mut driver = Driver::start_held(config, stored, me, members, seed, now, WallClock::Manual);
         driver.release_start(now);
         driver
     }
 
-    /// Like [`start`](Driver::start), but the node's wall clock also shows the time that the caller passes in.
-    /// Use it in a test that chooses the time.
+    /// Like [`start`](Driver::start), but the node's wall clock is that of the system, so that all nodes of a
+    /// machine agree. `now` is then only the time of a monotonic clock, here and in all other methods.
     ///
     /// # Panics
     /// If `me` is not one of the `members`.
-    pub fn start_with_manual_clock(
+    pub fn start_with_system_clock(
         config: N::Config,
         stored: N::Durable,
         me: NodeId,
@@ -167,7 +167,7 @@ impl<N: Node> Driver<N> {
         seed: u64,
         now: Time,
     ) -> Driver<N> {
-        let mut driver = Driver::start_held(config, stored, me, members, seed, now, WallClock::Manual);
+        let mut driver = Driver::start_held(config, stored, me, members, seed, now, WallClock::System);
         driver.release_start(now);
         driver
     }

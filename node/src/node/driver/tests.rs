@@ -249,9 +249,9 @@ impl Node for Clocks {
 fn a_node_that_runs_for_real_has_the_wall_clock_of_the_system() {
     let year_2001 = Time::ZERO + Span::from_secs(1_000_000_000);
     let now = Time::from_nanos(5);
-    let real = Driver::<Clocks>::start((), (), NodeId(0), Members::all(1), 1, now);
+    let real = Driver::<Clocks>::start_with_system_clock((), (), NodeId(0), Members::all(1), 1, now);
     assert!(real.node().0 > year_2001 && real.node().1 == now);
-    let manual = Driver::<Clocks>::start_with_manual_clock((), (), NodeId(0), Members::all(1), 1, now);
+    let manual = Driver::<Clocks>::start((), (), NodeId(0), Members::all(1), 1, now);
     assert_eq!(manual.node().0, now);
 
     let init =
