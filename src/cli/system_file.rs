@@ -196,8 +196,8 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
     Ok(())
 }
 
-/// Returns the values of the variables that templates use, and the secret ones among those with these `names`.
-/// A value that `[vary]` lists is no secret.
+/// Returns the values of the variables that templates use, and the secret ones among those with these
+/// `names`. A value that `[vary]` lists is no secret.
 pub(super) fn list_secrets(deployment: &Deployment, names: impl Iterator<Item = String>) -> Vec<String> {
     let is_varied = |name: &String| {
         let mut listed = deployment.vary.get(name).into_iter().flatten();

@@ -43,10 +43,11 @@ impl NodeFiles {
         self.prepare_late_disk(caller)
     }
 
-    /// If the node needs its disk, mounts it, and makes the calling process stop at all calls that concern it.
-    /// Returns an action if the call must begin again, or fails.
+    /// If the node needs its disk, mounts it, and makes the calling process stop at all calls that concern
+    /// it. Returns an action if the call must begin again, or fails.
     ///
-    /// A process reaches a file of the disk only by a call that stops it in any run, so none can come too late.
+    /// A process reaches a file of the disk only by a call that stops it in any run, so none can come too
+    /// late.
     pub(super) fn prepare_late_disk(&mut self, caller: &mut Caller<'_>) -> Option<Action> {
         let late_disk = self.late_disk.as_ref().filter(|late_disk| late_disk.is_needed)?;
         if caller.process().has_late_disk_filter {

@@ -133,8 +133,9 @@ impl Environment {
 impl<N: Node> Driver<N> {
     /// Starts a node from the state that it has stored last, or for the first time from the default state.
     ///
-    /// The node's [wall clock](crate::node::Context::now) shows the `now` of each call, so the driver reads no
-    /// clock. A node that runs for real needs [`start_with_system_clock`](Driver::start_with_system_clock).
+    /// The node's [wall clock](crate::node::Context::now) shows the `now` of each call, so the driver reads
+    /// no clock. A node that runs for real needs
+    /// [`start_with_system_clock`](Driver::start_with_system_clock).
     ///
     /// Use another `seed` for each start, because nodes draw nonces that must not repeat.
     /// Start a node with [files](Node::FILES) within `fs::Root::run`. It keeps that root.

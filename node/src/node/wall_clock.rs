@@ -1,5 +1,5 @@
-//! The wall clock of a node that runs for real, and a flag that notices whether simulated nodes read theirs, so
-//! that a search spends time on wrong ones only if they do.
+//! The wall clock of a node that runs for real, and a flag that notices whether simulated nodes read theirs,
+//! so that a search spends time on wrong ones only if they do.
 //!
 //! The flag belongs to the thread, because the tasks of async nodes have no context. No run depends on it.
 

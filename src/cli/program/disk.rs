@@ -28,8 +28,8 @@ const UNITS: [(&str, u64); 6] = [
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(in crate::cli) struct DiskArgs {
     /// Give each node a simulated disk, on which a crash acts like a power loss. The disk holds
-    /// $RUMORMILL_DATA and all files that the node changes. It loses the unsynced data that ext4 may lose or, with
-    /// --disk=strict, all that POSIX permits. This needs --virtual, on x86-64 Linux.
+    /// $RUMORMILL_DATA and all files that the node changes. It loses the unsynced data that ext4 may lose or,
+    /// with --disk=strict, all that POSIX permits. This needs --virtual, on x86-64 Linux.
     #[arg(long, value_name = "MODEL", value_parser = parse_model, num_args = 0..=1, require_equals = true, default_missing_value = "ordered", requires = "in_virtual_time", help_heading = PROGRAM)]
     disk: Option<DiskModel>,
     /// The size of each disk, such as 50MB. Beyond it, writes fail with ENOSPC (default: 1GiB).
