@@ -17,6 +17,9 @@ use crate::deployment::templates::Syntax;
 /// Length from which any piece of a secret is masked, in bytes. Programs and quotes cut long texts.
 const PIECE_BYTES: usize = 12;
 
+/// The set of the starts of pieces has two to this power of bits.
+const START_BITS: u32 = 18;
+
 /// The words that follow a number if it is a time.
 const TIME_UNITS: [&str; 5] = ["s", "ms", "µs", "us", "ns"];
 
@@ -25,6 +28,9 @@ const TIME_UNITS: [&str; 5] = ["s", "ms", "µs", "us", "ns"];
 pub(crate) struct Secrets {
     /// Each short secret, and each piece of the long ones.
     pieces: IndexSet<u64>,
+    /// One bit for the first bytes of each piece. The plain version looks each position up in `pieces`, once
+    /// for each length, which would slow a test in real time. Empty without secrets.
+    starts: Vec<u64>,
     /// The lengths of `pieces`, in bytes.
     lengths: BTreeSet<usize>,
     /// The beginnings that are shorter than a piece. They count only before a cut.
@@ -55,6 +61,11 @@ impl Secrets {
             let piece_length = form.len().min(PIECE_BYTES);
             self.lengths.insert(piece_length);
             self.pieces.extend(form.windows(piece_length).map(hash_of));
+            self.starts.resize((1 << START_BITS) / 64, 0);
+            for (word, bit) in form.windows(piece_length).map(locate_start) {
+                self.starts[word] |= bit;
+            }
+
             for length in MIN_SECRET_BYTES..piece_length {
                 self.heads.insert(hash_of(&form[..length]));
                 self.tails.insert(hash_of(&form[form.len() - length..]));
@@ -64,6 +75,11 @@ impl Secrets {
 
     pub(super) fn merge(&mut self, other: &Secrets) {
         self.pieces.extend(&other.pieces);
+        self.starts.resize(self.starts.len().max(other.starts.len()), 0);
+        for (word, other_word) in self.starts.iter_mut().zip(&other.starts) {
+            *word |= other_word;
+        }
+
         self.lengths.extend(&other.lengths);
         self.heads.extend(&other.heads);
         self.tails.extend(&other.tails);
@@ -88,9 +104,15 @@ impl Secrets {
 
     fn mask_bytes(&self, data: &[u8]) -> Vec<u8> {
         let mut masked = data.to_vec();
-        for &length in &self.lengths {
-            for (start, piece) in data.windows(length).enumerate() {
-                if self.pieces.contains(&hash_of(piece)) {
+        for (start, first_bytes) in data.windows(MIN_SECRET_BYTES).enumerate() {
+            let (word, bit) = locate_start(first_bytes);
+            if self.starts.get(word).is_none_or(|word| word & bit == 0) {
+                continue;
+            }
+
+            for &length in &self.lengths {
+                if data.get(start..start + length).is_some_and(|piece| self.pieces.contains(&hash_of(piece)))
+                {
                     fill_with_stars(data, start, length, &mut masked);
                 }
             }
@@ -116,6 +138,13 @@ impl Secrets {
             }
         }
     }
+}
+
+/// Returns the word and the bit that stand for the start of a piece.
+fn locate_start(piece: &[u8]) -> (usize, u64) {
+    let first: &[u8; MIN_SECRET_BYTES] = piece.first_chunk().expect("no piece is shorter than a secret");
+    let index = u32::from_le_bytes(*first).wrapping_mul(0x9e37_79b1) >> (32 - START_BITS);
+    (index as usize / 64, 1 << (index % 64))
 }
 
 /// Returns a secret as clients, servers and quotes write it.
