@@ -108,9 +108,9 @@ fn every_seed_has_the_lines_of_the_startup() {
 #[ignore = "slow without the optimiser"]
 fn runs_that_log_differently_are_the_same_run() {
     let Some(workspace) = workspace(&["count"]) else { return };
-    let output = run(&workspace, "run talk.json --check-determinism --trace trace.jsonl", "");
+    let output = run(&workspace, "run talk.json --check-determinism --trace trace.jsonl --real-files", "");
     assert!(output.code == 0 && workspace.read("trace.jsonl").contains("\"run 1\""), "{output:?}");
-    let output = run(&workspace, "replay talk.json --against trace.jsonl", "");
+    let output = run(&workspace, "replay talk.json --against trace.jsonl --real-files", "");
     assert!(output.code == 0 && workspace.read("runs").len() > 2, "{output:?}");
 }
 
