@@ -2,6 +2,7 @@
 
 use super::library::wrappers::has_opaque_parts;
 use super::{Context, Data, Node};
+use crate::base::value::quoting::with_quoted_values;
 
 /// When the [durable state](Node::Durable) of a node reaches its disk.
 /// `docs/guides/disks.md` describes the model.
@@ -76,14 +77,55 @@ pub fn read_back<D: Data>(state: D) -> D {
         return state;
     }
 
-    match serde_json::to_string(&state).and_then(|json| serde_json::from_str(&json)) {
+    // A `Value` that is the key of a map comes back as a string, and then cannot be written again.
+    if let Ok(restored) = convert_through_json(&state)
+        && serde_json::to_writer(std::io::sink(), &restored).is_ok()
+    {
+        return restored;
+    }
+    if has_opaque_parts(&state) {
+        return state;
+    }
+
+    // Such keys are strings or numbers, so the node is not to blame for them.
+    match with_quoted_values(|| convert_through_json(&state)) {
         Ok(restored) => restored,
-        Err(_) if has_opaque_parts(&state) => state,
         Err(error) => panic!(
             "the durable state `{}` does not survive a restart, because it cannot be stored as JSON and read \
              back: {error}. If a map has other keys than strings or numbers, use a list of pairs. If the node \
              stores its state in another way, wrap that type in `library::Opaque`",
             std::any::type_name::<D>()
         ),
+    }
+}
+
+fn convert_through_json<D: Data>(state: &D) -> serde_json::Result<D> {
+    serde_json::from_str(&serde_json::to_string(state)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+    use crate::base::value::Value;
+
+    #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+    struct Store {
+        values: BTreeMap<Value, Value>,
+        #[serde(skip)]
+        skipped: u8,
+    }
+
+    #[test]
+    fn values_that_are_keys_come_back_as_they_were_and_a_skipped_field_does_not() {
+        for keys in [&["3"][..], &["3", r#""3""#, "[1, null]"]] {
+            let values = keys.iter().map(|key| Value::parse(key).unwrap());
+            let store = Store { values: values.map(|value| (value.clone(), value)).collect(), skipped: 1 };
+            assert_eq!(read_back(store.clone()), Store { skipped: 0, ..store });
+        }
+        assert_eq!(serde_json::to_string(&Value::from(3)).unwrap(), "3");
     }
 }
