@@ -89,8 +89,8 @@ impl ScenarioText {
         )
     }
 
-    /// Writes the scenario to a folder, and returns lines for the report: the file's path, and how to run each
-    /// of `commands` on it. If writing fails, returns a line that says why.
+    /// Writes the scenario to a folder, and returns lines for the report: the file's path, and how to run
+    /// each of `commands` on it. If writing fails, returns a line that says why.
     pub(crate) fn save_in(&self, folder: &str, commands: &[Command]) -> String {
         let path = self.to_path(folder);
         match write_at_once(&path, self.json.as_bytes()) {

@@ -1,4 +1,5 @@
-//! Finds what a saved failure needs and its protocol does not have: a setting, a rare path, or overflow checks.
+//! Finds what a saved failure needs and its protocol does not have: a setting, a rare path, or overflow
+//! checks.
 //! A pass of such a file says nothing about its bug.
 
 use rumormill_node::internal::OWN_PATHS;
@@ -13,8 +14,8 @@ use crate::run::judging::rare_paths::rare_path_uses;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, Scenario};
 
-/// Says so if nodes in Rust no longer have a setting of a file, a rare path of its passing run, or the overflow
-/// checks that have found it.
+/// Says so if nodes in Rust no longer have a setting of a file, a rare path of its passing run, or the
+/// overflow checks that have found it.
 pub fn explain_outdated(
     protocol: &dyn Protocol,
     document: &Document,

@@ -74,7 +74,8 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 ///
 /// Tests and commands save their failures in `failures/` or below, so each of them is then a regression test.
 /// While that folder has none, the test passes with a note. Tests keep a folder for each type of node, such
-/// as `failures/my_node.MyNode`. If you have several types, pass that one, as the failing test has printed it.
+/// as `failures/my_node.MyNode`. If you have several types, pass that one, as the failing test has printed
+/// it.
 ///
 /// # Panics
 /// - If `assert_fixed` would for any file. The message explains the first one, and names the others.

@@ -2,10 +2,10 @@
 //! Failing storms are shrunk in the same way as by `rumormill shrink`.
 //!
 //! As proptest's "minimal failing input", a storm prints its verdict, its diagram and a test that repeats it,
-//! and saves itself below `failures/`. If the judge reports a failure, the storm is shrunk immediately, to the
-//! smallest one that fails for the same reason. If only your own property fails, proptest shrinks the storm
-//! by testing the property again and again, up to its limit `max_shrink_iters`. Some hundreds of iterations
-//! are needed.
+//! and saves itself below `failures/`. If the judge reports a failure, the storm is shrunk immediately, to
+//! the smallest one that fails for the same reason. If only your own property fails, proptest shrinks the
+//! storm by testing the property again and again, up to its limit `max_shrink_iters`. Some hundreds of
+//! iterations are needed.
 //!
 //! [`Storms::assert_pass_within`] is a whole test. For properties of your own, use the strategy in
 //! `proptest!`:

@@ -95,7 +95,8 @@ pub(super) fn describe_failure_while(
     if needs.is_empty() { message } else { message.with_row("needs", &needs.join(", ")) }
 }
 
-/// Saves the text of a failure in the folder of its test, and returns the rows with its path and its commands.
+/// Saves the text of a failure in the folder of its test, and returns the rows with its path and its
+/// commands.
 pub(super) fn save_file(protocol: &dyn Protocol, scenario: &Scenario, text: &ScenarioText) -> String {
     text.save_in(&to_test_folder(protocol.node_type_name(), &scenario.name), &[REGRESS, VIEW])
 }

@@ -83,7 +83,8 @@ impl RunTotals {
         format!("\nsuccessful requests: {requests}\nfaults that took effect: {faults}")
     }
 
-    /// Returns a line with the conditions that have never held, if there are any. It begins with a line break.
+    /// Returns a line with the conditions that have never held, if there are any. It begins with a line
+    /// break.
     pub(super) fn describe_unseen(&self) -> String {
         let unseen = self.conditions.iter().filter(|(_, has_held)| !**has_held);
         let names: Vec<_> = unseen.map(|(name, _)| printable(name)).collect();

@@ -40,6 +40,10 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
         "panics of tokio and errors of the C library, which reach us only as text",
         &["IO is disabled", "no signal driver", "Bad file descriptor"],
     ),
+    (
+        "panics of the compiler's checks, which reach us only as text",
+        &["attempt to {operation} with overflow"],
+    ),
     ("words of SQL and of Redis' protocol", &["select ", " from ", " join ", "subscribe", "message"]),
 ];
 

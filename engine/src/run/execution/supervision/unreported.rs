@@ -1,5 +1,5 @@
-//! The failures that tests of hosts are still shrinking. If a stuck handler ends the process meanwhile, its report
-//! saves them as they are.
+//! The failures that tests of hosts are still shrinking. If a stuck handler ends the process meanwhile, its
+//! report saves them as they are.
 
 use std::sync::{Arc, Mutex};
 

@@ -119,8 +119,8 @@ const FOR_PROGRAMS: &[PlanStep] = &[
     remove(Nodes, Cited, Fine),
 ];
 
-/// A bound on a rate or a duration holds for the load, the nodes and the settings for which it was written. With others,
-/// a correct node may miss it, too. So only faults are removed.
+/// A bound on a rate or a duration holds for the load, the nodes and the settings for which it was written.
+/// With others, a correct node may miss it, too. So only faults are removed.
 const FOR_BOUNDS: &[PlanStep] = &[
     remove(Faults, Uncited, Coarse),
     remove(Deviations, Uncited, Coarse),
@@ -136,8 +136,8 @@ pub(super) enum Scope {
 }
 
 impl Scope {
-    /// Returns what may change in a failing run. If that only misses a bound, it keeps its load, except if the
-    /// bound is an upper limit on a count, which less load makes easier to meet.
+    /// Returns what may change in a failing run. If that only misses a bound, it keeps its load, except if
+    /// the bound is an upper limit on a count, which less load makes easier to meet.
     pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Scope {
         let fingerprint = summary.fingerprint(scenario).unwrap_or_default();
         let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(&fingerprint) else {

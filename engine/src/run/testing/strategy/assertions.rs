@@ -26,8 +26,8 @@ pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
     /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but
-    /// it first makes 40 runs with faults, or else 10 cases, however long they take. Later runs that are still
-    /// under way a second after the time are abandoned.
+    /// it first makes 40 runs with faults, or else 10 cases, however long they take. Later runs that are
+    /// still under way a second after the time are abandoned.
     Seconds(u32),
 }
 

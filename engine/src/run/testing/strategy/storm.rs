@@ -31,7 +31,8 @@ const PROPERTY_FOLDER: &str = "failures/.property";
 /// A scenario with all random choices written out.
 ///
 /// `{:?}` prints its scenario file.
-/// `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it below `failures/`.
+/// `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it below
+/// `failures/`.
 #[derive(Clone)]
 pub struct Storm {
     /// Its rare paths may still be random, because only a run shows their names.
