@@ -155,7 +155,7 @@ impl Plan {
 
     pub(super) fn to_run(&self, protocol: &dyn Protocol, seed: u64) -> PlannedRun {
         let (strategies, deal) = match &self.runs {
-            Runs::WithWalks(plan) => return rust_nodes::to_run(protocol, plan.draw(seed)),
+            Runs::WithWalks(plan) => return rust_nodes::to_run(plan.draw(seed)),
             Runs::Dealt(strategies, deal) => (strategies, deal),
         };
 
@@ -211,7 +211,7 @@ impl Plan {
     pub(super) fn to_larger_run(&self, protocol: &dyn Protocol, small: &PlannedRun) -> Option<PlannedRun> {
         let seed = small.scenario.seed;
         let larger = match &self.runs {
-            Runs::WithWalks(plan) => rust_nodes::to_run(protocol, plan.draw_largest(seed)),
+            Runs::WithWalks(plan) => rust_nodes::to_run(plan.draw_largest(seed)),
             Runs::Dealt(..) => {
                 // Faults in a row may leave a system no time to serve, however many requests it gets.
                 let largest = nemesis::to_largest_run(&self.basis, protocol, seed);

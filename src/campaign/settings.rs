@@ -3,7 +3,7 @@
 //! A setting is `None` while it is open. It takes the first value of these: the option, the file, the
 //! calibration of a hunt, the default. Only this module knows that order.
 
-use rumormill_engine::internal::DiskModel;
+use rumormill_engine::internal::{DiskModel, find_chosen_settle};
 use serde_json::Value;
 
 use super::save::has_key;
@@ -178,7 +178,7 @@ impl Settings {
         };
 
         load.time_limit = load.time_limit.or(time_limit);
-        load.settle = load.settle.or(Some(scenario.settle));
+        load.settle = load.settle.or(find_chosen_settle(scenario));
         load.timeout = load.timeout.or(Some(scenario.timeout));
         load.client_count = load.client_count.or(scenario.concurrency);
         self.node_count = self.node_count.or(Some(scenario.nodes));
@@ -296,7 +296,6 @@ impl Settings {
         full.load.rate.get_or_insert(DEFAULT_RATE);
         full.load.time_limit = Some(self.time_limit());
         full.load.client_count = Some(self.client_count());
-        full.load.settle.get_or_insert(DEFAULT_SETTLE);
         full.load.timeout.get_or_insert(self.default_timeout(latency));
         full.load.workers.get_or_insert(self.default_workers());
         full
@@ -308,7 +307,8 @@ impl Settings {
         let keys = ["network.latency", "network.pair_latency", "regions", "edges"];
         let is_written = |file: &Document| keys.iter().any(|key| has_key(file, key));
         let least_wait = Span::from_millis(MILLIS_PER_NODE * u64::from(self.node_count()));
-        let is_tight = [self.load.settle, self.load.timeout].iter().flatten().any(|wait| *wait < least_wait);
+        let waits = [self.load.settle.or(Some(DEFAULT_SETTLE)), self.load.timeout];
+        let is_tight = waits.iter().flatten().any(|wait| *wait < least_wait);
         self.network.mean_latency.is_none()
             && !self.scenario_file.as_ref().is_some_and(|file| is_tight || is_written(file))
     }

@@ -194,7 +194,6 @@ const TEMPLATE: &str = r#"{
   "faults": [
     { "at": "5s", "for": "4s", "fault": { "partition": [["HALF"], ["rest"]] } }
   ],
-  "settle": "10s",
   "expect": { "verdict": "pass", "lost": 0 }
 }
 "#;
@@ -219,7 +218,6 @@ const TEMPLATE_WITH_REGIONS: &str = r#"{
     { "at": "20s", "for": "5s", "fault": { "partition": [["region-1"], ["rest"]] } },
     { "at": "40s", "for": "5s", "fault": { "link": { "between": [["region-1"], ["region-2"]], "loss": 0.5 } } }
   ],
-  "settle": "10s",
   "expect": { "verdict": "pass", "lost": 0 }
 }
 "#;

@@ -90,15 +90,12 @@ fn run(config: Json, seed: u64) -> Summary {
 fn former_leaders_may_be_silent_or_refuse_however_often_the_leader_changes() {
     for seed in 0..choose_size(8, 200, 2_000) {
         let term = format!("{}ms", 50 + seed * 1_650 % 12_000);
-        assert_warns(&run(json!({ "term": term }), seed), "did not answer");
-
-        let refusing = run(json!({ "term": term, "do_followers_refuse": true }), seed);
-        assert_eq!(refusing.verdict, Verdict::Pass);
-        assert!(
-            refusing.warnings.iter().all(|text| !text.contains("after the load")),
-            "{:?}",
-            refusing.warnings
-        );
+        for do_followers_refuse in [false, true] {
+            let summary = run(json!({ "term": term, "do_followers_refuse": do_followers_refuse }), seed);
+            assert_eq!(summary.verdict, Verdict::Pass, "{term}: {:?}", summary.problems);
+            let warnings = summary.warnings;
+            assert!(warnings.iter().all(|text| !text.contains("after the load")), "{warnings:?}");
+        }
     }
 }
 

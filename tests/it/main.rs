@@ -64,6 +64,7 @@ mod invariant_history;
 mod invariants;
 mod key_counts;
 mod known_entries;
+mod lasting_defects;
 mod laws;
 mod liars;
 mod libraries;

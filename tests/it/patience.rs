@@ -6,6 +6,7 @@ use rumormill::node::{Call, Context, Invariants, Node};
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
+use rumormill_engine::internal::{ScenarioFile, find_chosen_settle};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -56,7 +57,7 @@ impl<const HAS_INVARIANT: bool> Node for Climber<HAS_INVARIANT> {
     }
 }
 
-fn run<const HAS_INVARIANT: bool>(gap: u64, period_secs: u64, settle: &str) -> Summary {
+fn run<const HAS_INVARIANT: bool>(gap: u64, period_secs: u64, settle: Option<&str>) -> Summary {
     let scenario = json!({
         "name": "climb", "nodes": 2, "protocol": { "climber": { "gap": gap, "period_secs": period_secs } },
         "workload": { "convergence": { "time_limit": "2s" } }, "settle": settle,
@@ -72,7 +73,7 @@ fn run<const HAS_INVARIANT: bool>(gap: u64, period_secs: u64, settle: &str) -> S
 
 #[test]
 fn slow_nodes_pass_with_a_warning() {
-    for summary in [run::<false>(1, 17, "10s"), run::<true>(1, 17, "10s"), run::<false>(20, 17, "10s")] {
+    for summary in [run::<false>(1, 17, None), run::<true>(1, 17, None), run::<false>(20, 17, None)] {
         assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
         assert!(summary.warnings[0].starts_with("the nodes were right only"), "{:?}", summary.warnings);
     }
@@ -81,7 +82,7 @@ fn slow_nodes_pass_with_a_warning() {
 #[test]
 fn a_late_pass_names_the_checks_between_which_the_nodes_got_right() {
     // The load ends at 2 s, and n1 is right from 25 s on. The checks are at 12, 14, 20 and 44 s.
-    for summary in [run::<false>(1, 25, "10s"), run::<true>(1, 25, "10s")] {
+    for summary in [run::<false>(1, 25, None), run::<true>(1, 25, None)] {
         assert!(
             summary.warnings[0].contains("between 18 s and 42 s after the load"),
             "{:?}",
@@ -91,13 +92,33 @@ fn a_late_pass_names_the_checks_between_which_the_nodes_got_right() {
 }
 
 #[test]
+fn a_written_settle_stays_a_deadline_in_saved_files_and_no_other_becomes_one() {
+    let read_json = |text: &str| read(of::<Climber<false>>(), "climb", text).unwrap();
+    for settle in [None, Some(secs(10))] {
+        let written = json!({
+            "name": "climb", "nodes": 2, "protocol": { "climber": { "gap": 1, "period_secs": 1 } },
+            "workload": { "convergence": {} }, "settle": settle,
+        });
+        let scenario = read_json(&written.to_string());
+        let file = ScenarioFile { scenario: scenario.clone(), anchors: None, found: Default::default() };
+        for text in [scenario.to_concise_json(), file.to_document().root().pretty()] {
+            assert_eq!(find_chosen_settle(&read_json(&text)), settle, "{text}");
+        }
+
+        // Earlier engines have stored every key, so their `settle` says nothing.
+        assert_eq!(find_chosen_settle(&read_json(&serde_json::to_string(&scenario).unwrap())), None);
+    }
+}
+
+#[test]
 fn a_failure_names_the_limit_that_decided_it() {
     for (summary, limit) in [
-        (run::<false>(1, 17, "5s"), "Nodes had `settle` (5 s)"),
-        (run::<false>(1, 60, "30s"), "Nodes had `settle` (30 s)"),
-        (run::<false>(1, 200, "10s"), "Nodes had `settle` (10 s) and another 120 s"),
-        (run::<true>(1, 200, "10s"), "Nodes had `settle` (10 s) and another 120 s"),
-        (run::<false>(100, 17, "10s"), "and another 600 s, and were still changing"),
+        (run::<false>(1, 17, Some("5s")), "Nodes had `settle` (5 s)"),
+        (run::<false>(1, 17, Some("10s")), "Nodes had `settle` (10 s)"),
+        (run::<false>(1, 60, Some("30s")), "Nodes had `settle` (30 s)"),
+        (run::<false>(1, 200, None), "Nodes had `settle` (10 s) and another 120 s"),
+        (run::<true>(1, 200, None), "Nodes had `settle` (10 s) and another 120 s"),
+        (run::<false>(100, 17, None), "and another 600 s, and were still changing"),
     ] {
         assert!(summary.problems[0].text.ends_with(limit), "{:?}", summary.problems);
         assert!(summary.evidence().is_some());

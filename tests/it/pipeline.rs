@@ -31,7 +31,7 @@ enum Flaw {
     Silent,
     /// It takes no writes after a restart.
     ReadOnly,
-    /// It answers every message with another one.
+    /// After a restart, it begins an exchange that never ends.
     Echoes,
 }
 
@@ -79,7 +79,7 @@ impl Node for Sharer {
         let flaw = flaw.unwrap_or(Flaw::None);
         disk.start_count += 1;
         assert!(flaw != Flaw::Panics || disk.start_count == 1, "a restart");
-        if flaw == Flaw::Echoes && ctx.me() == NodeId(0) {
+        if flaw == Flaw::Echoes && disk.start_count > 1 && ctx.me() == NodeId(0) {
             ctx.send(NodeId(1), Message::Echo);
         }
         if flaw != Flaw::Silent {
@@ -216,22 +216,21 @@ fn each_stage_of_the_pipeline_decides_a_flaw() {
         (Flaw::WrongAnswer, "wrong answer"),
         (Flaw::Silent, "never arrived"),
         (Flaw::ReadOnly, "no final write"),
+        (Flaw::Echoes, "livelock"),
     ] {
         let fingerprint = assert_all_agree(&to_scenario(flaw, 1, &[restart_all()])).unwrap();
         assert!(fingerprint.starts_with(&format!("broadcast: {kind}")), "{flaw:?}: {fingerprint}");
     }
 
-    // These pass with a warning, which fails the run only if the scenario allows none.
+    // Late nodes pass with a warning, which fails the run only if the scenario allows none.
     let no_warning = [json!({ "expect": { "all_warnings": 0 } })];
     assert_eq!(assert_all_agree(&to_scenario(Flaw::None, 1, &no_warning)), None);
-    for flaw in [Flaw::Late, Flaw::Echoes] {
-        assert_eq!(assert_all_agree(&to_scenario(flaw, 1, &[])), None, "{flaw:?}");
-        assert_ne!(assert_all_agree(&to_scenario(flaw, 1, &no_warning)), None, "{flaw:?}");
-    }
+    assert_eq!(assert_all_agree(&to_scenario(Flaw::Late, 1, &[])), None);
+    assert_ne!(assert_all_agree(&to_scenario(Flaw::Late, 1, &no_warning)), None);
 }
 
-/// A screening leaves out the check of recovery, so it cannot see [`Flaw::ReadOnly`].
-/// It has no warnings either, which are all that [`Flaw::Late`] and [`Flaw::Echoes`] cause.
+/// A screening leaves out the checks after the end, so it cannot see [`Flaw::ReadOnly`] and [`Flaw::Echoes`].
+/// It has no warnings either, which are all that [`Flaw::Late`] causes.
 #[test]
 fn a_batch_of_walks_fails_if_and_only_if_its_scenario_does() {
     let _quiet = QuietPanics::begin();

@@ -283,8 +283,8 @@ fn built_in_protocols_stop_sending_values() {
             );
 
             let summary = run_for(named.protocol, &text);
-            let endless = summary.idle.is_some_and(|idle| idle.is_endless);
-            assert!(!endless, "{}, seed {seed}: {:?}", named.name, summary.warnings);
+            let is_endless = summary.problems.iter().any(|problem| problem.kind == "livelock");
+            assert!(!is_endless, "{}, seed {seed}: {:?}", named.name, summary.problems);
         }
     }
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::document::{Document, Item, ScenarioError};
-use super::{Scenario, names, order_dependence, rest, tolerance};
+use super::{DEFAULT_SETTLE, Scenario, default_max_events, names, order_dependence, rest, tolerance};
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::sim::script::AnchoredFault;
@@ -81,6 +81,10 @@ impl ScenarioFile {
             scenario.timeout = scenario.default_timeout();
         }
 
+        let has_settle = document.root().child("settle").is_some_and(|settle| !settle.is_null());
+        scenario.has_written_default_settle =
+            has_settle && scenario.settle == DEFAULT_SETTLE && !lists_every_default(&document, &scenario);
+
         if let Some(count) = tolerates {
             scenario.read_tolerates(count).map_err(|error| expanded.locate_error(error))?;
         }
@@ -126,7 +130,7 @@ impl ScenarioFile {
 }
 
 impl Scenario {
-    /// Returns the scenario as a document with all its keys.
+    /// Returns the scenario as a document with all its keys, apart from a `settle` that is no deadline.
     pub(super) fn to_document(&self) -> Document {
         // These keys are kept among the settings of the protocol and of the workload.
         let mut plain = Cow::Borrowed(self);
@@ -141,9 +145,27 @@ impl Scenario {
         }
 
         let json = serde_json::to_string(&plain).expect("a scenario can be written as JSON");
-        let document = Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
+        let mut document =
+            Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
+
+        if self.settle == DEFAULT_SETTLE {
+            if !self.has_written_default_settle {
+                document.remove_key("settle");
+            }
+            // With this key, `lists_every_default` would accept the file, and ignore its `settle`.
+            if self.max_events == default_max_events() {
+                document.remove_key("max_events");
+            }
+        }
         if claims.is_empty() { document } else { document.with_values(&claims) }
     }
+}
+
+/// Returns whether a file spells out even the defaults that nobody writes by hand, as serde does and as
+/// stored files up to engine 13 do. Its default `settle` was then not chosen either.
+fn lists_every_default(document: &Document, scenario: &Scenario) -> bool {
+    let keys = ["format", "about", "topology", "profile", "timeout", "max_events"];
+    scenario.max_events == default_max_events() && keys.iter().all(|key| document.root().child(key).is_some())
 }
 
 /// Adds the keys `tolerates` and `order_dependence`, which are no fields of [`Scenario`], to the schema of a
@@ -158,10 +180,10 @@ fn add_claims(schema: &mut Schema) {
     });
     properties[order_dependence::KEY] = json!({
         "description": "What follows in the workload `convergence` if the final state depends on the order of \
-                        messages: \"fail\" for a CRDT, \"ignore\" for a system with a sequencer, or \"warn\".",
+                        messages: \"fail\", \"ignore\" for a system with a sequencer, or \"warn\".",
         "type": "string",
         "enum": ["fail", "warn", "ignore"],
-        "default": "warn"
+        "default": "fail"
     });
 }
 

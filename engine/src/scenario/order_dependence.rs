@@ -41,7 +41,7 @@ impl Scenario {
         if self.workload.name != convergence::NAME {
             return OrderDependence::Ignore;
         }
-        self.written_order_dependence().unwrap_or(OrderDependence::Warn)
+        self.written_order_dependence().unwrap_or(OrderDependence::Fail)
     }
 
     pub(super) fn written_order_dependence(&self) -> Option<OrderDependence> {

@@ -110,6 +110,11 @@ impl Workload for Channel {
         }))
     }
 
+    /// A transport need not open another connection after one has ended.
+    fn excuses_refusals(events: &Events, context: &RunContext<'_>) -> bool {
+        list_connections(events, context).iter().any(|connection| connection.end.is_some())
+    }
+
     fn describe_request(Request::Send { message }: &Request) -> Option<String> {
         Some(format!("send message {} of {} bytes", message.id, message.size))
     }

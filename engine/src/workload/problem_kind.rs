@@ -64,6 +64,8 @@ crate::identifiers! {
         Undelivered = "undelivered",
         OutOfOrder = "out of order",
         Corrupted = "corrupted",
+        // Fewer nodes serve a type of request than in a new cluster.
+        Refuses = "refuses",
     }
 }
 
@@ -90,7 +92,10 @@ impl ProblemKind {
 
     /// Returns whether a node has not served a final request.
     pub(crate) fn is_missing_answer(self) -> bool {
-        matches!(self, Self::Silent | Self::NoFinalAnswer | Self::NoFinalWrite | Self::NoMemberList)
+        matches!(
+            self,
+            Self::Silent | Self::NoFinalAnswer | Self::NoFinalWrite | Self::NoMemberList | Self::Refuses
+        )
     }
 
     /// Returns the identifier with a detail that tells such problems apart, such as the name of an invariant.

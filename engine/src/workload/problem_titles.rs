@@ -58,6 +58,7 @@ fn title(kind: ProblemKind) -> &'static str {
     match kind {
         ProblemKind::Silent | ProblemKind::NoFinalAnswer | ProblemKind::NoMemberList => "no final answer",
         ProblemKind::NoFinalWrite => "no write accepted",
+        ProblemKind::Refuses => "node refuses forever",
         ProblemKind::WrongAnswer => "wrong type of response",
         ProblemKind::Invented => "value invented",
         ProblemKind::NeverShown | ProblemKind::NeverArrived => "value lost",

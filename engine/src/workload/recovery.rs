@@ -7,6 +7,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::node::ErrorCode;
 
 /// Maximum number of types of requests that are checked one by one.
 const MAX_TYPES: usize = 32;
@@ -27,7 +28,8 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) further_types: Vec<RequestType<Q, A>>,
     /// Whether those repeat requests of the load, which a correct node need not survive.
     pub(crate) has_duplicates: bool,
-    /// Whether all nodes of a correct cluster may refuse these requests, so that only silence is a failure.
+    /// Whether all nodes of a correct cluster may refuse these requests. Only the comparison with a new
+    /// cluster then shows whether they should serve.
     pub(crate) may_be_refused: bool,
     /// Only for a judge that accepts stale reads.
     /// The reads are repeated for as long as this finds a write that they lack.
@@ -124,15 +126,15 @@ pub(super) fn list_latest_requests<W: Workload + ?Sized>(
 /// Returns `None` if there is none to repeat. A request to leave is not repeated.
 ///
 /// A final request shows which nodes are alive. A duplicate is then risked only for a type whose last request
-/// some node has left unanswered.
+/// some node has left unanswered, or has refused.
 pub(super) fn plan_duplicates<W: Workload + ?Sized>(
     history: &[EntryOf<W>],
 ) -> Option<RecoveryPlan<W::Request, W::Response>> {
     let mut latest = list_latest_requests::<W>(history);
     latest.retain(|_, request| !W::is_about_its_node(request));
     if let Some(final_request) = W::final_request() {
-        let unanswered = list_unanswered_types::<W>(history);
-        latest.retain(|name, _| *name != W::function(&final_request) && unanswered.contains(name));
+        let unserved = list_unserved_types::<W>(history);
+        latest.retain(|name, _| *name != W::function(&final_request) && unserved.contains(name));
     }
     if latest.is_empty() {
         return None;
@@ -149,16 +151,24 @@ pub(super) fn plan_duplicates<W: Workload + ?Sized>(
     })
 }
 
-/// Returns the types of the load of which some node has not answered the last request that it got.
-fn list_unanswered_types<W: Workload + ?Sized>(history: &[EntryOf<W>]) -> Vec<&'static str> {
+/// Returns the types of the load of which some node has not served the last request that it got.
+fn list_unserved_types<W: Workload + ?Sized>(history: &[EntryOf<W>]) -> Vec<&'static str> {
     let mut last_outcomes = IndexMap::default();
     for entry in history.iter().filter(|entry| entry.phase == Phase::Storm) {
         last_outcomes.insert((entry.node, W::function(&entry.request)), &entry.outcome);
     }
 
-    last_outcomes
-        .retain(|_, outcome| !matches!(outcome, Outcome::Ok(_) | Outcome::Fail(Reason::Rejected(_))));
+    last_outcomes.retain(|_, outcome| match outcome {
+        Outcome::Ok(_) => false,
+        Outcome::Fail(Reason::Rejected(error)) => !describes_state(error.code),
+        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => true,
+    });
     last_outcomes.into_keys().map(|(_, name)| name).collect()
+}
+
+/// Returns whether an error is an answer in its own right, such as "the key does not exist".
+pub fn describes_state(code: ErrorCode) -> bool {
+    [ErrorCode::KeyDoesNotExist, ErrorCode::KeyAlreadyExists, ErrorCode::PreconditionFailed].contains(&code)
 }
 
 /// Returns a number above all these values, or `None` if there are none.

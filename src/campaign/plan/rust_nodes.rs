@@ -13,7 +13,6 @@ use crate::campaign::strategy_parts::PlannedRun;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::strategy::{Refusal, require};
 use crate::results::hunt_result::NotTried;
-use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 
 /// The kinds that can take a node or its links away for minutes.
@@ -115,7 +114,7 @@ pub(super) fn list_untried(planner: &Planner<'_>, plan: &Plan) -> Vec<NotTried> 
     entries
 }
 
-pub(super) fn to_run(protocol: &dyn Protocol, case: Case) -> PlannedRun {
+pub(super) fn to_run(case: Case) -> PlannedRun {
     let remedy = "write \"tolerates\": 1 in the scenario, or add --set tolerates=1";
     PlannedRun {
         strategy: case.strategy.name(),
@@ -124,7 +123,7 @@ pub(super) fn to_run(protocol: &dyn Protocol, case: Case) -> PlannedRun {
         walk_count: case.walk_count,
         forgiven: case.forgiven,
         failing_walk: case.failing_walk.map(Arc::new),
-        warning: case.unclaimed_outage.and_then(|outage| outage.warn_unless_survived(protocol, remedy)),
+        warning: case.standstill.map(|standstill| standstill.to_warning(remedy)),
         ..PlannedRun::new(case.scenario, NodeKind::Rust)
     }
 }

@@ -1,5 +1,6 @@
 //! Faults of several kinds at random times, for bugs that need several at once. Each kind has a fair share.
 
+use rumormill_engine::internal::find_chosen_settle;
 use rumormill_engine::internal::plan::Turn;
 
 use super::acknowledgements;
@@ -12,7 +13,6 @@ use crate::campaign::strategy_parts::series::{
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::deployment::DEFAULT_SETTLE;
 use crate::run::Protocol;
 use crate::sim::fault::{Fault, NemesisKind};
 
@@ -51,8 +51,8 @@ impl Strategy for Swarm {
         {
             (_, load_end) = last.period(load_end);
             // Other runs have the last quarter of the load to recover, so this one settles longer.
-            // With the default, nodes in Rust get more time if they need it, unlike with any other value.
-            if !matches!(self.nodes, NodeKind::Rust) || run.scenario.settle != DEFAULT_SETTLE {
+            // Without a deadline, nodes in Rust get more time if they need it.
+            if !matches!(self.nodes, NodeKind::Rust) || find_chosen_settle(&run.scenario).is_some() {
                 run.scenario.settle = run.scenario.settle + load_end.since(run.to_time(75));
             }
             faults.push(last);

@@ -353,6 +353,15 @@ fn describe_untried(result: &HuntResult) -> Option<String> {
         by_reason.entry(&entry.why).or_default().push(&entry.what);
     }
 
+    // Other kinds of faults count as long outages if they last long enough, and are then listed as tried.
+    let long = FaultGroup::LongOutage;
+    if result.reached.faults.get(&long).is_some_and(|count| *count > 0) {
+        for names in by_reason.values_mut() {
+            names.retain(|name| *name != long.key() && *name != long.names()[1]);
+        }
+        by_reason.retain(|_, names| !names.is_empty());
+    }
+
     let facts = by_reason.iter().map(|(why, names)| printable(&format!("{} ({why})", names.join(", "))));
     (result.verdict() == Verdict::Pass && !by_reason.is_empty()).then(|| join_facts(facts))
 }

@@ -228,7 +228,7 @@ fn a_cluster_without_progress_shows_its_last_change_and_one_round() {
 #[test]
 fn a_livelock_shows_how_it_began_and_names_its_message() {
     expect![[r#"
-        livelock: the nodes answer each other without end. At 2.00 s, one exchange has had 141 messages, mostly `refused`, without a timer or a request. It repeats the same messages. Look for a reconciliation that misses that it is done. If it does end, set max_events above its default
+        livelock: the nodes answer each other without end. At 2.00 s, one exchange has had 141 messages, mostly `refused`, without a timer or a request. It repeats the same messages. Look for nodes that forward what is not new, or miss that a reconciliation is done. If they are meant to be that busy, write "max_events": 200000000 in the scenario
                    n0     n1
           0.500 s  ●      │  update {key 20, value 60} → ok  ⇒ version 0 → 1
           1.000 s  │◀─────┤  poll after 0

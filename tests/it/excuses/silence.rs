@@ -112,6 +112,6 @@ fn a_control_that_does_not_serve_excuses_silent_followers_but_no_dead_node() {
 fn a_backlog_excuses_only_its_own_node() {
     assert_warns(&run(&json!({ "time_of_first": "300ms" })), "n0 still answers");
     assert_fails(&run(&json!({ "time_of_first": "300ms", "dead": [1, 2] })), "n2 did not answer");
-    assert_warns(&run(&json!({ "time_of_first": "2s" })), "n0 did not answer");
+    super::assert_passes(&run(&json!({ "time_of_first": "2s" })));
     assert_fails(&run(&json!({ "time_of_first": "2s", "dead": [1, 2] })), "n2 did not answer");
 }

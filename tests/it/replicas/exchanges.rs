@@ -42,10 +42,9 @@ fn a_long_exchange_that_ends_passes() {
 }
 
 #[test]
-fn an_exchange_that_idle_nodes_have_too_only_gets_a_warning() {
+fn an_exchange_that_idle_nodes_have_too_passes() {
     let summary = run_with_latency(json!({ "reconciles_at": "start" }), "20ms");
-    assert_eq!(summary.verdict, Verdict::Pass);
-    assert!(summary.warnings[0].contains("never stop answering"), "{:?}", summary.warnings);
+    assert_eq!((summary.verdict, summary.warnings), (Verdict::Pass, Vec::new()));
 }
 
 #[test]

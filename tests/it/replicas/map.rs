@@ -29,6 +29,9 @@ enum Merge {
     TheirsAlwaysWins,
     /// A replica with so many keys takes nothing from others.
     StopsAtKeys(usize),
+    /// What n1 does once it has heard of the key `b` before the key `a`.
+    PanicsOutOfTurn,
+    StopsOutOfTurn,
 }
 
 /// What begins an exchange of `Reconcile`.
@@ -91,7 +94,7 @@ impl Map {
                 (Merge::StopsAtKeys(limit), _) if key_count >= limit => false,
                 (_, None) | (Merge::TheirsAlwaysWins, _) => true,
                 (Merge::TheirsWinsTie, Some(ours)) => theirs.0 >= ours.0,
-                (Merge::Right | Merge::StopsAtKeys(_), Some(ours)) => theirs > *ours,
+                (_, Some(ours)) => theirs > *ours,
             };
             if takes_theirs {
                 self.entries.insert(key, theirs);
@@ -146,7 +149,12 @@ impl Node for Map {
             ctx.sync(&self.to_durable());
         }
 
+        let is_out_of_turn = ctx.me() == NodeId(1) && self.entries.keys().eq(&['b']);
         match message {
+            Message::Merge { .. } if is_out_of_turn && matches!(merge, Merge::StopsOutOfTurn) => {}
+            Message::Merge { .. } if is_out_of_turn && matches!(merge, Merge::PanicsOutOfTurn) => {
+                panic!("b has overtaken a")
+            }
             Message::Merge { entries } => self.merge(entries, merge),
             Message::Reconcile { round } if Some(round) == last_round => {}
             Message::Reconcile { round } => {

@@ -8,6 +8,7 @@ use support::is_quick;
 use super::failure_of;
 use super::map::{Map, put, run_map, to_scenario};
 use super::test_failures::printed_scenario;
+use crate::excuses::{assert_fails, assert_warns};
 
 /// Runs two concurrent writes of one key.
 fn run_conflict(merge: &str, dependence: Json) -> Summary {
@@ -16,23 +17,38 @@ fn run_conflict(merge: &str, dependence: Json) -> Summary {
 }
 
 #[test]
-fn a_merge_that_depends_on_the_order_gets_a_warning_with_both_ends() {
+fn a_merge_that_depends_on_the_order_fails_with_both_ends_and_the_key() {
     for merge in ["theirs_wins_tie", "theirs_always_wins"] {
         let summary = run_conflict(merge, Json::Null);
-        assert_eq!(summary.verdict, Verdict::Pass);
-        let [warning] = &summary.warnings[..] else { panic!("{:?}", summary.warnings) };
-        assert!(["order", r#"{"a":1}"#, r#"{"a":2}"#].iter().all(|part| warning.contains(part)), "{warning}");
+        for part in [r#"{"a":1}"#, r#"{"a":2}"#, r#""order_dependence": "ignore""#] {
+            assert_fails(&summary, part);
+        }
     }
 }
 
 #[test]
-fn the_key_makes_that_a_failure_or_turns_it_off_and_changes_no_run() {
+fn the_key_makes_that_a_warning_or_turns_it_off_and_changes_no_run() {
     let failing = run_conflict("theirs_wins_tie", json!("fail"));
     assert_eq!((failing.verdict, &*failing.problems[0].kind), (Verdict::Fail, "order dependence"));
+
+    assert_warns(&run_conflict("theirs_wins_tie", json!("warn")), "depends on the order");
 
     let ignoring = run_conflict("theirs_wins_tie", json!("ignore"));
     assert_eq!((ignoring.verdict, ignoring.warnings), (Verdict::Pass, Vec::new()));
     assert_eq!(failing.digest, ignoring.digest);
+}
+
+#[test]
+fn ends_in_which_a_node_panics_or_the_replicas_never_agree_fail_the_run() {
+    // In the run itself, the messages of n0 arrive first.
+    let operations = [put(100, "n0", 'a', 1), put(200, "n2", 'b', 2)];
+    let keys = json!({ "operations": operations, "network": { "latency": "20ms" } });
+    for (merge, words) in [("panics_out_of_turn", "b has overtaken a"), ("stops_out_of_turn", "never agreed")]
+    {
+        let summary = run_map(json!({ "merge": merge }), keys.clone());
+        assert_fails(&summary, words);
+        assert_fails(&summary, r#""order_dependence": "ignore""#);
+    }
 }
 
 #[test]
@@ -64,7 +80,7 @@ fn the_failure_is_shrunk_drawn_saved_and_retested() {
     let message = failure_of(|| assert_seeds_pass::<Map>(&scenario, 0..1));
     let report = &message[..message.find("\n  events").unwrap()];
     expect_test::expect![[r#"
-        FAIL  the final state depends on the order of messages: all replicas end with {"a":1} if the messages of n0 arrive first after the last update, but with {"a":2} if those of n2 do.
+        FAIL  the final state depends on the order of messages: all replicas end with {"a":1} if the messages of n0 arrive first after the last update, but with {"a":2} if those of n2 do. If the nodes are no CRDT, write "order_dependence": "ignore" in the scenario.
 
                    n0     n1     n2
           0.000 s  ●      │      │  c0: update {key a, value 1} → ok  ⇒ view.a nothing → 1

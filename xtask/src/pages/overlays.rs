@@ -162,7 +162,7 @@ fn regions(scale: Scale, page: &mut String) {
     let text = format!(
         r#"{{ "name": "regions", "nodes": {count}, "protocol": {{ "gossip": {{ "fanout": 4, "anti_entropy": "1s" }} }},
              "regions": {{ "nodes": {{ {} }}, "places": {{ {} }}, "jitter": "5ms" }}, "network": {{ "loss": 0.02 }},
-             "workload": {{ "broadcast": {{ "rate": 4, "time_limit": "30s" }} }}, "settle": "10s" }}"#,
+             "workload": {{ "broadcast": {{ "rate": 4, "time_limit": "30s" }} }} }}"#,
         nodes.join(", "),
         places.join(", ")
     );

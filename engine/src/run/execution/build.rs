@@ -44,11 +44,25 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
     }
     sim.report_handlers_to(supervision.status());
 
-    // A higher limit on events says that the nodes are meant to be that busy.
-    if const { is_convergence::<N::Workload>() } && scenario.max_events <= default_max_events() {
-        sim.check_exchanges(to_idle_control::<N>(scenario, supervision));
+    // Replicas merge documents, so an exchange that never ends would make their runs too slow to finish.
+    if const { is_convergence::<N::Workload>() } {
+        check_exchanges(&mut sim, scenario, supervision);
     }
     sim
+}
+
+/// From now on, stops a run if an exchange of messages does not end. Returns false if the scenario allows that.
+pub(crate) fn check_exchanges<N: Node<Workload: Workload>>(
+    sim: &mut JudgedSim<'_, N>,
+    scenario: &Scenario,
+    supervision: &Supervision,
+) -> bool {
+    // A higher limit on events says that the nodes are meant to be that busy. Hosts may stream forever.
+    let is_checked = scenario.max_events <= default_max_events() && !scenario.is_of_hosts();
+    if is_checked {
+        sim.check_exchanges(to_idle_control::<N>(scenario, supervision));
+    }
+    is_checked
 }
 
 /// Returns a function that runs the nodes of a scenario without requests and faults, and says whether they

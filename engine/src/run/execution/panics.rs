@@ -98,7 +98,7 @@ fn describe_exchange(
     let sign = match exchange.sign {
         Sign::Repeats => "It repeats the same messages".to_owned(),
         Sign::PileUp(count) => format!("{count} such exchanges are under way"),
-        Sign::Size | Sign::Lasts => "That is far more than the updates need".to_owned(),
+        Sign::Size | Sign::Lasts => "That is far more than the requests need".to_owned(),
     };
     let usual = find_usual_type(messages).map_or_else(String::new, |name| format!(", mostly `{name}`"));
 
@@ -111,8 +111,8 @@ fn describe_exchange(
     let size = format_count(exchange.message_count, "message");
     let text = format!(
         "livelock: the nodes answer each other without end. {period}, one exchange has had {size}{usual}, without \
-         a timer or a request. {sign}. Look for a reconciliation that misses that it is done. If it does end, set \
-         max_events above its default"
+         a timer or a request. {sign}. Look for nodes that forward what is not new, or miss that a \
+         reconciliation is done. If they are meant to be that busy, write \"max_events\": 200000000 in the scenario"
     );
     Problem::new(ProblemKind::Livelock, text)
 }

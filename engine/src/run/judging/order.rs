@@ -30,7 +30,7 @@ const MAX_TURNS: usize = 5;
 /// Time for which no view may change before a difference counts, unless `settle` is longer.
 const QUIET_TIME: Span = Span::from_secs(60);
 
-/// Maximum number of pauses in which the views may still change, or differ.
+/// Maximum number of pauses of one kind in which the views may still change, or differ.
 const MAX_PAUSES: usize = 10;
 
 /// What a client reads at one node.
@@ -48,17 +48,15 @@ pub(crate) trait Repeater {
     fn find_last_update(&self) -> Option<Time>;
 
     /// Repeats the load and the faults, but holds all messages between nodes from `held_from` on.
-    /// Returns `None` if the repetition stops early.
-    fn repeat(&self, held_from: Time) -> Option<Box<dyn HeldCluster + '_>>;
+    fn repeat(&self, held_from: Time) -> Result<Box<dyn HeldCluster + '_>, Setback>;
 }
 
 /// A cluster after its load and its faults, whose messages are held. It loses no further message.
-/// A method returns `None` if the cluster cannot run on.
 pub(crate) trait HeldCluster {
-    fn pause(&mut self, length: Span) -> Option<()>;
+    fn pause(&mut self, length: Span) -> Result<(), Setback>;
 
-    /// Reads each node that the run has read in the end. Also returns `None` if one does not answer.
-    fn read_views(&mut self) -> Option<Vec<View>>;
+    /// Reads each node that the run has read in the end.
+    fn read_views(&mut self) -> Result<Vec<View>, Setback>;
 
     /// Delivers the messages of the first group now, and those of each further one a `turn` later.
     fn release_in_turns(&mut self, groups: &[NodeSet], turn: Span);
@@ -70,9 +68,18 @@ pub(crate) trait HeldCluster {
     fn find_late_answer(&self) -> Option<Time>;
 }
 
+/// Why an end has no final state.
+pub(crate) enum Setback {
+    /// A node has panicked, broken an invariant, or the like.
+    Stopped(Problem),
+    /// The replicas have kept these different views.
+    Disagreement(Vec<View>),
+    Obstacle(Obstacle),
+}
+
 /// Why two ends prove nothing.
 #[derive(Clone, Copy, Debug, Hash)]
-enum Obstacle {
+pub(crate) enum Obstacle {
     NoAnswer,
     Restless,
     NoAgreement,
@@ -83,9 +90,9 @@ enum Obstacle {
 impl Obstacle {
     fn describe(self) -> &'static str {
         match self {
-            Obstacle::NoAnswer => "a node has failed or not answered a read after its messages were held",
+            Obstacle::NoAnswer => "a node did not answer a read while its messages were held",
             Obstacle::Restless => "the views kept changing while all messages were held",
-            Obstacle::NoAgreement => "the replicas did not agree after their messages were held",
+            Obstacle::NoAgreement => "the replicas did not agree without the nodes that are gone",
             Obstacle::LateUpdate => "an update was still waiting for other nodes",
             Obstacle::NotDeterministic => "two repetitions of the run were not the same",
         }
@@ -124,22 +131,22 @@ struct EndPlan<'a> {
 impl EndPlan<'_> {
     /// Runs one end with the groups in order, and one in reverse. Returns both if their final states differ.
     /// That proves nothing unless both were the same run up to the turns.
-    fn find_difference(&self, care: Care) -> Result<Option<[End; 2]>, Obstacle> {
+    fn find_difference(&self, care: Care) -> Result<Option<[End; 2]>, Setback> {
         let forward = self.run_end(self.groups.clone(), care)?;
         let backward = self.run_end(self.groups.iter().rev().cloned().collect(), care)?;
         if forward.after.hash == backward.after.hash {
             return Ok(None);
         }
         if forward.digest != backward.digest {
-            return Err(Obstacle::NotDeterministic);
+            return Err(Setback::Obstacle(Obstacle::NotDeterministic));
         }
         Ok(Some([forward, backward]))
     }
 
     /// Repeats the run with its last messages held, releases those of each group in turn, and returns the
     /// views before and after that.
-    fn run_end(&self, turns: Vec<NodeSet>, care: Care) -> Result<End, Obstacle> {
-        let cluster = &mut *self.repeater.repeat(self.held_from).ok_or(Obstacle::NoAnswer)?;
+    fn run_end(&self, turns: Vec<NodeSet>, care: Care) -> Result<End, Setback> {
+        let cluster = &mut *self.repeater.repeat(self.held_from)?;
         let before = match care {
             Care::Screening => read_after(cluster, self.turn)?,
             Care::Confirming(quiet_time) => await_rest(cluster, quiet_time)?,
@@ -150,31 +157,32 @@ impl EndPlan<'_> {
 
         cluster.release_in_turns(&turns, self.turn);
         for _ in 1..turns.len() {
-            cluster.pause(self.turn).ok_or(Obstacle::NoAnswer)?;
+            cluster.pause(self.turn)?;
         }
 
         let after = match care {
             Care::Screening => await_agreement(cluster, self.turn)?,
             Care::Confirming(quiet_time) => {
                 await_agreement(cluster, self.turn)?;
-                find_common(await_rest(cluster, quiet_time)?).ok_or(Obstacle::NoAgreement)?
+                find_common(await_rest(cluster, quiet_time)?).map_err(Setback::Disagreement)?
             }
         };
 
         // An update that was answered during the turns may have had another context in each end.
         if cluster.find_late_answer() != late_answer {
-            return Err(Obstacle::LateUpdate);
+            return Err(Setback::Obstacle(Obstacle::LateUpdate));
         }
         Ok(End { turns, digest, before, after })
     }
 }
 
-fn read_after(cluster: &mut dyn HeldCluster, pause: Span) -> Result<Vec<View>, Obstacle> {
-    cluster.pause(pause).and_then(|()| cluster.read_views()).ok_or(Obstacle::NoAnswer)
+fn read_after(cluster: &mut dyn HeldCluster, pause: Span) -> Result<Vec<View>, Setback> {
+    cluster.pause(pause)?;
+    cluster.read_views()
 }
 
 /// Returns the views as soon as none of them has changed in a pause of `quiet_time`.
-fn await_rest(cluster: &mut dyn HeldCluster, quiet_time: Span) -> Result<Vec<View>, Obstacle> {
+fn await_rest(cluster: &mut dyn HeldCluster, quiet_time: Span) -> Result<Vec<View>, Setback> {
     let mut earlier = read_after(cluster, Span::ZERO)?;
     for _ in 0..MAX_PAUSES {
         let views = read_after(cluster, quiet_time)?;
@@ -183,28 +191,31 @@ fn await_rest(cluster: &mut dyn HeldCluster, quiet_time: Span) -> Result<Vec<Vie
         }
         earlier = views;
     }
-    Err(Obstacle::Restless)
+    Err(Setback::Obstacle(Obstacle::Restless))
 }
 
 /// Reads after longer and longer pauses, and returns the first view that all replicas have.
-fn await_agreement(cluster: &mut dyn HeldCluster, turn: Span) -> Result<View, Obstacle> {
-    let mut pause = turn;
-    for _ in 0..MAX_PAUSES {
-        if let Some(view) = find_common(read_after(cluster, pause)?) {
-            return Ok(view);
+/// The last pauses do not depend on `settle`, because a retry may have backed off while messages were held.
+fn await_agreement(cluster: &mut dyn HeldCluster, turn: Span) -> Result<View, Setback> {
+    let growing = (1..=MAX_PAUSES as u64).map(|count| Span::from_nanos(count * turn.as_nanos()));
+    let mut differing = Vec::new();
+    for pause in growing.chain([QUIET_TIME; MAX_PAUSES]) {
+        match find_common(read_after(cluster, pause)?) {
+            Ok(view) => return Ok(view),
+            Err(views) => differing = views,
         }
-        pause = pause + turn;
     }
-    Err(Obstacle::NoAgreement)
+    Err(Setback::Disagreement(differing))
 }
 
-fn find_common(mut views: Vec<View>) -> Option<View> {
-    let last = views.pop()?;
-    views.iter().all(|view| view.hash == last.hash).then_some(last)
+/// Returns the view that all replicas have. The error has the views if they differ.
+fn find_common(mut views: Vec<View>) -> Result<View, Vec<View>> {
+    let is_common = !views.is_empty() && views.iter().all(|view| view.hash == views[0].hash);
+    if is_common { Ok(views.swap_remove(views.len() - 1)) } else { Err(views) }
 }
 
 /// Runs the ends of a run, and returns two whose final states differ, if there are any.
-fn find_dependence(repeater: &dyn Repeater, scenario: &Scenario) -> Result<Option<[End; 2]>, Obstacle> {
+fn find_dependence(repeater: &dyn Repeater, scenario: &Scenario) -> Result<Option<[End; 2]>, Setback> {
     let Some(last_update) = repeater.find_last_update() else { return Ok(None) };
     let nodes: Vec<NodeId> = scenario.members().iter().collect();
     let groups = nodes.chunks(nodes.len().div_ceil(MAX_TURNS));
@@ -221,10 +232,42 @@ fn find_dependence(repeater: &dyn Repeater, scenario: &Scenario) -> Result<Optio
     plan.find_difference(Care::Confirming(QUIET_TIME.max(scenario.settle)))
 }
 
+/// What the ends show about replicas that are wrong.
+struct Defect {
+    problem: Problem,
+    /// The texts of the rows with the views.
+    rows: Vec<String>,
+}
+
+/// Runs the ends of a run, and returns the defect that they show, if any.
+fn find_defect(repeater: &dyn Repeater, scenario: &Scenario) -> Result<Option<Defect>, Obstacle> {
+    const HELD: &str = "after all messages were held from the last update on, and delivered in another order";
+
+    let kind = ProblemKind::OrderDependence;
+    let (problem, rows) = match find_dependence(repeater, scenario) {
+        Ok(None) => return Ok(None),
+        Err(Setback::Obstacle(obstacle)) => return Err(obstacle),
+        Ok(Some(ends)) => (Problem::new(kind, describe_ends(&ends)), list_view_rows(&ends)),
+        Err(Setback::Stopped(stop)) => {
+            let text = format!("{HELD}, a node failed: {}", stop.text);
+            (Problem::new(kind.with_detail(&stop.kind), text), Vec::new())
+        }
+        // In the run itself, the last updates may have passed through a node before it was gone.
+        Err(Setback::Disagreement(views)) if views.is_empty() || !scenario.list_gone_nodes().is_empty() => {
+            return Err(Obstacle::NoAgreement);
+        }
+        Err(Setback::Disagreement(views)) => {
+            let text = format!("{HELD}, the replicas never agreed");
+            (Problem::new(kind.with_detail("no agreement"), text), describe_holders(&views))
+        }
+    };
+    Ok(Some(Defect { problem, rows }))
+}
+
 /// Returns whether the check fails a run that has passed so far.
 pub(super) fn fails_run(repeater: &dyn Repeater, scenario: &Scenario) -> bool {
     scenario.order_dependence() == OrderDependence::Fail
-        && matches!(find_dependence(repeater, scenario), Ok(Some(_)))
+        && matches!(find_defect(repeater, scenario), Ok(Some(_)))
 }
 
 /// Checks a run that has passed so far. Adds a warning to its summary or fails it, as the scenario says.
@@ -235,19 +278,16 @@ pub(super) fn compare_ends(repeater: &dyn Repeater, scenario: &Scenario, summary
         OrderDependence::Ignore => return,
     };
 
-    match find_dependence(repeater, scenario) {
-        Ok(Some(ends)) if must_fail => fail_run(summary, &ends, repeater.find_last_update()),
-        Ok(Some(ends)) => {
-            let text = format!(
-                "{}. That is a bug in a CRDT, but not in a system with a sequencer. Write \"{KEY}\": \"fail\" \
-                 in the scenario to get a shrunk run, or \"ignore\"",
-                describe_ends(&ends)
-            );
-            add_warnings(summary, [(text, WarningKind::of(&KEY))]);
+    let opt_out = format!("If the nodes are no CRDT, write \"{KEY}\": \"ignore\" in the scenario");
+    match find_defect(repeater, scenario) {
+        Ok(Some(mut defect)) if must_fail => {
+            defect.problem.text += &format!(". {opt_out}");
+            fail_run(summary, defect, repeater.find_last_update());
         }
+        Ok(Some(defect)) => add_warnings(summary, [(defect.problem.text, WarningKind::of(&KEY))]),
         Err(obstacle) if must_fail => {
             let text = format!(
-                "not checked: whether other timing gives the same state, because {}",
+                "not checked: whether other timing gives the same state, because {}. {opt_out}",
                 obstacle.describe()
             );
             add_warnings(summary, [(text, WarningKind::about(WarningTopic::LeftOut, &obstacle))]);
@@ -256,15 +296,14 @@ pub(super) fn compare_ends(repeater: &dyn Repeater, scenario: &Scenario, summary
     }
 }
 
-fn fail_run(summary: &mut Summary, ends: &[End; 2], last_update: Option<Time>) {
+fn fail_run(summary: &mut Summary, Defect { problem, rows }: Defect, last_update: Option<Time>) {
     // The diagram ends where the ends begin. A later fault is a part of both.
     let fault_starts = summary.faults.iter().map(|fault| fault.at);
     let certain_at = fault_starts.chain(last_update).max().unwrap_or(summary.storm_end);
 
-    let problem = Problem::new(ProblemKind::OrderDependence, describe_ends(ends));
     summary.verdict = Verdict::Fail;
     summary.insert_finding(0, Finding { problem, evidence: Some(Evidence::at(certain_at, Vec::new())) });
-    summary.rows.extend(list_view_rows(ends).into_iter().map(|text| (VIEW_LABEL, text)));
+    summary.rows.extend(rows.into_iter().map(|text| (VIEW_LABEL, text)));
 }
 
 /// Says in one sentence how the final states of two ends differ.
@@ -277,26 +316,29 @@ fn describe_ends([forward, backward]: &[End; 2]) -> String {
     )
 }
 
-/// Returns a text for each view that the replicas had before the turns, and one for each end.
-fn list_view_rows(ends: &[End; 2]) -> Vec<String> {
-    let before = &ends[0].before;
+/// Returns a text for each of the first different views, with the nodes that have it.
+fn describe_holders(views: &[View]) -> Vec<String> {
     let mut distinct: Vec<&View> = Vec::new();
-    for view in before {
+    for view in views {
         if distinct.iter().all(|other| other.hash != view.hash) {
             distinct.push(view);
         }
     }
 
-    let mut rows = Vec::new();
+    let mut texts = Vec::new();
     for view in distinct.into_iter().take(MAX_TURNS) {
         let holders: Vec<NodeId> =
-            before.iter().filter(|other| other.hash == view.hash).map(|other| other.node).collect();
-        rows.push(format!(
-            "{} at {}, while messages are held",
-            describe_view(&view.state),
-            abbreviate_nodes(&holders)
-        ));
+            views.iter().filter(|other| other.hash == view.hash).map(|other| other.node).collect();
+        texts.push(format!("{} at {}", describe_view(&view.state), abbreviate_nodes(&holders)));
     }
+    texts
+}
+
+/// Returns a text for each view that the replicas had before the turns, and one for each end.
+fn list_view_rows(ends: &[End; 2]) -> Vec<String> {
+    let before = describe_holders(&ends[0].before);
+    let mut rows: Vec<String> =
+        before.iter().map(|text| format!("{text}, while messages are held")).collect();
     for End { turns, after, .. } in ends {
         let senders: Vec<String> = turns.iter().map(NodeSet::to_string).collect();
         rows.push(format!(

@@ -2,6 +2,8 @@
 //! This file knows neither what is awaited nor the engine: each judge marks its eventual problems, and
 //! [`wait`] and [`load`] apply the rule to Rust nodes.
 
+use std::cmp::Ordering;
+
 use super::Summary;
 use super::summary::require_final_answers;
 use crate::base::bounds::{round_span_down, round_span_up};
@@ -27,14 +29,17 @@ const MIN_RETRY_PAUSE: Span = Span::from_secs(2);
 /// Maximum of that pause.
 const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 
-/// Returns the time to settle if the user has evidently chosen it.
+/// Returns the time to settle if the user has chosen it, which makes it a deadline.
 ///
-/// A scenario does not say whether the user or a hunt has set `settle`. But a hunt never shortens the
-/// default, and lengthens it only for programs, so any other change comes from the user. A test of
+/// A hunt of programs lengthens the default by itself, so a longer time is no deadline for them. A test of
 /// hosts has no such setting.
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
     let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
-    let is_chosen = scenario.settle < DEFAULT_SETTLE || (scenario.settle > DEFAULT_SETTLE && !is_of_programs);
+    let is_chosen = match scenario.settle.cmp(&DEFAULT_SETTLE) {
+        Ordering::Less => true,
+        Ordering::Equal => scenario.has_written_default_settle,
+        Ordering::Greater => !is_of_programs,
+    };
     if is_chosen && !scenario.is_of_hosts() { Some(scenario.settle) } else { None }
 }
 
@@ -184,8 +189,13 @@ impl Summary {
 
     /// Appends a sentence to the first problem, if there is one, that says how long the run has waited.
     pub(crate) fn name_limit(&mut self, limit: Limit, scenario: &Scenario) {
+        self.extend_first_problem(&limit.describe(scenario));
+    }
+
+    /// Appends a sentence to the first problem, if there is one.
+    pub(super) fn extend_first_problem(&mut self, sentence: &str) {
         let Some(mut first) = self.list_findings().next() else { return };
-        first.problem.text += &format!(". {}", limit.describe(scenario));
+        first.problem.text += &format!(". {sentence}");
         // Evidence and marks are looked up by the content of a problem, so the new text needs them again.
         if self.evidence_table.eventual.contains(&self.problems.remove(0)) {
             self.evidence_table.eventual.insert(first.problem.clone());

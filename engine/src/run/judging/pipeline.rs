@@ -1,5 +1,5 @@
 //! The one path from a simulation of Rust nodes to its verdict: run, judge, wait if something is only late,
-//! check the recovery and the order, warn.
+//! check the recovery, the traffic and the order, warn.
 //!
 //! Single runs, `explore`, `why` and walks all take it, and differ only in their [`Need`]. It sees a cluster
 //! through trait objects, so it is compiled once.
@@ -11,14 +11,14 @@ use super::late_power_loss::LatePowerLoss;
 use super::order::{self, Repeater};
 use super::patience::wait::{Round, Wait, WaitError};
 use super::patience::{Limit, is_only_late};
+use super::progress::name_unclaimed_outage;
 use super::recovery::{PastFaults, Recovery};
 use super::silence::NodeWaits;
-use super::warnings::{add_warnings, warn_of_long_exchange};
+use super::warnings::add_warnings;
 use crate::base::time::Time;
 use crate::node::{SettingsReview, Violation};
 use crate::run::execution::run_to_end::Ending;
 use crate::scenario::Scenario;
-use crate::sim::EndlessExchange;
 use crate::workload::{Problem, Verdict};
 
 /// How much a caller needs to know about a run.
@@ -100,14 +100,14 @@ pub(crate) trait SettledCluster {
     /// Returns what repeats the run with other ends, if the nodes are replicas.
     fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>>;
 
-    /// Returns a long exchange of messages that is under way, if the run follows its exchanges.
-    fn find_long_exchange(&self) -> Option<EndlessExchange>;
+    /// Returns whether an exchange of messages may be under way.
+    fn may_have_exchange(&self) -> bool;
+
+    /// Runs on until the exchanges that are under way have ended. The result fails if one never does.
+    fn await_exchanges(&mut self) -> Recovery;
 
     /// Returns what the nodes that are up wait for, if they say so.
     fn list_waits(&self) -> Vec<NodeWaits>;
-
-    /// Returns whether messages cause each other without end. The cluster cannot run on afterwards.
-    fn sends_forever(&mut self) -> bool;
 
     fn review_settings(&self) -> SettingsReview;
 
@@ -125,7 +125,7 @@ pub(crate) enum Entries {
 /// Runs a cluster and judges it, as far as the caller needs.
 ///
 /// The stages are: run until the final requests, summarize, wait if more time may remove the failure, check
-/// the recovery and the order unless the run has failed, and add the warnings.
+/// the recovery, the traffic and the order unless the run has failed, and add the warnings.
 pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> Outcome {
     run.settle();
 
@@ -158,15 +158,14 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         }
     }
 
-    // The write of the check must not make a `sometimes` condition hold, nor start endless messages.
+    // The write of the check must not make a `sometimes` condition hold.
     let reached = cluster.list_reached();
-    let was_at_rest = cluster.is_at_rest();
     if summary.verdict != Verdict::Fail {
-        add_warnings(&mut summary, cluster.find_long_exchange().map(warn_of_long_exchange));
-        recovery = check_recovery(cluster, scenario);
+        recovery = check_after_end(cluster, scenario);
     }
     recovery.judge(&mut summary);
     check_order(cluster, scenario, &mut summary);
+    name_unclaimed_outage(&mut summary, scenario);
     if summary.may_have_stuck_node() {
         summary.evidence_table.waits = cluster.list_waits();
     }
@@ -174,7 +173,6 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     add_warnings(&mut summary, recovery.warning.take());
     let summary = summary
         .with_reached(reached)
-        .check_endless_messages(|| !was_at_rest && !recovery.has_failed() && cluster.sends_forever())
         .with_setting_warnings(scenario, &cluster.review_settings())
         .with_date_warning(scenario, cluster.ambient_kind())
         .with_run_warnings(scenario);
@@ -193,7 +191,7 @@ fn screen(run: &mut dyn Run) -> Verdict {
 
 /// Makes the checks that follow the end of a run whose screening has passed, and returns its verdict.
 fn confirm_pass(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Verdict {
-    let fails = check_recovery(cluster, scenario).prevents_pass()
+    let fails = check_after_end(cluster, scenario).prevents_pass()
         || cluster.to_repeater().is_some_and(|repeater| order::fails_run(&*repeater, scenario));
     if fails { Verdict::Fail } else { Verdict::Pass }
 }
@@ -205,6 +203,17 @@ fn check_order(cluster: &dyn SettledCluster, scenario: &Scenario, summary: &mut 
     {
         order::compare_ends(&*repeater, scenario, summary);
     }
+}
+
+/// Checks that the cluster serves again, and then that its traffic ends.
+fn check_after_end(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Recovery {
+    // Most runs end in silence, and need not wait until the writes of the check have spread.
+    let may_have_exchange = cluster.may_have_exchange();
+    let mut recovery = check_recovery(cluster, scenario);
+    if may_have_exchange && !recovery.prevents_pass() && !recovery.has_stopped {
+        recovery.add_traffic_result(cluster.await_exchanges());
+    }
+    recovery
 }
 
 /// Checks that the cluster serves again, both before and after a late power loss.

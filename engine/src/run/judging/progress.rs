@@ -3,11 +3,18 @@
 
 use std::collections::BTreeMap;
 
+use super::Summary;
 use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::groups::nodes_without_clients;
 use crate::scenario::roles::RoleMembers;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Problem, Verdict};
+
+/// The sentence that says how to keep searches from taking nodes away.
+pub(crate) const OUTAGE_OPT_OUT: &str =
+    "If the nodes need not survive that, write \"tolerates\": 0 in the scenario, and no search tries it";
 
 /// The nodes of a run that are gone forever, and what follows for the others.
 pub(crate) struct Progress {
@@ -88,6 +95,33 @@ impl Progress {
 
         let verb = if count == 1 { "is" } else { "are" };
         format!("{} {verb} gone forever, {consequence}", abbreviate_nodes(&nodes))
+    }
+}
+
+impl Summary {
+    /// Returns the first problem of a failing run that is more than a lack of progress.
+    /// A cluster that misses a node may stop, but it may not panic, break an invariant or answer wrongly.
+    pub(crate) fn find_unsafe_problem(&self) -> Option<&Problem> {
+        use ProblemKind::{Interrupted, MaxEvents};
+        let is_standstill = |problem: &Problem| {
+            let kind = ProblemKind::of(problem);
+            self.evidence_table.eventual.contains(problem)
+                || kind
+                    .is_some_and(|kind| kind.is_missing_answer() || matches!(kind, MaxEvents | Interrupted))
+        };
+        self.problems.iter().find(|problem| self.verdict == Verdict::Fail && !is_standstill(problem))
+    }
+}
+
+/// Says how to keep searches from taking nodes away, if a run without `tolerates` has failed without one.
+pub(super) fn name_unclaimed_outage(summary: &mut Summary, scenario: &Scenario) {
+    if summary.find_unsafe_problem().is_none() || scenario.tolerates().is_some() || scenario.is_of_hosts() {
+        return;
+    }
+
+    let gone: Vec<NodeId> = scenario.list_gone_nodes().into_keys().collect();
+    if let [node] = gone[..] {
+        summary.extend_first_problem(&format!("{node} is gone forever. {OUTAGE_OPT_OUT}"));
     }
 }
 

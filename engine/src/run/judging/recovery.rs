@@ -1,5 +1,5 @@
 //! The check that what has served once serves in the end: after every run, clients read what they wrote, and
-//! write once more. Some node must [serve](service), and [each node](each_node) must answer.
+//! write once more. Some node must [serve](service), and [as many](each_node) as in a new cluster.
 //!
 //! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a
 //! problem do its events count as part of the run, for the digest and for observers. This module knows no
@@ -245,6 +245,8 @@ pub struct Recovery {
     pub(crate) awaits_events: bool,
     /// Whether the check has repeated requests of the load, which a correct node need not survive.
     has_duplicates: bool,
+    /// Whether a problem has stopped the simulation, so that it cannot run on.
+    pub(crate) has_stopped: bool,
     /// Says what the check could not confirm, although that is no failure.
     pub warning: Option<(String, WarningKind)>,
     pub(crate) forgiven: Forgiven,
@@ -292,6 +294,7 @@ impl Recovery {
     /// interruption, none is kept. What may be the consequence of a duplicate is only a warning.
     pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
         let Some((first, _)) = problems.first() else { return };
+        self.has_stopped = true;
         let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
         if self.has_duplicates && !is_interrupted {
             let text = format!(
@@ -305,6 +308,15 @@ impl Recovery {
         self.awaits_events = false;
         self.findings.truncate(if is_interrupted { 0 } else { self.certain_count });
         self.add_certain(problems, ended, None);
+    }
+
+    /// Replaces this result by that of the search for endless traffic, if that has found a problem.
+    /// After duplicates only the traffic itself counts, because they may have caused any other problem.
+    pub(super) fn add_traffic_result(&mut self, later: Recovery) {
+        let Some(first) = later.findings.first() else { return };
+        if !self.has_duplicates || ProblemKind::of(&first.problem) == Some(ProblemKind::Livelock) {
+            *self = later;
+        }
     }
 
     /// Fails the run if the check has failed. Adds a row if it has failed or succeeded.
@@ -439,7 +451,7 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
         Some(CheckError::Inconclusive(text)) if course.find_last_server().is_some() => warning = Some(text),
         // The report says already that nothing was served.
         Some(CheckError::Inconclusive(_)) => {}
-        Some(CheckError::Overloaded) => {}
+        Some(CheckError::Overloaded | CheckError::Unsupported) => {}
         None if recovery.undecided.is_some() => {}
         None => {
             recovery.has_succeeded =
@@ -555,6 +567,7 @@ fn require_service(
         match result {
             Ok(()) => {}
             Err(CheckError::Overloaded) => return Ok(Some(CheckError::Overloaded)),
+            Err(CheckError::Unsupported) => probes.retain(|other| *other != probe),
             Err(reason @ CheckError::Inconclusive(_)) => {
                 probes.retain(|other| *other != probe);
                 excuse.get_or_insert(reason);

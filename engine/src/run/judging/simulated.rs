@@ -26,7 +26,7 @@ use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::node::{Node, RequestOf, ResponseOf, SettingsReview, Violation};
-use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, to_run_context};
+use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, check_exchanges, to_run_context};
 use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::run_to_end::{
     Ending, find_destructor_panic, find_unmet_invariant, run_to_end, stop_evidence,
@@ -39,14 +39,10 @@ use crate::sim::aimed_faults::aimed_hits;
 use crate::sim::deviations::Deviation;
 use crate::sim::network::RandomLoss;
 use crate::sim::reactive::{ListedFaults, list_faults};
-use crate::sim::{EndlessExchange, Observer, SerializationCheck, Setup};
+use crate::sim::{Observer, SerializationCheck, Setup};
 use crate::workload::convergence::is_convergence;
 use crate::workload::forgiven::Forgivable;
 use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
-
-/// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop
-/// sending.
-const MAX_EVENTS_AFTER_END: u64 = 1_000_000;
 
 /// The parts of a setup that are needed after the simulator has taken it.
 pub(crate) struct RunPlan {
@@ -357,11 +353,17 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
     }
 
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery {
+        let mut scenario = Cow::Borrowed(self.scenario);
+        let faults = self.judged_faults();
+        if N::Workload::excuses_refusals(self.sim.collector(), &to_run_context(&self.sim, &faults)) {
+            scenario.to_mut().may_retire = true;
+        }
+
         self.sim.set_random_loss(RandomLoss::Off);
         let start_anew =
             |action: ClusterAction<'_, _, _>| start_anew::<N>(self.scenario, self.supervision, action);
         let mut cluster = EndedSim::new(&mut self.sim, None).with_control(&start_anew);
-        let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);
+        let recovery = check_recovery::<N::Workload>(&scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
     }
 
@@ -402,8 +404,18 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         }))
     }
 
-    fn find_long_exchange(&self) -> Option<EndlessExchange> {
-        if const { is_convergence::<N::Workload>() } { self.sim.find_long_exchange() } else { None }
+    fn may_have_exchange(&self) -> bool {
+        self.sim.may_have_exchange()
+    }
+
+    fn await_exchanges(&mut self) -> Recovery {
+        if !check_exchanges(&mut self.sim, self.scenario, self.supervision) {
+            return Recovery::default();
+        }
+
+        let mut cluster = EndedSim::new(&mut self.sim, None);
+        cluster.await_exchanges();
+        cluster.finish(Recovery::default())
     }
 
     fn list_waits(&self) -> Vec<NodeWaits> {
@@ -417,11 +429,6 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
             }
         }
         waits
-    }
-
-    fn sends_forever(&mut self) -> bool {
-        self.sim.set_random_loss(RandomLoss::On);
-        self.sim.sends_forever(MAX_EVENTS_AFTER_END)
     }
 
     fn review_settings(&self) -> SettingsReview {

@@ -25,7 +25,6 @@ use crate::base::time::{Span, Time};
 use crate::node::SettingsReview;
 use crate::run::execution::panics::catch_node_panic;
 use crate::scenario::Scenario;
-use crate::sim::EndlessExchange;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::Latency;
@@ -113,17 +112,6 @@ pub fn warn_of_differing_runs(summary: &mut Summary) {
     if !summary.warning_kinds.values().any(|kind| is_about_differing_runs(*kind)) {
         add_warnings(summary, [(TEXT.to_owned(), WarningKind::of(&DIFFERING_RUNS))]);
     }
-}
-
-/// Returns the warning that an exchange of messages was still under way at the end of a run.
-pub(super) fn warn_of_long_exchange(exchange: EndlessExchange) -> (String, WarningKind) {
-    let text = format!(
-        "the nodes never stop answering each other: an exchange that began at {} has had {} without a timer or \
-         a request, and went on at the end of the run",
-        format_time(exchange.began),
-        format_count(exchange.message_count, "message")
-    );
-    (text, WarningKind::of(&"long exchange"))
 }
 
 /// When a nemesis could inject faults, and when the run left no more time for them.
@@ -258,7 +246,7 @@ impl fmt::Display for Warning<'_> {
 }
 
 impl Summary {
-    /// Records whether the nodes never stop sending. Checks only if they sent messages after converging.
+    /// Records whether external programs never stop sending. Checks only if they sent messages after converging.
     #[must_use]
     pub fn check_endless_messages(mut self, sends_forever: impl FnOnce() -> bool) -> Summary {
         if let Some(idle) = &mut self.idle

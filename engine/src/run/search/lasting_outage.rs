@@ -14,6 +14,7 @@ use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
+use crate::run::judging::progress::OUTAGE_OPT_OUT;
 use crate::run::judging::warnings::WarningKind;
 use crate::run::judging::warnings::groups::WarningGroup;
 use crate::scenario::Scenario;
@@ -23,6 +24,7 @@ use crate::sim::reactive::busiest::BusiestFinder;
 use crate::sim::reactive::steering::Steering;
 use crate::sim::script::scale;
 use crate::sim::{Observer, TraceEvent};
+use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Verdict, convergence};
 
 /// The shares of the load between which an outage begins. The cluster has served by then, and must go on.
@@ -57,6 +59,33 @@ pub struct LastingOutage {
     pub nodes: Vec<NodeId>,
 }
 
+/// How a cluster fails in an outage that it does not claim to survive.
+pub(super) enum UnclaimedFailure {
+    /// It panics, breaks an invariant or answers wrongly in this scenario.
+    Unsafe(Box<Scenario>),
+    Standstill(Standstill),
+}
+
+/// A cluster that only stops making progress while some nodes are gone.
+#[derive(Clone, Debug)]
+pub struct Standstill {
+    nodes: Vec<NodeId>,
+    symptom: String,
+}
+
+impl Standstill {
+    /// Returns its warning. `remedy` says how the user sets `tolerates` to 1.
+    pub fn to_warning(&self, remedy: &str) -> WarningGroup {
+        let text = format!(
+            "the cluster does not work without one of its nodes: with {} gone forever, the result was `{}`. To \
+             make that a failure with a saved file, {remedy}. With 0 it is not tried",
+            abbreviate_nodes(&self.nodes),
+            self.symptom
+        );
+        WarningGroup { kind: WarningKind::of(&Strategy::LastingOutages.name()), text }
+    }
+}
+
 /// The nodes that a scenario can lose, and in which ways.
 struct Candidates {
     /// The members of each role that has several. Nodes without clients count as a role of their own.
@@ -71,21 +100,40 @@ impl LastingOutage {
         Candidates::find(protocol, scenario).is_some()
     }
 
-    /// Runs an outage that the cluster does not claim to survive, and returns a warning if it does not.
-    /// `remedy` says how the user sets `tolerates` to 1.
-    pub fn warn_unless_survived(&self, protocol: &dyn Protocol, remedy: &str) -> Option<WarningGroup> {
+    /// Runs an outage that the cluster does not claim to survive. Returns `None` if it does survive.
+    pub(super) fn try_unclaimed(&self, protocol: &dyn Protocol) -> Option<UnclaimedFailure> {
         let summary = protocol.run_for(&self.scenario, &[]);
-        if summary.verdict != Verdict::Fail {
-            return None;
+        let first = summary.problems.first().filter(|_| summary.verdict == Verdict::Fail)?;
+        if summary.find_unsafe_problem().is_some()
+            && let Some(scenario) = self.find_unsafe_run(protocol)
+        {
+            return Some(UnclaimedFailure::Unsafe(Box::new(scenario)));
         }
 
-        let text = format!(
-            "the cluster does not work without one of its nodes: with {} gone forever, the result was `{}`. To \
-             make that a failure, {remedy}. With 0 it is not tried",
-            abbreviate_nodes(&self.nodes),
-            summary.problems.first()?.title()
-        );
-        Some(WarningGroup { kind: WarningKind::of(&Strategy::LastingOutages.name()), text })
+        let symptom = match ProblemKind::of(first) {
+            Some(ProblemKind::Invariant) => first.kind.to_string(),
+            Some(_) | None => first.title().to_owned(),
+        };
+        Some(UnclaimedFailure::Standstill(Standstill { nodes: self.nodes.clone(), symptom }))
+    }
+
+    /// Returns a scenario without `tolerates` in which the outage causes more than a lack of progress.
+    /// It demands no service, so it passes once that defect is mended.
+    ///
+    /// Missing data may have been on a node that is gone, and a user's judge may not expect a node to be
+    /// gone. So such problems count only if they also arise when the nodes return at the end of the load.
+    fn find_unsafe_run(&self, protocol: &dyn Protocol) -> Option<Scenario> {
+        let mut lasting = self.scenario.clone();
+        lasting.set_tolerates(None);
+        let kind = protocol.run_for(&lasting, &[]).find_unsafe_problem().and_then(ProblemKind::of);
+        if kind.is_some_and(|kind| !kind.is_missing_data()) {
+            return Some(lasting);
+        }
+
+        let mut temporary = self.to_temporary(Span::FOREVER);
+        temporary.about =
+            format!("A search has taken a node away until the end of the load. {OUTAGE_OPT_OUT}.");
+        protocol.run_for(&temporary, &[]).find_unsafe_problem().is_some().then_some(temporary)
     }
 
     /// Adds an outage to a scenario, which takes a run of it to find the leader.

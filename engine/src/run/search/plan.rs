@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use super::lasting_outage::{LastingOutage, OutageChoice};
+use super::lasting_outage::{LastingOutage, OutageChoice, Standstill, UnclaimedFailure};
 use super::protocol::Protocol;
 use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, WalkReach, Walks, list_replicas};
 use crate::base::id::NodeId;
@@ -85,8 +85,8 @@ pub struct Case {
     pub failing_walk: Option<FailingWalk>,
     /// The summary of its run, if drawing the case has already made that run.
     pub(crate) summary: Option<Summary>,
-    /// Its outage without an end, if the scenario does not claim to survive that.
-    pub unclaimed_outage: Option<LastingOutage>,
+    /// How the cluster stops if its outage has no end, which the scenario does not claim to survive.
+    pub standstill: Option<Standstill>,
 }
 
 impl Case {
@@ -102,7 +102,7 @@ impl Case {
             forgiven: Forgiven::default(),
             failing_walk: None,
             summary: None,
-            unclaimed_outage: None,
+            standstill: None,
         }
     }
 }
@@ -205,7 +205,8 @@ impl Plan {
         Some(Case { scripts: vec![script], ..Case::new(Strategy::Failovers, calm) })
     }
 
-    /// Only the key `tolerates` says that the other nodes must serve. Without it the outage gets an end.
+    /// Only the key `tolerates` says that the other nodes must serve. Without it the outage gets an end,
+    /// unless the lack of one shows a defect.
     fn draw_lasting_outage(&self, turn: Turn) -> Option<Case> {
         let choice = if turn.in_cycle == 0 { OutageChoice::LeaderAlone } else { OutageChoice::Drawn };
         let usual = self.to_whole_run(with_seed(&self.scenarios.usual, turn.seed));
@@ -215,7 +216,13 @@ impl Plan {
         case.drawn_count = outage.nodes.len();
         if usual.tolerates().is_none() {
             case.scenario = outage.to_temporary(find_longest_outage(self.scenarios.usual.nemesis.as_ref()?));
-            case.unclaimed_outage = Some(outage);
+
+            // A test of hosts has no way to say whether it tolerates an outage.
+            match if usual.is_of_hosts() { None } else { outage.try_unclaimed(self.protocol) } {
+                Some(UnclaimedFailure::Unsafe(scenario)) => case.scenario = *scenario,
+                Some(UnclaimedFailure::Standstill(standstill)) => case.standstill = Some(standstill),
+                None => {}
+            }
         }
         Some(case)
     }

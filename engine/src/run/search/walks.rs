@@ -42,7 +42,7 @@ mod tests;
 mod traffic;
 mod walker;
 
-use habits::Habits;
+use habits::{FollowerCounts, Habits};
 use moves::Move;
 pub use omissions::LateOmission;
 use rarity::Rarity;
@@ -127,8 +127,8 @@ pub struct Screening {
     verdict: Verdict,
     event_count: u64,
     forgiven: Forgiven,
-    /// The nodes that have not answered a read while another one has served. `None` if no node has served.
-    silent_count: Option<usize>,
+    /// `None` if no node has served.
+    followers: Option<FollowerCounts>,
     has_read_wall_clock: bool,
     /// Whether a node has kept its power after a failed sync. Only a whole run has the power loss after that.
     awaits_power_loss: bool,

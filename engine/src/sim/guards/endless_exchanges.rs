@@ -3,7 +3,7 @@
 //! An *exchange* is a message that a timer or a request has caused, with all answers to it, and their answers
 //! in turn. The check for livelocks needs a million events at one instant. That takes too long if handlers
 //! merge documents, and never happens if messages have a latency. This check follows causes instead, which
-//! slows every message down, so it is off by default.
+//! slows every message down. So only replicas have it throughout their runs, and other nodes after the end.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,6 +12,7 @@ use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
+use crate::sim::host::Host;
 use crate::sim::{Envelope, Sim};
 use crate::workload::EventCollector;
 
@@ -113,6 +114,10 @@ struct RunState {
 impl RunState {
     fn count_links(self) -> u64 {
         (self.node_count * (self.node_count - 1)).max(1)
+    }
+
+    fn max_long_exchanges(self) -> u64 {
+        MAX_LONG_EXCHANGES_PER_LINK * self.count_links()
     }
 
     fn max_messages(self) -> u64 {
@@ -244,11 +249,21 @@ impl ExchangeCheck {
     }
 }
 
+fn count_exchanges(chains: &[Chain]) -> u64 {
+    chains.iter().map(|chain| chain.exchange).collect::<IndexSet<_>>().len() as u64
+}
+
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Stops the run like a livelock if an exchange does not end. Call it before the nodes start.
+    /// From now on, stops the run like a livelock if an exchange does not end.
     pub(crate) fn check_exchanges(&mut self, control: IdleControl) {
         self.adjusts_deliveries = true;
-        self.exchange_check = Some(ExchangeCheck::new(Design::Unknown(control)));
+        self.exchange_check.get_or_insert_with(|| ExchangeCheck::new(Design::Unknown(control)));
+    }
+
+    /// Returns whether a message is in flight, or may follow a sync that is under way.
+    pub(crate) fn may_have_exchange(&self) -> bool {
+        self.in_flight.len() > 0
+            || self.env.members.iter().any(|node| self.hosts[node.index()].waits_for_sync())
     }
 
     /// Runs a new cluster without requests, and returns whether an exchange goes on while time passes.
@@ -264,11 +279,34 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.exchange_check.as_ref()?.found
     }
 
-    /// Returns the oldest of the long exchanges that are under way, if any.
-    pub(crate) fn find_long_exchange(&self) -> Option<EndlessExchange> {
-        let check = self.exchange_check.as_ref()?;
-        let chains = self.list_long_chains(check, self.to_run_state());
-        Some(check.to_finding(chains.into_iter().min_by_key(|chain| chain.began)?, Sign::Lasts))
+    /// Returns the most hops of an exchange that began by `start`, and may still prove endless.
+    /// Returns `None` if all have ended, or if the few that remain go on by design.
+    pub(crate) fn count_doubtful_hops(&mut self, start: Time) -> Option<u64> {
+        let run = self.to_run_state();
+        let chains = self.list_old_chains(start);
+        let hops = chains.iter().map(|chain| chain.hops).max()?;
+
+        let is_by_design = hops >= CONCLUSIVE_HOPS
+            && count_exchanges(&chains) <= run.max_long_exchanges()
+            && self.exchange_check.as_mut()?.is_perpetual(run.now);
+        (!is_by_design).then_some(hops)
+    }
+
+    /// Stops the run if a long exchange that began by `start` is under way, and does not go on by design.
+    pub(crate) fn stop_at_long_exchange(&mut self, start: Time) {
+        let run = self.to_run_state();
+        if let Some(chain) = self.list_old_chains(start).into_iter().find(|chain| chain.is_long(run))
+            && self.exchange_check.as_mut().is_some_and(|check| !check.is_perpetual(run.now))
+        {
+            self.stop_at_exchange(chain, Sign::Size);
+        }
+    }
+
+    fn stop_at_exchange(&mut self, chain: Chain, sign: Sign) {
+        let Some(check) = &mut self.exchange_check else { return };
+        check.found.get_or_insert(check.to_finding(chain, sign));
+        // With a threshold of 0, the event loop calls `is_livelocked` at once.
+        self.livelock.threshold = 0;
     }
 
     /// Hands the message in this slot to its receiver, and stops the run if its exchange is endless.
@@ -281,11 +319,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         if chain.hops >= MIN_HOPS
             && let Some(sign) = check.find_sign(chain, run).or_else(|| self.find_pile_up(chain, run))
-            && let Some(check) = &mut self.exchange_check
         {
-            check.found.get_or_insert(check.to_finding(chain, sign));
-            // With a threshold of 0, the event loop calls `is_livelocked` at once.
-            self.livelock.threshold = 0;
+            self.stop_at_exchange(chain, sign);
         }
         self.handle_in_chain(Some(chain), envelope, message);
     }
@@ -336,26 +371,34 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return None;
         }
 
-        let chains = self.list_long_chains(self.exchange_check.as_ref()?, run);
-        let count = chains.iter().map(|chain| chain.exchange).collect::<IndexSet<_>>().len() as u64;
-        (count > MAX_LONG_EXCHANGES_PER_LINK * run.count_links()).then_some(Sign::PileUp(count))
+        let mut chains = self.list_chains(Host::queues_inputs);
+        chains.retain(|chain| chain.is_long(run));
+        let count = count_exchanges(&chains);
+        (count > run.max_long_exchanges()).then_some(Sign::PileUp(count))
     }
 
-    /// Returns the long chains whose next message is in flight, or that wait at a node.
-    fn list_long_chains(&self, check: &ExchangeCheck, run: RunState) -> Vec<Chain> {
+    /// Returns the chains that began by `start`, without those at a node that is paused forever.
+    fn list_old_chains(&self, start: Time) -> Vec<Chain> {
+        let mut chains = self.list_chains(Host::waits_for_sync);
+        chains.retain(|chain| chain.began <= start);
+        chains
+    }
+
+    /// Returns the chains whose next message is in flight, or that wait at a node for which `is_waiting`
+    /// holds. What is listed for a node that does not wait was lost in a crash.
+    fn list_chains(&self, is_waiting: fn(&Host<N>) -> bool) -> Vec<Chain> {
+        let Some(check) = &self.exchange_check else { return Vec::new() };
         let mut chains = Vec::new();
         for slot in self.in_flight.occupied_slots() {
             let (envelope, _) = self.in_flight.get(slot);
-            chains.extend(check.find_cause(slot, *envelope));
+            let first_hop = Chain { began: envelope.sent, ..Chain::default() };
+            chains.push(check.find_cause(slot, *envelope).unwrap_or(first_hop));
         }
 
-        // What is listed for any other node was lost in a crash.
-        for node in self.env.members.iter().filter(|node| self.hosts[node.index()].queues_inputs()) {
+        for node in self.env.members.iter().filter(|node| is_waiting(&self.hosts[node.index()])) {
             chains.extend(check.queued.get(&node).into_iter().flatten().map(|(_, chain)| chain));
             chains.extend(check.syncing.get(&node));
         }
-
-        chains.retain(|chain| chain.is_long(run));
         chains
     }
 

@@ -1,20 +1,21 @@
 //! Lets the check of the order use the simulator. This module is compiled again for each type of replica.
 
-use super::{HeldCluster, Repeater, View};
+use super::{HeldCluster, Obstacle, Repeater, Setback, View};
 use crate::base::hash::hash_of;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
-use crate::run::execution::build::{JudgedSim, build_sim};
+use crate::run::execution::build::{CollectorOf, JudgedSim, build_sim};
 use crate::run::execution::supervision::Supervision;
-use crate::run::judging::recovery::{EndedCluster as _, EndedSim};
+use crate::run::judging::recovery::{EndedCluster as _, EndedSim, Recovery};
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::RandomLoss;
 use crate::sim::{Digest, Setup};
 use crate::workload::convergence::to_state;
+use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{EntryOf, Outcome, Phase, ReadOrWrite, Workload};
 
 /// A run of replicas that has passed, with all that decides its events.
@@ -38,7 +39,7 @@ impl<N: Node<Workload: Workload>> Repeater for SimulatedRepeater<'_, N> {
         updates.map(|entry| entry.completed.at).max()
     }
 
-    fn repeat(&self, held_from: Time) -> Option<Box<dyn HeldCluster + '_>> {
+    fn repeat(&self, held_from: Time) -> Result<Box<dyn HeldCluster + '_>, Setback> {
         let mut setup = Setup {
             faults: self.faults.clone(),
             deviations: self.deviations.to_vec(),
@@ -58,11 +59,15 @@ impl<N: Node<Workload: Workload>> Repeater for SimulatedRepeater<'_, N> {
         let mut sim = build_sim(self.scenario, Setup { end: load_end, ..setup }, self.supervision);
         let hold = sim.add_fault(held_from, FaultKind::Hold { from: members.clone(), to: members.clone() });
 
+        sim.attach_invariants(N::invariants());
+
         let mut cluster = EndedSim::new(&mut sim, None);
-        cluster.run_until(load_end)?;
-        cluster.await_nodes()?;
+        cluster
+            .run_until(load_end)
+            .and_then(|()| cluster.await_nodes())
+            .ok_or_else(|| to_setback(cluster))?;
         sim.set_random_loss(RandomLoss::Off);
-        Some(Box::new(HeldSim::<N> { sim, hold, members, readers, timeout: self.scenario.timeout }))
+        Ok(Box::new(HeldSim::<N> { sim, hold, members, readers, timeout: self.scenario.timeout }))
     }
 }
 
@@ -71,6 +76,16 @@ impl<N: Node<Workload: Workload>> SimulatedRepeater<'_, N> {
         self.history.iter().any(|entry| {
             entry.node == node && entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_))
         })
+    }
+}
+
+/// Returns why a simulation cannot run on. If no problem has stopped it, its events are used up.
+fn to_setback<N: Node<Workload: Workload>>(cluster: EndedSim<'_, '_, '_, N, CollectorOf<N>>) -> Setback {
+    match cluster.finish(Recovery::default()).list_problems().pop() {
+        Some(problem) if ProblemKind::of(&problem) != Some(ProblemKind::Interrupted) => {
+            Setback::Stopped(problem)
+        }
+        Some(_) | None => Setback::Obstacle(Obstacle::NoAnswer),
     }
 }
 
@@ -91,23 +106,29 @@ impl<N: Node<Workload: Workload>> HeldSim<N> {
 }
 
 impl<N: Node<Workload: Workload>> HeldCluster for HeldSim<N> {
-    fn pause(&mut self, length: Span) -> Option<()> {
+    fn pause(&mut self, length: Span) -> Result<(), Setback> {
         let end = self.sim.end() + length;
-        EndedSim::new(&mut self.sim, None).run_until(end)
+        let mut cluster = EndedSim::new(&mut self.sim, None);
+        cluster.run_until(end).ok_or_else(|| to_setback(cluster))
     }
 
-    fn read_views(&mut self) -> Option<Vec<View>> {
-        let read = N::Workload::final_request()?;
+    fn read_views(&mut self) -> Result<Vec<View>, Setback> {
+        const NO_ANSWER: Setback = Setback::Obstacle(Obstacle::NoAnswer);
+
+        let read = N::Workload::final_request().ok_or(NO_ANSWER)?;
         let targets: Vec<_> = self.readers.iter().map(|node| (self.next_instant(), *node)).collect();
-        let entries =
-            EndedSim::new(&mut self.sim, None).ask(&read, ReadOrWrite::Reads, &targets, self.timeout)?;
+        let mut cluster = EndedSim::new(&mut self.sim, None);
+        let entries = cluster
+            .ask(&read, ReadOrWrite::Reads, &targets, self.timeout)
+            .ok_or_else(|| to_setback(cluster))?;
 
         let mut views = Vec::new();
         for entry in entries {
-            let Outcome::Ok(response) = &entry.outcome else { return None };
-            views.push(View { node: entry.node, hash: hash_of(response), state: to_state(response)? });
+            let Outcome::Ok(response) = &entry.outcome else { return Err(NO_ANSWER) };
+            let state = to_state(response).ok_or(NO_ANSWER)?;
+            views.push(View { node: entry.node, hash: hash_of(response), state });
         }
-        Some(views)
+        Ok(views)
     }
 
     fn release_in_turns(&mut self, groups: &[NodeSet], turn: Span) {

@@ -9,6 +9,7 @@ use super::rounds::spread_targets;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::scenario::DEFAULT_SETTLE;
 
 /// Maximum number of nodes that are asked, because each write may reach all others.
 const MAX_NODES: usize = 32;
@@ -39,12 +40,21 @@ pub(super) struct Followers {
     pub(super) silent_count: usize,
 }
 
+/// How long a new cluster may take until all nodes serve that ever will.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Age {
+    New,
+    /// Nodes that refuse are asked again after a time to settle, because they may only have been starting.
+    Settled,
+}
+
 /// Starts a new cluster, and asks its nodes. In a large one, it asks the `suspects` and some others.
 pub(super) fn run_control(
     course: &Course<'_>,
     cluster: &mut dyn CheckedCluster,
     probe: Probe,
     suspects: &[NodeId],
+    age: Age,
 ) -> Control {
     let preferred = suspects.iter().take(MAX_NODES / 2).copied().chain(course.find_last_server());
     let distinct: IndexSet<NodeId> = preferred.chain(course.members.iter().copied()).collect();
@@ -53,7 +63,7 @@ pub(super) fn run_control(
 
     let mut control = Control::Unavailable;
     cluster.with_new_cluster(&mut |cluster| {
-        let measured = NewCluster { course, cluster, probe, timeout: FIRST_ROUND }.measure(&nodes);
+        let measured = NewCluster { course, cluster, probe, timeout: FIRST_ROUND }.measure(&nodes, age);
         control = measured.unwrap_or(Control::Stopped);
     });
     control
@@ -70,7 +80,7 @@ struct NewCluster<'a> {
 impl NewCluster<'_> {
     /// Waits until a node serves, and counts those that refuse or are silent meanwhile.
     /// Returns `None` if the cluster cannot run on.
-    fn measure(&mut self, nodes: &[NodeId]) -> Option<Control> {
+    fn measure(&mut self, nodes: &[NodeId], age: Age) -> Option<Control> {
         self.cluster.await_nodes()?;
         let mut replies = self.await_service(nodes)?;
 
@@ -88,16 +98,25 @@ impl NewCluster<'_> {
 
         // One round is enough only if all nodes serve, and the request cannot block.
         let has_duplicates = self.cluster.shape().has_duplicates;
+        let ranked: Vec<NodeId> = replies.keys().copied().collect();
         if has_duplicates || replies.values().any(|reply| *reply != Reply::Service) {
-            let ranked: Vec<NodeId> = replies.into_keys().collect();
             replies = self.confirm(&ranked)?;
-            if has_duplicates && self.may_block(ranked[0])? {
-                return Some(Control::Silent);
-            }
         }
 
-        let count = self.count_worse(nodes, &replies, Reply::Service);
+        let mut count = self.count_worse(nodes, &replies, Reply::Service);
         let silent_count = self.count_worse(nodes, &replies, Reply::Refusal);
+        match if has_duplicates { self.repeat_duplicate(ranked[0])? } else { Reply::Service } {
+            Reply::Silence => return Some(Control::Silent),
+            // The refusal depends on earlier requests, so every node of the run may have a reason for it.
+            Reply::Refusal => count = self.course.members.len(),
+            Reply::Service if age == Age::Settled && count > silent_count => {
+                let pause = self.course.scenario.settle.max(DEFAULT_SETTLE);
+                self.cluster.run_until(self.cluster.now() + pause)?;
+                let later = self.confirm(&ranked)?;
+                count = count.min(self.count_worse(nodes, &later, Reply::Service));
+            }
+            Reply::Service => {}
+        }
         Some(Control::Served(Followers { count, silent_count }))
     }
 
@@ -168,9 +187,10 @@ impl NewCluster<'_> {
         Some(replies)
     }
 
-    /// Returns whether the request goes unanswered after another one of the plan, or after many like itself.
-    /// In a workload of the user, a node may ignore a duplicate, or wait until a lock is free.
-    fn may_block(&mut self, leader: NodeId) -> Option<bool> {
+    /// Returns the worst reply to the request after another one of the plan, or after many like itself.
+    /// In a workload of the user, a node may ignore or refuse a duplicate, or wait until a lock is free.
+    fn repeat_duplicate(&mut self, leader: NodeId) -> Option<Reply> {
+        let mut worst = Reply::Service;
         let mut others = self.cluster.shape().list_probes();
         others.retain(|other| *other != self.probe);
         for index in 0..others.len() + DUPLICATE_COUNT {
@@ -178,11 +198,12 @@ impl NewCluster<'_> {
                 let targets = spread_targets(&[leader], self.cluster.now(), Span::ZERO);
                 self.cluster.ask(other.to_request(), &targets, self.timeout)?;
             }
-            if self.ask_one(leader)? == Reply::Silence {
-                return Some(true);
+            worst = worst.min(self.ask_one(leader)?);
+            if worst == Reply::Silence {
+                break;
             }
         }
-        Some(false)
+        Some(worst)
     }
 
     fn ask_one(&mut self, node: NodeId) -> Option<Reply> {

@@ -50,6 +50,15 @@ impl<'a> Course<'a> {
         self.history.iter().any(|entry| entry.may_have_left) && 2 * self.survivors.len() <= self.members.len()
     }
 
+    pub(super) fn has_rust_nodes(&self) -> bool {
+        self.scenario.program.is_none() && !self.is_of_system() && !self.past.is_in_real_time
+    }
+
+    /// Returns whether the nodes are servers, and not programs that answer a workload themselves.
+    pub(super) fn is_of_system(&self) -> bool {
+        self.scenario.system.is_some() || self.past.has_client_programs
+    }
+
     /// Returns the words with which a sentence about the check begins.
     pub(super) fn name_moment(&self) -> &'static str {
         if self.past.has_faults() { "after the faults" } else { "after the load" }

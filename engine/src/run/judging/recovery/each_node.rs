@@ -1,10 +1,9 @@
-//! The second half of the rule: no more nodes may stay silent than in a [new cluster](super::control).
-//!
-//! A node may refuse, as a follower or a retired replica does. That gives a warning at most.
+//! The second half of the rule: as many nodes must answer, and as many must serve, as in a
+//! [new cluster](super::control). They may be other ones, because leaders change.
 
-use super::control::{Control, Followers, run_control};
+use super::control::{Age, Control, Followers, run_control};
 use super::course::{Course, NodeRecord};
-use super::erased::{Probe, Reply};
+use super::erased::{Attempt, Probe, Reply};
 use super::rounds::{CheckError, Rounds};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, abbreviate_nodes};
@@ -23,48 +22,36 @@ pub(super) struct Spared {
     silent: IndexSet<NodeId>,
     /// These have only ignored a further type, which says nothing about the others.
     partly_silent: IndexSet<NodeId>,
-    refusing: IndexSet<NodeId>,
+    /// The servers of a system that refuse, as a fenced primary does until an operator repairs it.
+    retired_servers: IndexSet<NodeId>,
 }
 
 impl Spared {
     pub(super) fn count(&self) -> usize {
-        (&self.silent | &self.partly_silent).union(&self.refusing).count()
+        (&self.silent | &self.partly_silent).union(&self.retired_servers).count()
     }
 
-    /// Returns the warning about those of these nodes that served during the run, if there are any.
+    /// Returns the warning about the servers of a system that have stopped serving, if there are any.
     pub(super) fn describe(&self, course: &Course<'_>) -> Option<String> {
-        if self.count() == 0 {
+        if self.retired_servers.is_empty() {
             return None;
         }
 
-        let records = course.list_records(Probe::Read);
-        let silent = &self.silent | &self.partly_silent;
-        let mut parts = Vec::new();
-        for (nodes, words) in [(&silent, "did not answer"), (&self.refusing, "refused to serve again")] {
-            let mut nodes: Vec<NodeId> = nodes.iter().copied().collect();
-            nodes.retain(|node| records.get(node).is_some_and(|record| record.last_success.is_some()));
-            nodes.sort_unstable();
-            if !nodes.is_empty() {
-                parts.push(format!("{} {words}", abbreviate_nodes(&nodes)));
-            }
-        }
-        if parts.is_empty() {
-            return None;
-        }
-
-        let moment = course.name_moment();
+        let mut nodes: Vec<NodeId> = self.retired_servers.iter().copied().collect();
+        nodes.sort_unstable();
         Some(format!(
-            "{moment}, {}. The verdict covers only the answers that were given",
-            parts.join(", and ")
+            "{}, {} refused to serve again. The verdict covers only the answers that were given",
+            course.name_moment(),
+            abbreviate_nodes(&nodes)
         ))
     }
 }
 
 /// The nodes that do not serve, although nothing explains that so far.
 struct Suspects {
-    /// These are silent, which fails the run.
+    /// These are silent.
     dead: Vec<NodeId>,
-    /// These refuse, which gives a warning.
+    /// These refuse.
     retired: Vec<NodeId>,
 }
 
@@ -83,7 +70,7 @@ impl Suspects {
 struct ReplyCounts {
     /// Those that serve or refuse.
     answering: usize,
-    /// Those that are silent or refuse, including `silent_before`.
+    /// Those that refuse, or are silent without being overloaded. It includes `silent_before`.
     not_serving: usize,
     /// Those that were silent for an earlier kind of request, and are not asked again.
     silent_before: usize,
@@ -113,9 +100,10 @@ impl<'a, 'c> EachNode<'a, 'c> {
     }
 
     /// Asks the nodes in rounds, until a new cluster or the run explains all that do not serve, and adds
-    /// those to `spared`. Fails if the silence of a node is still unexplained after the last round.
+    /// those to `spared`. Fails if a silence or a refusal is still unexplained after the last round.
     ///
-    /// A control starts every node again, so it runs only if a node has not served by `control_from`.
+    /// A control starts every node again, so it waits until `control_from` for the nodes to serve. Refusals
+    /// of nodes in Rust do not wait: they mostly come from followers, and more rounds would cost more.
     pub(super) fn require_answers(
         &mut self,
         spared: &mut Spared,
@@ -128,25 +116,29 @@ impl<'a, 'c> EachNode<'a, 'c> {
         let mut control = None;
         loop {
             let silent = self.select(&nodes, Some(Reply::Silence));
-            let refusing = self.select(&nodes, Some(Reply::Refusal));
-            let counts = ReplyCounts {
-                answering: nodes.len() - silent.len(),
-                not_serving: spared.silent.len() + silent.len() + refusing.len(),
-                silent_before: spared.silent.len(),
-            };
+            let refusing = self.list_refusing(&nodes);
             let is_over = self.rounds.check_deadline(&silent)?;
 
-            let mut suspects = self.find_suspects(&silent, refusing);
-            if control.is_none()
-                && !suspects.is_empty()
-                && (is_over || self.rounds.cluster.now() >= control_from)
-            {
+            let mut suspects = self.find_suspects(&silent, &refusing);
+            let counts = ReplyCounts {
+                answering: nodes.len() - silent.len(),
+                not_serving: spared.silent.len() + suspects.dead.len() + refusing.len(),
+                silent_before: spared.silent.len(),
+            };
+
+            let is_due = is_over
+                || self.rounds.cluster.now() >= control_from
+                || (suspects.dead.is_empty() && self.course.has_rust_nodes());
+            if control.is_none() && !suspects.is_empty() && is_due {
                 control = Some(self.ask_new_cluster(&suspects));
             }
             if let Some(control) = control {
                 self.remove_explained(&mut suspects, control, counts);
                 if is_over && !suspects.dead.is_empty() {
                     return Err(self.describe_dead(&suspects.dead, spared, control));
+                }
+                if is_over && !suspects.retired.is_empty() && !self.course.is_of_system() {
+                    return Err(self.describe_retired(&refusing, control));
                 }
             }
 
@@ -155,7 +147,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
                     Probe::Read | Probe::Write => spared.silent.extend(silent),
                     Probe::Further(_) => spared.partly_silent.extend(silent),
                 }
-                spared.refusing.extend(suspects.retired);
+                spared.retired_servers.extend(suspects.retired);
                 return Ok(());
             }
 
@@ -164,18 +156,37 @@ impl<'a, 'c> EachNode<'a, 'c> {
         }
     }
 
-    /// Returns the silent nodes that are not overloaded, and the refusing ones that have served without
-    /// leading.
-    fn find_suspects(&self, silent: &[NodeId], refusing: Vec<NodeId>) -> Suspects {
-        Suspects {
-            dead: silent.iter().copied().filter(|node| !self.rounds.overloaded.contains(node)).collect(),
-            retired: refusing.into_iter().filter(|node| self.has_served_without_leading(*node)).collect(),
+    /// Returns the nodes whose best reply is a refusal that says nothing about the state.
+    fn list_refusing(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+        let mut refusing = self.select(nodes, Some(Reply::Refusal));
+        refusing.retain(|node| {
+            !self.rounds.best_attempt(self.probe, *node).is_some_and(Attempt::is_declined_by_state)
+        });
+        refusing
+    }
+
+    /// Returns the silent nodes that are not overloaded, and the refusing ones unless they may retire.
+    fn find_suspects(&self, silent: &[NodeId], refusing: &[NodeId]) -> Suspects {
+        let mut retired = refusing.to_vec();
+        if self.course.scenario.may_retire || self.course.has_lost_majority_by_leaving() {
+            retired.clear();
         }
+
+        // A new cluster of these takes seconds, so the run must first suggest that a node is no follower.
+        if self.course.is_of_system() || self.course.past.is_in_real_time {
+            let has_duplicates = self.rounds.cluster.shape().has_duplicates;
+            retired.retain(|node| !has_duplicates && self.has_served_with_others(*node));
+        }
+
+        let dead = silent.iter().copied().filter(|node| !self.rounds.overloaded.contains(node)).collect();
+        Suspects { dead, retired }
     }
 
     /// Runs the control, which shows how many nodes of a new cluster do not serve.
     fn ask_new_cluster(&mut self, suspects: &Suspects) -> Control {
-        let control = run_control(self.course, self.rounds.cluster, self.probe, &suspects.to_nodes());
+        let has_doubts = suspects.retired.iter().any(|node| self.has_served_with_others(*node));
+        let age = if has_doubts && self.course.has_rust_nodes() { Age::Settled } else { Age::New };
+        let control = run_control(self.course, self.rounds.cluster, self.probe, &suspects.to_nodes(), age);
         // In real time, the messages of the nodes have had to wait for the control.
         if self.course.past.is_in_real_time {
             self.rounds.note_progress();
@@ -184,10 +195,11 @@ impl<'a, 'c> EachNode<'a, 'c> {
     }
 
     /// Removes the suspects if a new cluster has at least as many nodes like them.
-    /// If that does not serve at all, the history of the run decides about each silent node.
+    /// If that does not serve at all, any node may refuse, and the history decides about each silent one.
     fn remove_explained(&self, suspects: &mut Suspects, control: Control, counts: ReplyCounts) {
         let Control::Served(followers) = control else {
             suspects.dead.retain(|node| self.is_dead_by_history(*node, counts.answering, control));
+            suspects.retired.clear();
             return;
         };
 
@@ -220,10 +232,8 @@ impl<'a, 'c> EachNode<'a, 'c> {
     }
 
     /// Returns whether the run suggests that a node should serve, whichever node leads.
-    /// Any node may refuse a duplicate.
-    fn has_served_without_leading(&self, node: NodeId) -> bool {
-        !self.rounds.cluster.shape().has_duplicates
-            && self.records.get(&node).is_some_and(|record| record.has_served_with_others)
+    fn has_served_with_others(&self, node: NodeId) -> bool {
+        self.records.get(&node).is_some_and(|record| record.has_served_with_others)
     }
 
     /// Returns whether a silent node is dead, for the case that a new cluster does not serve, and so cannot
@@ -241,7 +251,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
         let record = self.records.get(&node);
         match answer_count {
             0 => record.is_some_and(|record| record.last_success.is_some()),
-            1 => record.is_some_and(|record| record.has_served_with_others),
+            1 => self.has_served_with_others(node),
             _ => true,
         }
     }
@@ -265,6 +275,31 @@ impl<'a, 'c> EachNode<'a, 'c> {
             }
         }
         Ok(())
+    }
+
+    /// Describes the refusing nodes, and cites the one that has served last.
+    fn describe_retired(&self, refusing: &[NodeId], control: Control) -> CheckError {
+        let last_success = |node: NodeId| self.records.get(&node).and_then(|record| record.last_success);
+        let node = refusing.iter().copied().max_by_key(|node| last_success(*node)).expect("a node refuses");
+        let attempt = self.rounds.best_attempt(self.probe, node).expect("a refusing node was asked");
+
+        let comparison = match control {
+            Control::Served(Followers { count, .. }) if count > 0 => {
+                format!("all but {count} of the nodes of a new cluster serve it")
+            }
+            _ => "every node of a new cluster serves it".to_owned(),
+        };
+        let text = format!(
+            "{}, {} kept refusing `{}`, although {comparison}: {node} {}. If a node may refuse forever, write \
+             \"may_retire\": true in the scenario",
+            self.course.name_moment(),
+            abbreviate_nodes(refusing),
+            self.rounds.cluster.describe(attempt),
+            attempt.describe_outcome()
+        );
+
+        let citation = Citation::of(attempt.invoked).with_all(last_success(node)).with_nodes([node]);
+        CheckError::Failed(Problem::new(ProblemKind::Refuses, text), Box::new(citation))
     }
 
     /// Describes the silent nodes, and cites the one that has served last.

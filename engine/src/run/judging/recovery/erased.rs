@@ -12,7 +12,7 @@ use crate::run::judging::summary::{Finding, has_result, resolve_citation, summar
 use crate::sim::Counters;
 use crate::sim::outcomes::LateAnswers;
 use crate::watch::descriptions::describe_payload;
-use crate::workload::recovery::{LostWrite, RecoveryPlan};
+use crate::workload::recovery::{LostWrite, RecoveryPlan, describes_state};
 use crate::workload::{
     Citation, Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason,
     RunContext, Verdict, Workload,
@@ -140,6 +140,16 @@ pub(super) struct Attempt {
 impl Attempt {
     pub(super) fn has_timed_out(&self) -> bool {
         matches!(self.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))
+    }
+
+    /// Returns whether a write has got an error such as "exists". That acknowledges nothing, but is an answer.
+    pub(super) fn is_declined_by_state(&self) -> bool {
+        let Outcome::Fail(Reason::Rejected(error)) = &self.outcome else { return false };
+        self.request.probe() == Probe::Write && describes_state(error.code)
+    }
+
+    pub(super) fn is_unsupported(&self) -> bool {
+        matches!(&self.outcome, Outcome::Fail(Reason::Rejected(error)) if error.code == ErrorCode::NotSupported)
     }
 
     pub(super) fn is_rejected(&self) -> bool {

@@ -27,6 +27,8 @@ pub(super) enum CheckError {
     Inconclusive(String),
     /// The cluster has not served, but a node whose backlog is still shrinking may do so later.
     Overloaded,
+    /// All nodes say that they do not support the request, and a new cluster does not serve it either.
+    Unsupported,
 }
 
 /// The state of the check across its rounds.

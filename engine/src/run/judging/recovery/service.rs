@@ -1,7 +1,7 @@
 //! The first half of the rule: some node must serve each request of the check.
 //! What the other nodes do meanwhile is the subject of [`each_node`](super::each_node).
 
-use super::control::{Control, run_control};
+use super::control::{Age, Control, run_control};
 use super::course::Course;
 use super::erased::{Attempt, PlannedRequest, Reply};
 use super::rounds::{CheckError, Rounds};
@@ -166,8 +166,11 @@ impl<'a, 'c> Service<'a, 'c> {
             && self.rounds.cluster.best_reply_of_run(request) == Some(Reply::Service);
         if !is_known_to_work
             && let Control::Silent | Control::Refused =
-                run_control(self.course, self.rounds.cluster, request.probe(), &[])
+                run_control(self.course, self.rounds.cluster, request.probe(), &[], Age::New)
         {
+            if attempts.iter().all(Attempt::is_unsupported) {
+                return Err(CheckError::Unsupported);
+            }
             return Err(CheckError::Inconclusive(format!(
                 "{text}. A new cluster does not serve such a request either"
             )));

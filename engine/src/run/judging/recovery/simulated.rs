@@ -19,6 +19,15 @@ const MAX_EVENTS: u64 = 20_000_000;
 /// Virtual time between two looks at whether the servers are ready.
 const READINESS_INTERVAL: Span = Span::from_millis(100);
 
+/// Number of events after which a long exchange that is still under way counts as endless.
+const MAX_EXCHANGE_EVENTS: u64 = 1_000_000;
+
+/// Virtual time before the first look at the exchanges. It doubles with each further one.
+const FIRST_EXCHANGE_PAUSE: Span = Span::from_millis(20);
+
+/// Virtual time without a hop after which the remaining messages count as held forever.
+const MAX_HOP_TIME: Span = Span::from_secs(10);
+
 /// A check of a cluster of these nodes.
 type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>>) -> Recovery;
 
@@ -92,6 +101,33 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
                 sim.interrupt_power(*victim);
             }
         })
+    }
+
+    /// Runs on until the exchanges of messages that are under way have ended, or have proved endless, which
+    /// stops the simulation. It must [follow its exchanges](Sim::check_exchanges).
+    pub(crate) fn await_exchanges(&mut self) -> Option<()> {
+        self.await_nodes()?;
+        let event_limit = self.sim.counters().events + MAX_EXCHANGE_EVENTS;
+
+        // A message that waits at a node joins an exchange only when its answer is sent.
+        let mut pause = FIRST_EXCHANGE_PAUSE;
+        self.advance_to(self.now() + pause)?;
+
+        let start = self.now();
+        let mut earlier_hops = None;
+        while let Some(hops) = self.sim.count_doubtful_hops(start) {
+            if self.sim.counters().events > event_limit {
+                self.sim.stop_at_long_exchange(start);
+                return self.advance_to(self.now() + pause);
+            }
+            if earlier_hops.replace(hops) == Some(hops) && pause >= MAX_HOP_TIME {
+                break;
+            }
+
+            pause = pause + pause;
+            self.advance_to(self.now() + pause)?;
+        }
+        Some(())
     }
 
     /// Runs until `end`, and until all operations have ended.

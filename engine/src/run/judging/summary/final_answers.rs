@@ -48,8 +48,8 @@ impl FinalAnswers {
                     answers.request = W::function(&entry.request);
                     failures.insert(entry.node, reason.clone());
                 }
-                // The run was interrupted, which is not the fault of this node.
-                Outcome::Open => {}
+                // The run has stopped, which is not the fault of this node. But it did have a final request.
+                Outcome::Open => answers.request = W::function(&entry.request),
             }
         }
 

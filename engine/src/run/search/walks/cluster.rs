@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use rumormill_node::internal::files::has_files;
 use rumormill_node::internal::{AmbientKind, take_wall_clock_read};
 
-use super::{Screening, Walk, Walker};
+use super::{FollowerCounts, Screening, Walk, Walker};
 use crate::base::abandonment::check_abandonment_after;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::thread_pool::lock;
@@ -123,7 +123,7 @@ struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
     first_entry: usize,
     /// What the latest screening has forgiven.
     forgiven: Forgiven,
-    silent_count: Option<usize>,
+    followers: Option<FollowerCounts>,
 }
 
 impl<N: Node<Workload: Workload>> WalkSetup<N> {
@@ -190,7 +190,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             reads: 0..0,
             first_entry: 0,
             forgiven: Forgiven::default(),
-            silent_count: None,
+            followers: None,
         };
 
         let verdict = match catch_node_panic(|| pipeline::judge(&mut run, scenario, Need::Screening)) {
@@ -209,7 +209,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             verdict,
             event_count: run.stepped.cluster.sim.counters().events,
             forgiven: run.forgiven,
-            silent_count: run.silent_count,
+            followers: run.followers,
             has_read_wall_clock: run.stepped.has_read_wall_clock(),
             awaits_power_loss,
             reached,
@@ -250,9 +250,9 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
             return Verdict::Fail;
         }
 
-        let silent_count = self.stepped.count_silent_nodes(self.reads.clone());
-        self.silent_count = Some(silent_count);
-        if self.walker.habits().is_unusual_silence(silent_count) {
+        let followers = self.stepped.count_followers(self.reads.clone());
+        self.followers = Some(followers);
+        if self.walker.habits().has_unusual_followers(followers) {
             return Verdict::Fail;
         }
 
@@ -365,13 +365,23 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         })
     }
 
-    /// Returns the number of nodes with clients that have left any of these reads unanswered.
-    fn count_silent_nodes(&self, reads: Range<usize>) -> usize {
+    /// Counts the nodes with clients that have not served all of these reads.
+    fn count_followers(&self, reads: Range<usize>) -> FollowerCounts {
         let mut silent = BTreeSet::new();
-        for index in reads.filter(|index| !self.is_answered(*index)) {
-            silent.insert(self.cluster.sim.operations()[index].node);
+        let mut unserved = BTreeSet::new();
+        for index in reads.filter(|index| !self.is_served(*index)) {
+            let node = self.cluster.sim.operations()[index].node;
+            unserved.insert(node);
+            if !self.is_answered(index) {
+                silent.insert(node);
+            }
         }
-        silent.difference(&self.shared.excused).count()
+
+        let excused = &self.shared.excused;
+        FollowerCounts {
+            silent: silent.difference(excused).count(),
+            unserved: unserved.difference(excused).count(),
+        }
     }
 
     /// Returns whether an operation has succeeded, or was refused with a definite error.

@@ -9,7 +9,6 @@ use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::run::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
 use crate::run::search::explicit::explicit_schedule;
-use crate::run::search::lasting_outage::LastingOutage;
 use crate::run::search::plan::{Plan, run_scripts};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::tally::{CountedRun, Tally};
@@ -97,8 +96,8 @@ impl JudgedCase {
 
         let mut case = JudgedCase::new(protocol, scenario, &summary, addition);
         case.forgive_loss_to_wipes(protocol, given, &summary);
-        if let Some(outage) = &drawn.unclaimed_outage {
-            case.try_unclaimed_outage(protocol, given, outage);
+        if let Some(standstill) = drawn.standstill.filter(|_| case.verdict == StormVerdict::Passes) {
+            case.warnings.push(standstill.to_warning("write \"tolerates\": 1 in the scenario"));
         }
         case.add_warnings(earlier_warnings);
 
@@ -119,15 +118,6 @@ impl JudgedCase {
         if draws_wipes && is_lost_to_wipes(protocol, &self.scenario, summary) {
             self.verdict = StormVerdict::Unknown(UnknownCause::Faults);
             self.forgiven.add(Forgivable::TotalLoss, 1);
-        }
-    }
-
-    /// Runs an outage that the scenario does not claim to survive, and adds a warning if that run fails.
-    /// It does so only after a pass, and not for hosts, whose tests have no way to make that claim.
-    fn try_unclaimed_outage(&mut self, protocol: &dyn Protocol, given: &Scenario, outage: &LastingOutage) {
-        if self.verdict == StormVerdict::Passes && !given.is_of_hosts() {
-            let remedy = "write \"tolerates\": 1 in the scenario";
-            self.warnings.extend(outage.warn_unless_survived(protocol, remedy));
         }
     }
 
