@@ -3,8 +3,9 @@
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 pub use crate::node::adapters::{
-    BlockingThread, BlockingWait, DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, DetachedContext, HostKind, OWN_PATHS,
-    PanicSite, SLOW_TASKS, Starting, UNTIL_WOKEN, is_note_of_own_path, without_starting_nodes,
+    AbortContext, AbortFacts, BlockingThread, BlockingWait, DEAD_STREAM_NOTE, DEFERRED_CLEANUP,
+    DROPPED_CALL_NOTE, DeferredCleanup, DetachedContext, HostKind, OWN_PATHS, PanicSite, SLOW_TASKS,
+    Starting, UNTIL_WOKEN, is_note_of_own_path, without_starting_nodes,
 };
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 pub use crate::node::durability::read_back;
@@ -44,11 +45,11 @@ pub mod files {
     };
     #[cfg(feature = "fs")]
     pub use crate::node::fs::{
-        calls::{Call, CallTiming},
+        calls::{Call, CallNote, CallTiming},
         faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
         hosting::{
-            RunningSync, end_process, evict_pages, has_synced, is_over_limit, may_stop, report_failed_read,
-            stall, to_inode,
+            EndedFiles, RunningSync, evict_pages, has_synced, is_over_limit, may_stop, note_after_calls,
+            report_failed_read, report_short_write, stall, to_inode,
         },
     };
 }

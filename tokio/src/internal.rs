@@ -9,7 +9,9 @@ use rumormill_node::time::Span;
 pub use crate::runtime::MAX_LAG;
 use crate::runtime::Turn;
 use crate::runtime::simulated::{self, Simulated};
-pub use crate::runtime::simulated::{AllocatorHooks, FreedBlock, SocketHooks, is_aborting, note_unwinding};
+pub use crate::runtime::simulated::{
+    CleanupStep, SocketHooks, clean_up, defer_cleanup, is_cleaner, leave_cleaner_behind,
+};
 
 /// A simulated runtime whose tasks may use `tokio::net`.
 pub struct HostRuntime(Simulated);
@@ -79,8 +81,13 @@ impl HostRuntime {
         simulated::skip_time(length);
     }
 
-    /// Drops `state` and all tasks, and ignores the panics of their destructors.
-    pub fn crash(self, state: impl Sized) {
-        self.0.crash(state);
+    /// Returns whether it has failed with a panic that its list could have allowed.
+    pub fn has_unlisted_panic(&self) -> bool {
+        self.0.has_unlisted_panic()
+    }
+
+    /// Returns the steps that drop all tasks, and then `state`.
+    pub fn into_cleanup_steps(self, state: impl Sized + 'static) -> Vec<CleanupStep> {
+        self.0.into_cleanup_steps(state)
     }
 }

@@ -1,13 +1,15 @@
 //! Drops the nodes of a simulation, whose destructors may panic.
 //!
 //! A run that has not failed calls [`Sim::drop_nodes`], so that such a panic is its failure. Any other
-//! simulation has a failure already or gets no verdict, and ignores the panics of destructors.
+//! simulation has a failure already or gets no verdict, and ignores the panics of destructors. Async nodes and
+//! hosts put off their destructors until the simulation is dropped.
 
 use std::cell::Cell;
 use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use rumormill_node::internal::DEFERRED_CLEANUP;
 use rumormill_node::internal::files::{Scope, has_files};
 
 use super::Sim;
@@ -40,11 +42,14 @@ pub(super) struct Hosts<N: Node> {
     pub(super) all_files: Vec<Option<NodeFiles>>,
     /// `None` if the simulation is not supervised.
     pub(super) handler: Option<Arc<HandlerStatus>>,
+    /// The number of nodes with deferred destructors that had ended on this thread before the simulation.
+    earlier_ended_count: u64,
 }
 
 impl<N: Node> Hosts<N> {
     pub(super) fn new(list: Vec<Host<N>>) -> Hosts<N> {
-        Hosts { list, all_files: Vec::new(), handler: None }
+        let earlier_ended_count = DEFERRED_CLEANUP.get().map_or(0, |cleanup| (cleanup.count_ended)());
+        Hosts { list, all_files: Vec::new(), handler: None, earlier_ended_count }
     }
 
     #[inline(always)]
@@ -87,6 +92,20 @@ impl<N: Node> Drop for Hosts<N> {
         for (index, host) in std::mem::take(&mut self.list).into_iter().enumerate() {
             let _files = self.enter_files(NodeId(index as u32));
             discard(host);
+        }
+        run_deferred_destructors(self.earlier_ended_count, self.handler.as_deref());
+    }
+}
+
+/// Cleans up after the nodes that have ended since so many had. The watchdog reports it if that hangs.
+fn run_deferred_destructors(earlier_count: u64, handler: Option<&HandlerStatus>) {
+    if let Some(cleanup) = DEFERRED_CLEANUP.get()
+        && (cleanup.count_ended)() > earlier_count
+    {
+        let running = handler.and_then(HandlerStatus::resume_returned);
+        (cleanup.clean_up_after)(earlier_count);
+        if let Some(running) = running {
+            running.end();
         }
     }
 }

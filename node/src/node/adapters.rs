@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use std::fmt;
 use std::panic::{PanicHookInfo, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::log::NoteSink;
 use super::rare_paths::SwitchSlot;
@@ -196,3 +196,61 @@ impl BlockingWait {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
+
+/// What the report of an abort needs to know about the handlers of one thread, in a form that the simulator's
+/// watchdog can read.
+#[derive(Clone, Debug, Default)]
+pub struct AbortContext(Arc<Mutex<AbortFacts>>);
+
+/// The content of an [`AbortContext`].
+#[derive(Clone, Debug, Default)]
+pub struct AbortFacts {
+    /// The other thread that is running the node's code now.
+    pub thread: Option<BlockingThread>,
+    /// The end of what the present handler has written to stderr, if the user does not see that.
+    pub output: Vec<u8>,
+    /// The words that follow "and", if the adapter itself aborts a handler that can never return.
+    pub cause: Option<String>,
+}
+
+impl AbortContext {
+    /// Returns the context of the handlers that this thread runs.
+    pub fn of_this_thread() -> AbortContext {
+        thread_local! {
+            static CURRENT: AbortContext = AbortContext::default();
+        }
+        CURRENT.with(Clone::clone)
+    }
+
+    /// Locks the facts.
+    pub fn lock(&self) -> MutexGuard<'_, AbortFacts> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns a copy of the facts, or none if a thread has overflowed its stack while it was changing them.
+    pub fn read(&self) -> AbortFacts {
+        self.0.try_lock().map(|facts| facts.clone()).unwrap_or_default()
+    }
+
+    /// Appends to the output, and forgets its beginning if it is long.
+    pub fn add_output(&self, bytes: &[u8]) {
+        const KEPT_BYTES: usize = 32 << 10;
+        let output = &mut self.lock().output;
+        output.extend_from_slice(bytes);
+        if output.len() > 2 * KEPT_BYTES {
+            output.drain(..output.len() - KEPT_BYTES);
+        }
+    }
+}
+
+/// The functions of an adapter that puts off the destructors of its nodes until their simulation is dropped.
+#[derive(Debug)]
+pub struct DeferredCleanup {
+    /// Returns the number of nodes that have ended on the calling thread so far.
+    pub count_ended: fn() -> u64,
+    /// Runs the destructors of all but the first so many of them.
+    pub clean_up_after: fn(u64),
+}
+
+/// Is set before the first such node starts.
+pub static DEFERRED_CLEANUP: OnceLock<DeferredCleanup> = OnceLock::new();

@@ -60,6 +60,7 @@ pub(crate) struct RolePlan {
     /// `Some` if steps may overlap.
     pub(crate) clone_state: Option<fn(&dyn Any) -> State>,
     pub(crate) allowed_panics: &'static [&'static str],
+    pub(crate) drops_at_kill: bool,
     pub(crate) variables: Vec<Variable>,
     /// Each has one port for each host.
     pub(crate) local_ports: Vec<Vec<u16>>,
@@ -99,6 +100,7 @@ impl RolePlan {
             reconnects: false,
             clone_state: None,
             allowed_panics: &[],
+            drops_at_kill: false,
             variables: Vec::new(),
             local_ports: Vec::new(),
         }
@@ -279,10 +281,19 @@ impl<S: 'static> Role<'_, S> {
         self
     }
 
-    /// Lets spawned tasks panic with a message that has one of these beginnings.
-    /// By default any panic that a task does not catch fails the test. A second call replaces the list.
+    /// Lets tasks and threads panic with a message that has one of these beginnings. By default any panic
+    /// fails the test, even one that is caught. A second call replaces the list.
     pub fn allow_panics(self, beginnings: &'static [&'static str]) -> Self {
         self.plan.allowed_panics = beginnings;
+        self
+    }
+
+    /// Runs the destructors and the threads of a process to their end as soon as it is killed or exits.
+    ///
+    /// By default that happens after the run, so that no check sees it. Use this if the test needs it, as
+    /// when a guard marks a host as alive, or a task holds an async lock that all starts share.
+    pub fn drop_at_kill(self) -> Self {
+        self.plan.drops_at_kill = true;
         self
     }
 }

@@ -26,6 +26,8 @@ pub struct Test {
     pub(crate) leftovers: BTreeSet<PathBuf>,
     /// The roles that an earlier search has seen sync a file.
     pub(crate) syncing_roles: BTreeSet<String>,
+    /// Whether an earlier search has found that a host cannot open its files again without its destructors.
+    pub(crate) drops_at_kill: bool,
     /// Limits shrinking in place of the clock, for the tests of this package.
     pub(crate) max_shrink_batches: Option<u64>,
     pub(crate) script: Option<ScriptPlan>,
@@ -51,6 +53,7 @@ impl Test {
             waived: Vec::new(),
             leftovers: BTreeSet::new(),
             syncing_roles: BTreeSet::new(),
+            drops_at_kill: false,
             max_shrink_batches: None,
             script: None,
         }

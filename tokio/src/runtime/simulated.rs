@@ -4,7 +4,7 @@
 
 use std::cell::Cell;
 use std::future::poll_fn;
-use std::panic::{Location, resume_unwind};
+use std::panic::Location;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
@@ -17,27 +17,24 @@ use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics};
-use tokio::task::AbortHandle;
 
 use super::Turn;
 
 mod budget;
+mod cleanup;
 mod order;
 mod panics;
+mod shutdown;
 mod tasks;
-mod teardown;
 mod threads;
 
 use budget::{MAX_LEFT, lower_budget, spend_budget};
+use cleanup::register_cleanup;
+pub use cleanup::{CleanupStep, clean_up, defer_cleanup, is_cleaner, leave_cleaner_behind};
 use order::Order;
-pub use panics::{FreedBlock, is_aborting, note_unwinding};
-use panics::{
-    PHASE, PanicRules, Phase, end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics,
-    take_resumed_panic,
-};
+use panics::{end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics};
 use tasks::{Method, Tasks};
-use teardown::TaskHandles;
-use threads::{Permit, Shared, adopt_thread, check_blocking_task, control_threads, leak_blocking_task};
+use threads::{Shared, adopt_thread, check_blocking_task, control_threads, leak_blocking_task};
 
 /// Minimum time for which slow tasks wait.
 const MIN_LAG: Span = Span::from_nanos(100_000);
@@ -83,16 +80,6 @@ pub struct SocketHooks {
     pub note_closure: fn(),
     /// Is called if a thread outside the host has woken a task, if possible on that thread.
     pub refuse_wake: Box<dyn Fn() + Send + Sync>,
-    /// `None` if the program does not allocate its memory through the C library.
-    pub allocator: Option<AllocatorHooks>,
-}
-
-/// What an allocator tells about tasks. It also calls [`note_unwinding`].
-#[derive(Clone, Copy)]
-pub struct AllocatorHooks {
-    /// Returns a handle of the task that this thread has just spawned. It may be called only from tokio's
-    /// hook for spawns, and only while the runtime accepts tasks.
-    pub find_new_task: fn() -> AbortHandle,
 }
 
 /// What a handler does with its ready tasks.
@@ -116,15 +103,12 @@ struct Lag {
 
 /// A runtime whose time and choices follow from its handlers.
 pub(crate) struct Simulated {
-    /// `None` without [`AllocatorHooks`]. This is dropped before the runtime closes.
-    handles: Option<TaskHandles>,
-    /// So is this, which releases the blocking thread, because the runtime waits for that.
-    permits: mpsc::Sender<Permit>,
+    /// This is dropped first, which releases the blocking thread, because the runtime waits for that.
+    permits: mpsc::Sender<()>,
     tokio: LocalEventLoop,
     metrics: RuntimeMetrics,
     shared: Arc<Shared>,
     tasks: Tasks,
-    last_panic_text: Option<String>,
     now: Time,
     busy_milliseconds: u32,
     lag: Option<Lag>,
@@ -145,6 +129,7 @@ impl Simulated {
              and no `#[tokio::main]`"
         );
         install_panic_filter();
+        register_cleanup();
         assert!(BUDGET.is_some(), "{MISFIT}");
         Simulated::new(now, seed, allowed_panics, sockets)
     }
@@ -156,17 +141,10 @@ impl Simulated {
         sockets: Option<SocketHooks>,
     ) -> Simulated {
         let (permits, receiver) = mpsc::channel();
-        let allocator = sockets.as_ref().and_then(|sockets| sockets.allocator);
-        let panic_rules = PanicRules::new(allowed_panics, sockets.as_ref());
-        let shared = Arc::new(Shared::new(receiver, panic_rules, sockets));
+        let shared = Arc::new(Shared::new(receiver, allowed_panics, sockets));
 
         let mut builder = Builder::new_current_thread();
-        let handles = allocator.map(|allocator| TaskHandles::collect(&mut builder, allocator));
-        builder
-            .enable_time()
-            .start_paused(true)
-            .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
-            .unhandled_panic(panic_rules.to_policy());
+        builder.enable_time().start_paused(true).rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()));
         observe_tasks(&mut builder);
         control_threads(&mut builder, &shared);
         if let Some(sockets) = &shared.sockets {
@@ -176,13 +154,11 @@ impl Simulated {
 
         let metrics = tokio.handle().metrics();
         let runtime = Simulated {
-            handles,
             permits,
             tokio,
             metrics,
             shared,
             tasks: Tasks::default(),
-            last_panic_text: None,
             now,
             busy_milliseconds: 0,
             lag: None,
@@ -221,9 +197,15 @@ impl Simulated {
         self.tasks.describe()
     }
 
+    /// Returns whether it has failed with a panic that its list could have allowed.
+    pub(crate) fn has_unlisted_panic(&self) -> bool {
+        self.shared.has_unlisted_panic.load(Ordering::Relaxed)
+    }
+
     /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
     pub(crate) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
         SKIPPED_TIME.set(Span::ZERO);
+        self.shared.abort_context.lock().output.clear();
         self.tasks.now = turn.host_time;
         let elapsed = turn.now.since(self.now);
         self.now = self.now.max(turn.now);
@@ -344,9 +326,7 @@ impl Simulated {
                 Some(sockets) => (sockets.run_threads)(),
                 None => self.finish_closures(),
             };
-            if let Some(failure) = self.shared.failure.get() {
-                failure.raise();
-            }
+            self.shared.raise_failure();
 
             let has_events = self.shared.sockets.as_ref().is_some_and(|sockets| (sockets.has_events)());
             let sleep = if has_events { Some(Duration::ZERO) } else { self.tokio.next_sleep() };
@@ -362,20 +342,8 @@ impl Simulated {
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
         let turn_count = self.count_turns();
-        let result = self.tasks.record(|| {
-            propagate_panics(self.shared.panic_rules, &mut self.last_panic_text, || {
-                self.tokio.tick_with(max_polls, begin)
-            })
-        });
-
-        // A task may panic only because a thread has, which it has joined, or whose panic it has resumed.
-        if take_resumed_panic() {
-            self.shared.fail_with_last_panic();
-        }
-        if let Some(failure) = self.shared.failure.get() {
-            failure.raise();
-        }
-        let (poll_count, ()) = result.unwrap_or_else(|panic| resume_unwind(panic));
+        let (poll_count, ()) =
+            propagate_panics(&self.shared, || self.tasks.record(|| self.tokio.tick_with(max_polls, begin)));
 
         if self.metrics.remote_schedule_count() != remote_wakes && self.count_turns() == turn_count {
             self.shared.note_outside_wake();
@@ -409,45 +377,10 @@ impl Simulated {
         let wait = BlockingWait::of_this_thread();
         wait.set(Some(self.shared.thread.clone()));
         self.shared.is_working.store(true, Ordering::Relaxed);
-        _ = self.permits.send(Permit::Now);
+        _ = self.permits.send(());
         _ = done.recv();
         self.shared.is_working.store(false, Ordering::Relaxed);
         wait.set(None);
-    }
-
-    /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.
-    ///
-    /// An async node goes first, then its methods from the oldest on, and then the other tasks. A host begins
-    /// with its newest task instead, because a destructor may join a thread whose channel later tasks keep
-    /// open.
-    pub(crate) fn crash(self, node: impl Sized) {
-        let Simulated { handles, permits, mut tokio, tasks, shared, .. } = self;
-        let phase = PHASE.replace(Phase::Crashing);
-        _ = permits.send(Permit::AfterDestructors);
-
-        let methods = tasks.into_methods();
-        let cancel = |method: Rc<Method>| ignore_panic(|| method.cancel());
-        if let Some(handles) = handles {
-            handles.drop_tasks(&mut tokio);
-            let context = tokio.enter();
-            methods.rev().for_each(cancel);
-            ignore_panic(|| drop(node));
-            drop(context);
-            handles.drop_tasks(&mut tokio);
-        } else {
-            let _context = tokio.enter();
-            ignore_panic(|| drop(node));
-            methods.for_each(cancel);
-        }
-
-        drop(permits);
-        // A host ends its threads itself, and a closure there may never return.
-        if shared.sockets.is_some() {
-            tokio.shutdown_background()
-        } else {
-            drop(tokio)
-        }
-        PHASE.set(phase);
     }
 }
 
@@ -480,11 +413,6 @@ fn advance_clock(elapsed: Span) {
 
 /// Notes that a task is polled, and may lower its cooperative budget.
 fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
-    if PHASE.get() == Phase::Crashing {
-        return;
-    }
-
-    PHASE.set(Phase::InTask(id));
     LAST_TASK.set(Some(spawned_at));
     tasks::note_poll(id, spawned_at);
     order::begin_poll(id, || BUDGET.unwrap_or(0));
@@ -500,6 +428,7 @@ fn observe_tasks(builder: &mut Builder) {
         })
         .on_task_terminate(|task| {
             tasks::note_end(task.id());
+            shutdown::note_dropped_task();
             check_blocking_task(task.spawned_at());
         });
 }

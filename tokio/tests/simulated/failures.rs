@@ -32,11 +32,14 @@ fn the_panic_of_a_blocking_task_has_its_own_text_and_line() {
 }
 
 #[test]
-fn a_caught_panic_is_no_failure() {
-    assert!(run(0, async |_| std::panic::catch_unwind(|| panic!("caught")).is_err()));
-    let in_task =
-        async |_| tokio::spawn(async { std::panic::catch_unwind(|| panic!("caught")).is_err() }).await;
-    assert!(run(0, in_task).unwrap());
+fn a_caught_panic_fails_and_names_the_list() {
+    let in_method = report(async |_| std::panic::catch_unwind(|| panic!("caught")).is_err());
+    let in_task = report(async |_| {
+        tokio::spawn(async { std::panic::catch_unwind(|| panic!("caught")).is_err() }).await.is_ok()
+    });
+    for text in [in_method, in_task] {
+        assert_says(&text, &[&format!("n0 panicked at {}", file!()), "caught", "`ALLOWED_PANICS`"]);
+    }
 }
 
 #[test]
@@ -145,7 +148,7 @@ fn tasks_that_wake_each_other_do_not_hide_a_panic() {
         panic_as_planted().await;
     }));
     assert_planted(&report(async |_| {
-        spawn_entangled(2).await;
+        spawn_entangled(3).await;
         tokio::spawn(panic_as_planted());
     }));
 }
@@ -153,19 +156,23 @@ fn tasks_that_wake_each_other_do_not_hide_a_panic() {
 /// The watchdog ends the process, so this test starts itself again.
 #[cfg(target_os = "linux")]
 #[test]
-fn an_abort_inside_tokio_does_not_hide_a_panic() {
+fn an_abort_in_a_closure_has_its_node() {
+    if skip_under_emulator("/proc shows the signals of the emulator") {
+        return;
+    }
+
     if std::env::var_os("ABORT_INSIDE").is_some() {
-        let text = report(async |_| {
-            spawn_entangled(3).await;
-            tokio::spawn(panic_as_planted());
-        });
-        panic!("{text}");
+        report(async |_| spawn_blocking(|| std::process::abort()).await.is_ok());
     }
 
     let folder = tempfile::tempdir().unwrap();
     let mut test = new_own_command();
-    test.args(["an_abort_inside", "--nocapture"]).env("ABORT_INSIDE", "1").current_dir(&folder);
-    assert_planted(&String::from_utf8_lossy(&test.output().unwrap().stderr));
+    test.args(["an_abort_in_a_closure", "--nocapture"]).env("ABORT_INSIDE", "1").current_dir(&folder);
+    let output = test.output().unwrap();
+    assert_says(
+        &String::from_utf8_lossy(&output.stderr),
+        &["FAIL", "n0 was handling", "aborted the process"],
+    );
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! tokio's clock and scheduler, and what a crash does with tasks.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -158,7 +158,7 @@ fn blocking_tasks_run_in_order_while_other_tasks_wait_and_take_no_time() {
 }
 
 #[test]
-fn a_crash_drops_every_task_and_destructors_have_no_effect() {
+fn the_destructors_of_a_crashed_node_run_only_after_its_run() {
     struct Farewell(Host<Scripted>);
     impl Drop for Farewell {
         fn drop(&mut self) {
@@ -183,30 +183,39 @@ fn a_crash_drops_every_task_and_destructors_have_no_effect() {
     cluster.crash(0);
     cluster.restart(0);
     cluster.run_for(secs(1));
-    assert_eq!(token.strong_count(), 0);
+    assert_eq!(token.strong_count(), 1);
     assert!(cluster.nodes().all(|node| node.host().disk(|disk| *disk == 0)));
     assert!(cluster.notes().is_empty());
+
+    drop(cluster);
+    assert_eq!(token.strong_count(), 0);
 }
 
+/// Each such task leaves a thread within the hook of panics, so no test of this program may replace that.
 #[test]
-fn a_crash_drops_the_methods_in_the_order_of_their_starts() {
-    thread_local!(static DROPPED: RefCell<Vec<Instant>> = const { RefCell::new(Vec::new()) });
-    struct Start(Instant);
-    impl Drop for Start {
+fn two_destructors_that_panic_abort_nothing() {
+    struct Transaction;
+    impl Drop for Transaction {
         fn drop(&mut self) {
-            DROPPED.with_borrow_mut(|dropped| dropped.push(self.0));
+            panic!("it was not committed");
         }
     }
 
+    async fn hold_transactions() {
+        let _open = [Transaction, Transaction];
+        std::future::pending().await
+    }
+
     let mut cluster = three_nodes().start();
-    for _ in 0..20 {
-        begin(&mut cluster, 0, async |_| {
-            let _start = Start(Instant::now());
-            sleep_ms(1_000).await;
+    for node in [0, 1] {
+        begin(&mut cluster, node, async |_| {
+            tokio::spawn(hold_transactions());
+            hold_transactions().await;
         });
     }
     cluster.crash(0);
-    assert!(DROPPED.with_borrow(|dropped| dropped.len() == 20 && dropped.is_sorted()));
+    cluster.restart(0);
+    assert_eq!(begin(&mut cluster, 0, async |_| 7).wait(&mut cluster), 7);
 }
 
 #[test]

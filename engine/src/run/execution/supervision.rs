@@ -9,13 +9,13 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Barrier, Mutex};
 use std::thread::{Builder, Thread};
 
-use rumormill_node::internal::label_of;
+use rumormill_node::internal::{RoleLayout, label_of};
 
 use super::panics::record_panics_in;
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::thread_pool::lock;
-use crate::scenario::Scenario;
+use crate::scenario::{Choice, Scenario};
 use crate::sim::Observer;
 use crate::sim::deviations::Deviation;
 use crate::sim::handler_status::HandlerStatus;
@@ -60,6 +60,9 @@ pub(crate) struct StepReporter {
 /// Runs a scenario again, with an observer.
 type Repeat = fn(&Scenario, Option<Reseed>, &mut dyn Observer);
 
+/// Returns the roles of the nodes, if they have any.
+type FindRoles = fn(&Choice) -> Option<RoleLayout>;
+
 /// Writes into a scenario what scripts or a walk have added to its run so far.
 /// It must take no lock that is held while a handler runs.
 type Amend = Arc<dyn Fn(&mut Scenario) + Send + Sync>;
@@ -70,6 +73,7 @@ struct Recipe {
     repeat: Repeat,
     /// The full name of the type of the nodes.
     node_type: &'static str,
+    find_roles: FindRoles,
     scenario: Scenario,
     reseed: Option<Reseed>,
     amend: Option<Amend>,
@@ -89,8 +93,14 @@ impl Recipe {
 pub(crate) struct Supervision(Arc<SupervisedRun>);
 
 impl Supervision {
-    pub(crate) fn of_scenario(scenario: &Scenario, node_type: &'static str, repeat: Repeat) -> Supervision {
-        let recipe = Recipe { repeat, node_type, scenario: scenario.clone(), reseed: None, amend: None };
+    pub(crate) fn of_scenario(
+        scenario: &Scenario,
+        node_type: &'static str,
+        find_roles: FindRoles,
+        repeat: Repeat,
+    ) -> Supervision {
+        let recipe =
+            Recipe { repeat, node_type, find_roles, scenario: scenario.clone(), reseed: None, amend: None };
         Supervision::begin(scenario.seed, Some(recipe), None)
     }
 

@@ -3,7 +3,9 @@
 //!
 //! This module is compiled only for nodes with files, and does not know what a crash keeps.
 
-use rumormill_node::internal::files::{CallTiming, FileDisk, OrderedEffects, PREVENTED, Root, has_files};
+use rumormill_node::internal::files::{
+    CallNote, CallTiming, FileDisk, OrderedEffects, PREVENTED, Root, has_files,
+};
 
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
@@ -187,14 +189,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Reports and performs the next call of a node.
     pub(super) fn perform_call(&mut self, id: NodeId) {
-        if self.observer.is_some()
-            && let Some(operation) = self.file_disk(id).queued_calls()[0].to_operation()
-        {
-            self.notify_observer(TraceEvent::File(id, &operation));
+        if self.observer.is_some() {
+            self.report_call(id);
         }
 
         let now = self.now;
         self.file_disk(id).perform_call(now);
+    }
+
+    fn report_call(&mut self, id: NodeId) {
+        let call = &self.file_disk(id).queued_calls()[0];
+        let notes = call.notes.clone();
+        if let Some(operation) = call.to_operation() {
+            self.notify_observer(TraceEvent::File(id, &operation));
+        }
+        for note in &notes {
+            self.notify_observer(match note {
+                CallNote::ShortWrite(text) => TraceEvent::Split(id, text),
+                CallNote::Log(text) => TraceEvent::Log(id, text),
+            });
+        }
     }
 
     /// Ends a node's oldest sync of a file, and reports its failure.

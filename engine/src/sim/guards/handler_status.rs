@@ -152,6 +152,12 @@ impl HandlerStatus {
         Some(RunningHandler(self))
     }
 
+    /// The same if it has returned. Call `end` on the result.
+    pub(in crate::sim) fn resume_returned(&self) -> Option<RunningHandler<'_>> {
+        self.state.compare_exchange(RETURNED, RUNNING, Relaxed, Relaxed).ok()?;
+        Some(RunningHandler(self))
+    }
+
     pub(crate) fn record_panic(&self, panic: &SeenPanic) {
         let latest = self.latest_call();
         let mut panics = lock(&self.panics);

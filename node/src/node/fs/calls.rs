@@ -17,6 +17,17 @@ pub struct Call {
     pub(super) path: Arc<str>,
     pub(super) new_path: Option<Arc<str>>,
     pub(super) work: Work,
+    /// What observers see right after it.
+    pub notes: Vec<CallNote>,
+}
+
+/// A row that waits for a call, because the disk performs that only after its handler has returned.
+#[derive(Clone, Debug)]
+pub enum CallNote {
+    /// The sentence about a write that has taken only a part of its bytes.
+    ShortWrite(String),
+    /// A line of the node's log.
+    Log(String),
 }
 
 #[derive(Debug)]

@@ -1,11 +1,13 @@
 //! Lets the tasks of an async node wait for their simulated disk, and does for a simulated host what a kernel
 //! would. With real files, this has no effect.
 
+use std::fmt;
 use std::task::{Poll, Waker};
 
 use super::Metadata;
-use super::calls::{CallTiming, Work};
-use super::root::with_view;
+use super::calls::{CallNote, CallTiming, Work};
+use super::memory::View;
+use super::root::{Root, with_view};
 use crate::base::time::Span;
 
 /// Returns the number of the running handler's calls that its disk has yet to perform.
@@ -90,21 +92,47 @@ pub fn may_stop() -> bool {
     with_view(|view| view.excuses_panic()).unwrap_or(false)
 }
 
-/// Ends a process, whose destructors `drop_process` runs. They work on a copy of the files, so they succeed,
+/// The files as a process has left them. Its threads and destructors work on this copy later, so they succeed,
 /// and change nothing.
-///
-/// That releases all locks on files, even of handles that the process has leaked. Its errors then excuse
-/// nothing more.
-pub fn end_process(drop_process: impl FnOnce()) {
-    let original = with_view(|view| std::mem::replace(view, view.to_scratch()));
-    drop_process();
+pub struct EndedFiles {
+    root: Root,
+    /// The view that its handles do not reach now.
+    spare: View,
+}
 
-    let Some(original) = original else { return };
-    with_view(|view| {
-        let scratch = std::mem::replace(view, original);
-        view.close_like(&scratch);
-        view.has_met_fault = false;
-    });
+impl EndedFiles {
+    /// Ends the process of the calling thread, which closes its files and releases its locks. Its errors then
+    /// excuse nothing more.
+    ///
+    /// # Panics
+    /// If it has no files in memory.
+    pub fn end_process() -> EndedFiles {
+        let spare = with_view(|view| {
+            let copy = view.to_scratch();
+            view.close_all();
+            view.has_met_fault = false;
+            copy
+        });
+        let (root, spare) = Root::current().zip(spare).expect("a host has files in memory");
+        EndedFiles { root, spare }
+    }
+
+    /// Returns the root that a thread must enter to work for the process.
+    pub fn root(&self) -> &Root {
+        &self.root
+    }
+
+    /// Lets the root and the handles of the process reach the copy. A second call undoes that, and must come
+    /// before a later process of the host runs.
+    pub fn swap(&mut self) {
+        self.root.run(|| with_view(|view| std::mem::swap(view, &mut self.spare)));
+    }
+}
+
+impl fmt::Debug for EndedFiles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("EndedFiles").finish_non_exhaustive()
+    }
 }
 
 /// Drops the clean pages of a file from the page cache, so that the next sync covers all that a read finds.
@@ -119,6 +147,23 @@ pub fn report_failed_read(metadata: &Metadata, read_bytes: u64) {
     if let Some(file) = metadata.inode {
         with_view(|view| view.report_failed_read(file, read_bytes));
     }
+}
+
+/// Tells observers that the last call has written only a part of its bytes.
+pub fn report_short_write(written_bytes: usize, offered_bytes: usize) {
+    with_view(|view| {
+        let call = view.calls.last_mut()?;
+        let text = format!("writes only {written_bytes} of {offered_bytes} bytes to {}", call.path);
+        call.notes.push(CallNote::ShortWrite(text));
+        Some(())
+    });
+}
+
+/// Shows observers a line after the running handler's calls so far. Returns whether it has made any.
+pub fn note_after_calls(text: &str) -> bool {
+    with_view(|view| view.calls.last_mut().map(|call| call.notes.push(CallNote::Log(text.to_owned()))))
+        .flatten()
+        .is_some()
 }
 
 /// Returns whether a call has panicked because the files exceed their limit in memory.

@@ -136,24 +136,23 @@ impl View {
         }
     }
 
-    /// Closes the handles that were closed in a [scratch copy](View::to_scratch), and releases all locks.
-    /// It goes by the numbers of the files, so the order of the destructors has no effect.
-    pub(super) fn close_like(&mut self, scratch: &View) {
-        let closed: BTreeSet<Inode> = scratch
-            .calls
-            .iter()
-            .filter_map(|call| if let Work::Close(inode) = call.work { Some(inode) } else { None })
-            .collect();
-
+    /// Closes all handles, and releases their locks.
+    pub(super) fn close_all(&mut self) {
         let inodes: Vec<Inode> = self.usages.keys().copied().collect();
         for inode in inodes {
-            if closed.contains(&inode) && self.usage(inode).handle_count > 0 {
+            if self.usage(inode).handle_count > 0 && !self.tree.is_folder(inode) {
                 let path = self.path_of(inode);
-                self.record(Call { name: None, path, new_path: None, work: Work::Close(inode) });
+                self.record(Call {
+                    name: None,
+                    path,
+                    new_path: None,
+                    work: Work::Close(inode),
+                    notes: Vec::new(),
+                });
             }
 
             let usage = self.usage(inode);
-            usage.handle_count = scratch.usages.get(&inode).map_or(0, |usage| usage.handle_count);
+            usage.handle_count = 0;
             usage.locks.clear();
             self.free_if_unused(inode);
         }
@@ -163,7 +162,13 @@ impl View {
     pub(super) fn evict(&mut self, file: Inode) {
         let Some(usage) = self.usages.get_mut(&file) else { return };
         usage.has_dropped_writes = false;
-        self.record(Call { name: None, path: self.path_of(file), new_path: None, work: Work::Evict(file) });
+        self.record(Call {
+            name: None,
+            path: self.path_of(file),
+            new_path: None,
+            work: Work::Evict(file),
+            notes: Vec::new(),
+        });
     }
 
     pub(super) fn report_failed_read(&mut self, file: Inode, read_bytes: u64) {
@@ -173,7 +178,7 @@ impl View {
 
     /// Records a call with which the node only waits.
     pub(super) fn record_wait(&mut self, work: Work) {
-        self.record(Call { name: None, path: self.path_of(ROOT), new_path: None, work });
+        self.record(Call { name: None, path: self.path_of(ROOT), new_path: None, work, notes: Vec::new() });
     }
 
     pub(super) fn excuses_panic(&self) -> bool {
@@ -213,7 +218,7 @@ impl View {
 
     /// Records a call that has one path, and that observers see.
     fn record_on(&mut self, path: Arc<str>, name: FileCall, work: Work) {
-        self.record(Call { name: Some(name), path, new_path: None, work });
+        self.record(Call { name: Some(name), path, new_path: None, work, notes: Vec::new() });
     }
 
     /// Records a call that does not fit on the disk, and returns its error.
@@ -232,7 +237,7 @@ impl View {
 
         self.used_pages -= self.tree.files[&file].count_pages();
         let work = Work::Edit(Edit::Resize { file, size });
-        self.record(Call { name, path: self.path_of(file), new_path: None, work });
+        self.record(Call { name, path: self.path_of(file), new_path: None, work, notes: Vec::new() });
         self.used_pages += self.tree.files[&file].count_pages();
     }
 

@@ -10,6 +10,6 @@ pub(crate) mod kernel;
 #[expect(unsafe_code, reason = "it defines functions of the C library")]
 pub(crate) mod libc_functions;
 pub(crate) mod output;
-mod outside_threads;
+pub(crate) mod outside_threads;
 pub(crate) mod threads;
 pub(crate) mod variables;

@@ -29,6 +29,7 @@ mod coverage;
 mod doubts;
 mod leftovers;
 mod long_outages;
+mod own_causes;
 pub(crate) mod probes;
 mod remedies;
 mod report;
@@ -41,6 +42,7 @@ use coverage::{describe_slowness, warn_of_low_coverage};
 use doubts::warn_of_clock_errors;
 use leftovers::find_leftovers;
 use long_outages::try_outages;
+use own_causes::describe_revision;
 use report::{Lack, NoVerdict, Report, TestError};
 use shrinking::examine_failure;
 
@@ -97,6 +99,7 @@ fn check_other_promises(
 fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>, Option<ChannelPromise>) {
     let allowance = Allowance::start(budget);
     let session = Session::open(test.seed(seed));
+    let allowance = allowance.until(session.left_over_threads.has_used_share);
     let search = new_search(&session);
     let result = std::thread::scope(|scope| {
         // The thread that reports progress ends when this sender is dropped.
@@ -110,15 +113,24 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
         return check_once(test, budget, seed);
     }
 
-    let result = result.map(|note| note + &session.sharing.describe_for_pass());
+    let result = result.map(|note| {
+        note + &session.sharing.describe_for_pass()
+            + &session.left_over_threads.describe_for_pass()
+            + describe_revision(&session)
+    });
     let broken = lock(&session.deliveries).last_broken.filter(|_| session.stop.get().is_none());
     (Report::conclude(&session, result), broken)
 }
 
 /// Returns the test with which a session must begin again, because its hosts have seen files that a real run
-/// has left, or because it has passed without the faults of a host that was slow to sync a file.
+/// has left, because a host needs its destructors to open its files again, or because it has passed without
+/// the faults of a host that was slow to sync a file.
 fn revise_test<T>(session: &Session, result: &Result<T, TestError>) -> Option<Test> {
     let mut test = session.test.clone();
+    if matches!(result, Err(TestError::FailedReopening)) {
+        return Some(Test { drops_at_kill: true, ..test });
+    }
+
     test.leftovers.extend(run_uncaptured(|| run_quietly(|| find_leftovers(session))));
     if test.leftovers != session.test.leftovers {
         return Some(test);
@@ -271,7 +283,7 @@ fn find_lack(session: &Session) -> Option<Lack> {
 /// does not allow that. Returns a warning if only its bytes differ.
 fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<String>, TestError> {
     let protocol = of::<Machine>();
-    let scenario = &scenarios::to_stormy(session, session.seed());
+    let scenario = &scenarios::to_comparable(&scenarios::to_stormy(session, session.seed()));
     let (first, repetition) = repeat_run(protocol, scenario);
     search.add_run(scenario, &first);
     if first.verdict == Verdict::Fail {

@@ -1,6 +1,6 @@
 //! What all runs of a test share. A scenario can hold no closure, so its runs find the session by name.
 //!
-//! Runs write what they observe here. Only two things flow back: a [`Stop`], which ends all further runs, and
+//! Runs write what they observe here. Only two things flow back: a stop, which ends all further runs, and
 //! which paths are real, so that all runs agree on that.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,11 +30,12 @@ pub(crate) mod step_counts;
 pub(crate) mod stop;
 pub(crate) mod time_use;
 
+use limit::LeftOverThreads;
 use refusal::Hint;
 use remedy::Remedy;
 use sharing::Sharing;
 use step_counts::StepCounts;
-use stop::Stop;
+use stop::StopCell;
 use time_use::TimeUse;
 
 /// Maximum number of hints in a report.
@@ -50,7 +51,8 @@ pub(crate) struct Session {
     pub(crate) counts: Mutex<StepCounts>,
     pub(crate) time_use: Mutex<TimeUse>,
     /// The first thing that could not be simulated.
-    pub(crate) stop: OnceLock<Stop>,
+    pub(crate) stop: StopCell,
+    pub(crate) left_over_threads: LeftOverThreads,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
     pub(crate) first_failure: Mutex<Option<String>>,
     pub(crate) hints: Mutex<BTreeSet<Hint>>,
@@ -68,6 +70,8 @@ pub(crate) struct Session {
     pub(crate) deliveries: Mutex<Findings>,
     /// Whether a host has had threads or closures of `spawn_blocking` that did more than look up names.
     pub(crate) has_threads: AtomicBool,
+    /// Whether a `main` has failed after an earlier process of its host had ended with open files.
+    pub(crate) has_failed_reopening: AtomicBool,
 }
 
 /// A promise with the name of its channel.
@@ -197,7 +201,8 @@ impl Session {
             test,
             counts: Mutex::default(),
             time_use: Mutex::default(),
-            stop: OnceLock::new(),
+            stop: StopCell::default(),
+            left_over_threads: LeftOverThreads::new(),
             first_failure: Mutex::default(),
             hints: Mutex::default(),
             last_remedy: Mutex::default(),
@@ -205,6 +210,7 @@ impl Session {
             idle_cost: OnceLock::new(),
             deliveries: Mutex::default(),
             has_threads: AtomicBool::new(false),
+            has_failed_reopening: AtomicBool::new(false),
         });
 
         let name = &session.test.name;
@@ -247,7 +253,11 @@ impl Session {
 
     pub(crate) fn add_hint(&self, hint: Hint) {
         let mut hints = lock(&self.hints);
-        if hints.len() < MAX_HINTS {
+        // Each run words a deadlock in its own way, and one of them is enough.
+        let is_deadlock = |hint: &Hint| matches!(hint, Hint::Deadlock(..));
+        let has_room =
+            if is_deadlock(&hint) { !hints.iter().any(is_deadlock) } else { hints.len() < MAX_HINTS };
+        if has_room {
             hints.insert(hint);
         }
     }

@@ -2,18 +2,22 @@
 
 #![cfg(can_simulate)]
 
+mod aborts;
 mod advice;
+mod allocators;
 mod causes;
 mod clocks;
 mod closed_connections;
 mod costs;
 mod crowds;
+mod deadlocks;
 mod delivery;
 mod digests;
 mod disk_errors;
 mod doubts;
 #[path = "../../../tests/emulator/mod.rs"]
 mod emulator;
+mod ended_processes;
 mod errors;
 mod excuses;
 mod failing_reads;
@@ -46,7 +50,6 @@ mod scripts;
 mod slow_tests;
 mod sockets;
 mod std_files;
-mod stdout;
 mod store;
 mod syncs;
 mod thread_ends;
@@ -143,10 +146,16 @@ fn create_real_folder(name: &str) -> PathBuf {
     std::fs::create_dir_all(&folder).and_then(|()| folder.canonicalize()).expect("Cargo's folder is writable")
 }
 
+/// Returns whether reports can name functions. `.ci/test-hosts` says so if a build strips or inlines them.
+fn has_names() -> bool {
+    std::env::var_os("WITHOUT_NAMES").is_none()
+}
+
+/// Asserts that a message has all these parts. One with `::` stands for the name of a function.
 #[track_caller]
 fn assert_says(message: Option<&str>, parts: &[&str]) {
     let message = message.unwrap_or("(a pass)");
-    for part in parts {
+    for part in parts.iter().filter(|part| has_names() || !part.contains("::")) {
         assert!(message.contains(part), "{part:?} is not in:\n{message}");
     }
 }

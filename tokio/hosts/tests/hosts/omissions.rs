@@ -53,7 +53,7 @@ fn a_short_write_to_a_file_has_a_row() {
             if count == 3_000 { Ok(()) } else { Err("a torn record".into()) }
         });
     });
-    assert_says(find_row(&message, "writes only"), &["of 3000 bytes to /log"]);
+    assert_says(find_row(&message, "writes only"), &["of 3000 bytes to ∕log"]);
 }
 
 #[test]
@@ -123,4 +123,25 @@ fn print_report_with_packets() {
             Err("no luck".into())
         });
     });
+}
+
+#[test]
+fn a_short_write_and_an_exit_follow_the_calls_before_them() {
+    let message = report("late-short-write", |sim| {
+        let main = async || {
+            let is_torn = std::fs::metadata("log").is_ok_and(|log| log.len() % 1_000 != 0);
+            if is_torn { Err("a torn record".into()) } else { Ok(()) }
+        };
+        sim.host("db", main).with_faults([Fault::FullDisk]).step("append", async |(), _| {
+            let mut log = std::fs::File::create("log").unwrap();
+            for _ in 0..5 {
+                std::io::Write::write_all(&mut log, &[1; 1_000]).unwrap();
+            }
+            Ok(log.set_len(0)?)
+        });
+    });
+
+    let diagram = message.split_once("\n\n").unwrap().1;
+    let positions = ["creates log", "writes only", "exits"].map(|row| diagram.find(row));
+    assert!(positions.is_sorted() && positions[0].is_some(), "{message}");
 }

@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use rumormill_hosts::internal::{check, check_script};
 use rumormill_hosts::{Budget, Test};
+use tokio::sync::oneshot;
 
 use crate::emulator::skip_under_emulator;
-use crate::{assert_says, new_test};
+use crate::{SECOND, assert_says, new_test};
 
 const WARNING: &str = "warning: script hands work to a thread that was started outside it";
 
@@ -186,4 +187,50 @@ fn a_contended_lock_is_not_named() {
         drop(LOCK.read());
     });
     assert_eq!(notes, "");
+}
+
+/// Returns the report of a test whose step awaits a thread that needs some real time for each job.
+fn await_slow_thread(
+    name: &str,
+    submit: impl Fn(oneshot::Sender<()>) + Clone + Send + Sync + 'static,
+) -> String {
+    let test = new_test(name, move |sim| {
+        let submit = submit.clone();
+        sim.host("db", async || Ok(())).timeout(SECOND).step("work", async move |(), _| {
+            let (reply, answer) = oneshot::channel();
+            submit(reply);
+            Ok(answer.await?)
+        });
+    });
+    let report = check(test.seed(1), Budget::Cases(2)).map_or_else(|report| report.to_string(), |note| note);
+    assert!(!std::fs::exists(format!("host-failures/{name}")).expect("the disk works"), "{report}");
+    report
+}
+
+#[test]
+fn awaiting_a_slow_thread_is_refused_and_saves_no_failure() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
+    let (jobs, queue) = mpsc::channel::<oneshot::Sender<()>>();
+    await_sleep(&spawn(move || {
+        for reply in queue.iter().filter(|reply| !reply.is_closed()) {
+            thread::sleep(SECOND / 20);
+            _ = reply.send(());
+        }
+    }));
+    let report = await_slow_thread("slow-pool", move |reply| _ = jobs.send(reply));
+    assert_says(Some(&report), &["REFUSED  db", "a thread that was started outside it"]);
+
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let handle = runtime.handle().clone();
+    await_call(&spawn(move || runtime.block_on(std::future::pending())), EPOLL_CALL);
+    let report = await_slow_thread("slow-runtime", move |reply| {
+        handle.spawn(async {
+            tokio::time::sleep(SECOND / 20).await;
+            reply.send(())
+        });
+    });
+    assert_says(Some(&report), &["REFUSED  db", "a thread that was started outside it"]);
 }

@@ -76,7 +76,7 @@ fn the_destructors_of_an_ended_host_succeed_on_files_and_change_none() {
 }
 
 /// A value whose destructor calls a closure.
-struct OnDrop<F: FnMut()>(F);
+pub(crate) struct OnDrop<F: FnMut()>(pub(crate) F);
 
 impl<F: FnMut()> Drop for OnDrop<F> {
     fn drop(&mut self) {
@@ -122,17 +122,30 @@ fn a_panic_among_tasks_that_wake_each_other_fails_only_its_run() {
 }
 
 #[test]
-fn a_task_that_catches_its_panic_passes() {
-    for allowed in [&[][..], &["another"]] {
-        let problem = find_problem(allowed, async || {
-            let task = tokio::spawn(async { catch_unwind(|| panic!("caught")).unwrap_err() });
-            assert_eq!(task.await.unwrap().downcast_ref(), Some(&"caught"));
+fn a_caught_panic_fails_unless_it_is_allowed() {
+    async fn catch_in(place: usize) {
+        let catch = || _ = catch_unwind(|| panic!("caught"));
+        match place {
+            0 => catch(),
+            1 => _ = tokio::spawn(async move { catch() }).await,
+            2 => _ = LocalSet::new().run_until(async { spawn_local(async move { catch() }).await }).await,
+            3 => _ = spawn_blocking(catch).await,
+            _ => _ = std::thread::spawn(catch),
+        }
+    }
 
-            let local = async { spawn_local(async { catch_unwind(|| panic!("caught")).is_err() }).await };
-            assert!(LocalSet::new().run_until(local).await.unwrap());
-            assert!(spawn_blocking(|| catch_unwind(|| panic!("caught")).is_err()).await.unwrap());
-        });
-        assert_eq!(problem, None);
+    for place in 0..5 {
+        let problem = find_problem(&["another"], async move || catch_in(place).await);
+        assert_says(problem.as_deref(), &["caught", "panics.rs", "allow_panics"]);
+        assert_eq!(find_problem(&["caught"], async move || catch_in(place).await), None);
+    }
+}
+
+#[test]
+fn no_list_allows_a_panic_that_ends_main() {
+    for allowed in [&[][..], &["the cause"]] {
+        let problem = find_problem(allowed, async || panic!("the cause")).unwrap();
+        assert!(problem.contains("the cause") && !problem.contains("allow_panics"), "{problem}");
     }
 }
 
@@ -157,38 +170,6 @@ fn a_panic_that_tokio_swallows_is_seen() {
     for problem in [resumed, in_local_set, after_abort, in_closure] {
         assert_says(problem.as_deref(), &["the cause", "panics.rs"]);
     }
-}
-
-#[test]
-fn an_ended_host_drops_its_newest_task_first_and_its_main_last() {
-    let dropped = Arc::new(Mutex::new(Vec::new()));
-    let log = Arc::clone(&dropped);
-    let new_guard = move |number| {
-        let log = Arc::clone(&log);
-        OnDrop(move || log.lock().unwrap().push(number))
-    };
-
-    let test = Test::new("order", move |sim| {
-        let new_guard = new_guard.clone();
-        sim.host::<()>("db", async move || {
-            let _guard = new_guard(0);
-            for guard in (1..10).map(&new_guard) {
-                tokio::spawn(async move { (pending::<()>().await, guard) });
-            }
-            pending().await
-        });
-    });
-    test.assert_script(async |script| {
-        script.kill("db");
-        script.restart("db");
-        sleep(SECOND).await;
-        Ok(())
-    });
-    let dropped = dropped.lock().unwrap();
-    assert!(
-        dropped.len() >= 20 && dropped.chunks(10).all(|it| it.iter().copied().eq((0..10).rev())),
-        "{dropped:?}"
-    );
 }
 
 /// Says farewell on a connection that it has, on a new one, and by UDP.

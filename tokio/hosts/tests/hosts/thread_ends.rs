@@ -172,11 +172,11 @@ fn a_thread_that_cannot_unwind_stays_behind() {
 }
 
 #[test]
-fn threads_that_never_end_are_counted() {
-    if is_alone("threads_that_never_end_are_counted") {
+fn threads_that_never_end_cut_the_search_short() {
+    if is_alone("threads_that_never_end_cut_the_search_short") {
         let test = new_test("left-over", |sim| {
             let main = async || {
-                for _ in 0..100 {
+                for _ in 0..20 {
                     let wait = || drop(Condvar::new().wait_while(Mutex::new(()).lock().unwrap(), |()| true));
                     thread::Builder::new().stack_size(100_000).spawn(wait)?;
                 }
@@ -184,7 +184,10 @@ fn threads_that_never_end_are_counted() {
             };
             sim.host("db", main).eventually(async |()| Ok(()));
         });
-        let report = check(test, Budget::Cases(100)).unwrap_err().to_string();
-        assert_says(Some(&report), &["UNKNOWN", "a thread started in hosts::thread_ends::", "3,000"]);
+        let note = check(test, Budget::Cases(10_000)).unwrap();
+        assert_says(
+            Some(&note),
+            &["passed", "the search has ended early", "started in hosts::thread_ends::"],
+        );
     }
 }

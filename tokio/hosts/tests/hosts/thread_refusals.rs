@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 
 use crate::refusals::assert_refuses;
 use crate::threads::on_thread;
-use crate::{SECOND, assert_says, is_in_own_process, new_test, run_in_own_process, run_on_host};
+use crate::{SECOND, assert_says, has_names, is_in_own_process, new_test, run_in_own_process, run_on_host};
 
 type Job = Box<dyn FnOnce() + Send>;
 
@@ -52,7 +52,7 @@ fn a_pool_in_a_static_is_refused_in_each_test_that_uses_it() {
     static POOL: LazyLock<mpsc::Sender<Job>> = LazyLock::new(start_pool);
 
     let first = search("lazy-pool", async || await_job(&POOL).await);
-    assert_says(Some(&first), &["REFUSED  app starts a thread that belongs to a static", "::start_pool"]);
+    assert_says(Some(&first), &["REFUSED  app shares a thread", "::await_job"]);
     assert_refuses("shares a thread with another host, or with an earlier", || block_on_job(&POOL));
 }
 
@@ -103,15 +103,27 @@ fn threads_that_wait_on_a_static_are_refused() {
 #[test]
 fn the_thread_of_another_runtime_has_a_remedy_of_its_own() {
     mod futures_timer {
-        pub(super) fn start_helper() {
-            std::thread::spawn(|| {
-                loop {
-                    std::thread::park();
-                }
+        use std::sync::LazyLock;
+        use std::thread::{self, JoinHandle};
+
+        pub(super) fn wake_helper() {
+            static HELPER: LazyLock<JoinHandle<()>> = LazyLock::new(|| {
+                thread::spawn(|| {
+                    loop {
+                        thread::park();
+                    }
+                })
             });
+            HELPER.thread().unpark();
         }
     }
-    assert_refuses("hosts.md#futures-timer", futures_timer::start_helper);
+
+    let report = search("timer", async || {
+        futures_timer::wake_helper();
+        Ok(())
+    });
+    assert_says(Some(&report), &["REFUSED  app shares a thread"]);
+    assert!(!has_names() || report.contains("hosts.md#futures-timer"), "{report}");
 }
 
 #[test]

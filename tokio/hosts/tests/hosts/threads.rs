@@ -152,6 +152,57 @@ fn a_task_gets_a_lock_that_a_thread_holds_during_a_sync() {
 }
 
 #[test]
+fn a_task_gets_a_lock_that_a_thread_takes_again_at_once() {
+    fn sync_under(is_closed: impl std::ops::Deref<Target = bool>) -> bool {
+        File::create("log").and_then(|log| log.sync_all()).expect("the disk works");
+        *is_closed
+    }
+
+    let code = async || {
+        let is_closed = Arc::new((parking_lot::Mutex::new(false), Mutex::new(false)));
+        let [first, second] = [Arc::clone(&is_closed), Arc::clone(&is_closed)];
+        let flushers = [
+            thread::spawn(move || while !sync_under(first.0.lock()) {}),
+            thread::spawn(move || while !sync_under(second.1.lock().unwrap()) {}),
+        ];
+
+        tokio::time::sleep(SECOND / 50).await;
+        *is_closed.0.lock() = true;
+        *is_closed.1.lock().unwrap() = true;
+        assert!(flushers.map(thread::JoinHandle::join).iter().all(Result::is_ok));
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
+fn the_names_of_functions_decide_nothing() {
+    mod once {
+        pub(super) fn start_ticker() {
+            std::thread::spawn(|| {
+                loop {
+                    std::thread::sleep(super::MINUTE);
+                }
+            });
+        }
+    }
+
+    fn yield_while_contended() {
+        let worker = thread::spawn(|| {});
+        while !worker.is_finished() {
+            thread::yield_now();
+        }
+    }
+
+    let code = async || {
+        once::start_ticker();
+        yield_while_contended();
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
 fn a_loop_that_yields_waits_for_the_other_side() {
     let code = async || {
         let flags = Arc::new([AtomicBool::new(false), AtomicBool::new(false)]);
@@ -204,12 +255,11 @@ fn find_problem(allowed: &'static [&'static str], work: fn()) -> Option<String> 
 }
 
 #[test]
-fn the_panic_of_a_thread_fails_unless_it_is_caught_or_allowed() {
+fn the_panic_of_a_thread_fails_unless_it_is_allowed() {
     assert_says(
         find_problem(&[], || panic!("the cause")).as_deref(),
         &["the cause (in a thread)", "threads.rs"],
     );
-    assert_eq!(find_problem(&[], || _ = catch_unwind(|| panic!("caught"))), None);
     assert_eq!(find_problem(&["expected"], || panic!("expected")), None);
 
     let resumed = find_problem(&[], || {

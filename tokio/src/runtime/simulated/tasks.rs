@@ -55,8 +55,7 @@ fn shorten(file: &str) -> PathBuf {
 
 /// The future of one of the node's methods. `None` once it has returned.
 ///
-/// Its task shares it with the table, so that tokio's shutdown does not drop it. That has no fixed order,
-/// and after a panic it can abort the process.
+/// Its task shares it with the table, so that it is dropped in a step of its own, and in a fixed order.
 pub(super) struct Method(RefCell<Option<Pin<Box<dyn Future<Output = ()>>>>>);
 
 impl Method {
@@ -68,13 +67,8 @@ impl Method {
         if let Some(future) = &mut *self.0.borrow_mut() {
             ready!(future.as_mut().poll(cx));
         }
-        self.cancel();
-        Poll::Ready(())
-    }
-
-    /// Drops the future.
-    pub(super) fn cancel(&self) {
         drop(self.0.take());
+        Poll::Ready(())
     }
 
     fn is_unfinished(&self) -> bool {
@@ -112,10 +106,10 @@ impl Tasks {
         result
     }
 
-    /// Returns the methods that have not returned, the oldest first.
-    pub(super) fn into_methods(self) -> impl DoubleEndedIterator<Item = Rc<Method>> {
-        let methods = self.by_id.into_iter().filter_map(|(id, task)| Some((id, task.method?)));
-        methods.collect::<BTreeMap<_, _>>().into_values()
+    /// Returns the futures of the methods that have not returned, the oldest first.
+    pub(super) fn into_futures(self) -> impl DoubleEndedIterator<Item = Pin<Box<dyn Future<Output = ()>>>> {
+        let futures = self.by_id.into_iter().filter_map(|(id, task)| Some((id, task.method?.0.take()?)));
+        futures.collect::<BTreeMap<_, _>>().into_values()
     }
 
     /// Returns a clause for each origin: first the node's methods, then its own code, then dependencies.

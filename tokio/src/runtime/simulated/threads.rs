@@ -7,27 +7,26 @@ use std::cell::OnceCell;
 use std::panic::{Location, resume_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread;
-use std::time::Duration;
 
-use rumormill_node::internal::{BlockingThread, PanicSite, find_exit_handler, set_exit_handler};
+use rumormill_node::internal::{
+    AbortContext, BlockingThread, PanicSite, find_exit_handler, set_exit_handler,
+};
 use tokio::runtime::{Builder, Handle};
 
 use super::SocketHooks;
-use super::panics::{PHASE, PanicRules, Phase, ignore_panic};
+use super::cleanup::is_cleaner;
+use super::panics::{explain_panic, ignore_panic};
 use crate::lock;
 use crate::runtime::share_files;
 
+const ALLOWING_REMEDY: &str = ". If the node handles this panic, list it in `ALLOWED_PANICS`";
 const LOOKUPS: &str = "`tokio::net` cannot be simulated, and has looked up a real name. Use `Host::connect`";
 const FILES: &str = "`tokio::fs` cannot be simulated, and has used a real file. Keep the node's state in \
     `Host::disk` or `rumormill_node::fs`, and read fixed files with `std::fs`";
 const THREADS: &str = "another thread has woken a task, which cannot be simulated. Look for `thread::spawn`, \
     rayon, a timer that is not tokio's, or a channel or lock in a static. `spawn_blocking` works";
-
-/// Real time after which the destructors of a crashed node are taken to wait for a closure.
-const MAX_DESTRUCTOR_TIME: Duration = Duration::from_millis(2);
 
 thread_local! {
     /// Set on each thread that works for a runtime, apart from that of its tasks.
@@ -45,30 +44,22 @@ enum ClosureOwner {
     Program,
 }
 
-/// What lets the blocking thread work through its queue.
-pub(super) enum Permit {
-    Now,
-    /// The node has crashed, and the channel closes when its destructors have returned.
-    AfterDestructors,
-}
-
-/// What another thread has done, for which the run must fail.
+/// What a task or another thread has done, for which the run must fail.
 pub(super) enum Failure {
-    Panic { site: PanicSite, text: String },
+    /// A panic, with the words for its thread unless that runs the tasks.
+    Panic {
+        site: PanicSite,
+        text: String,
+        thread: Option<&'static str>,
+    },
     File,
     Lookup,
     Wake,
 }
 
 impl Failure {
-    /// Panics at a place of its own for each failure, because hunts tell panics apart by their places.
-    pub(super) fn raise(&self) -> ! {
-        match self {
-            Failure::Panic { site, text } => site.forward(text),
-            Failure::File => panic!("{FILES}"),
-            Failure::Lookup => panic!("{LOOKUPS}"),
-            Failure::Wake => panic!("{THREADS}"),
-        }
+    pub(super) fn is_panic_of_task(&self, wanted: &str) -> bool {
+        matches!(self, Failure::Panic { text, thread: None, .. } if text == wanted)
     }
 }
 
@@ -78,38 +69,56 @@ pub(super) struct Shared {
     /// Whether the blocking thread works through its queue. It cannot end meanwhile, except with the process.
     pub(super) is_working: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
-    permits: Mutex<mpsc::Receiver<Permit>>,
-    pub(super) panic_rules: PanicRules,
+    permits: Mutex<mpsc::Receiver<()>>,
+    /// The beginnings of the messages of panics that the node handles.
+    pub(super) allowed_panics: &'static [&'static str],
     pub(super) sockets: Option<SocketHooks>,
     pub(super) thread: BlockingThread,
-    /// The last panic of any of its threads, unless that is allowed. It is a failure if nothing catches it.
-    pub(super) last_panic: Mutex<Option<Failure>>,
+    pub(super) abort_context: AbortContext,
+    /// Whether its run has failed with a panic that an entry of `allowed_panics` could have allowed.
+    pub(super) has_unlisted_panic: AtomicBool,
     pub(super) failure: OnceLock<Failure>,
 }
 
 impl Shared {
     pub(super) fn new(
-        permits: mpsc::Receiver<Permit>,
-        panic_rules: PanicRules,
+        permits: mpsc::Receiver<()>,
+        allowed_panics: &'static [&'static str],
         sockets: Option<SocketHooks>,
     ) -> Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
             is_working: AtomicBool::new(false),
             permits: Mutex::new(permits),
-            panic_rules,
+            allowed_panics,
             sockets,
             thread: BlockingThread::default(),
-            last_panic: Mutex::new(None),
+            abort_context: AbortContext::of_this_thread(),
+            has_unlisted_panic: AtomicBool::new(false),
             failure: OnceLock::new(),
         }
     }
 
-    /// Fails the run with the last panic of any thread. A pool may have caught it, and resumed it elsewhere.
-    pub(super) fn fail_with_last_panic(&self) {
-        let last_panic = lock(&self.last_panic).take();
-        if let Some(failure) = last_panic {
-            _ = self.failure.set(failure);
+    /// Panics if the run must fail. Each failure has a place of its own, because hunts tell panics apart by
+    /// their places.
+    pub(super) fn raise_failure(&self) {
+        match self.failure.get() {
+            Some(Failure::Panic { site, text, thread }) => {
+                self.has_unlisted_panic.store(true, Ordering::Relaxed);
+                let mut text = explain_panic(text).to_owned();
+                if let Some(thread) = thread {
+                    text += &format!(" (in {thread})");
+                }
+                // The report of a host has a note instead.
+                if self.sockets.is_none() {
+                    text += ALLOWING_REMEDY;
+                }
+                site.forward(&text)
+            }
+            Some(Failure::File) => panic!("{FILES}"),
+            Some(Failure::Lookup) => panic!("{LOOKUPS}"),
+            Some(Failure::Wake) => panic!("{THREADS}"),
+            None => {}
         }
     }
 
@@ -120,29 +129,13 @@ impl Shared {
         }
     }
 
-    /// Returns when the node has crashed.
+    /// Returns when the node is dropped.
     pub(super) fn wait_for_end(&self) {
         while lock(&self.permits).recv().is_ok() {}
     }
 
-    pub(super) fn wait_for_permit(self: &Arc<Self>) {
-        let permit = lock(&self.permits).recv();
-        if let Ok(Permit::AfterDestructors) = permit {
-            self.wait_for_destructors();
-        }
-    }
-
-    /// Holds back the closures that destructors spawn, unless a destructor waits for one, as with `block_on`.
-    /// The thread then comes back here.
-    fn wait_for_destructors(self: &Arc<Self>) {
-        let runtime = Handle::current();
-        while lock(&self.permits).recv_timeout(MAX_DESTRUCTOR_TIME).err() == Some(RecvTimeoutError::Timeout) {
-            if runtime.metrics().blocking_queue_depth() > 0 {
-                let shared = Arc::clone(self);
-                runtime.spawn_blocking(move || shared.wait_for_destructors());
-                return;
-            }
-        }
+    pub(super) fn wait_for_permit(&self) {
+        _ = lock(&self.permits).recv();
     }
 }
 
@@ -181,18 +174,14 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
     });
 
     match &shared.sockets {
-        Some(sockets) => {
-            builder
-                .thread_keep_alive(sockets.thread_keep_alive)
-                .on_thread_start(|| PHASE.set(Phase::InClosures));
-        }
+        Some(sockets) => _ = builder.thread_keep_alive(sockets.thread_keep_alive),
         None => use_one_thread(builder, shared),
     }
 
     let owner = Arc::clone(shared);
     let simulator = thread::current().id();
     builder.on_work_available(move || {
-        if find_owner().is_none() && thread::current().id() != simulator {
+        if find_owner().is_none() && thread::current().id() != simulator && !is_cleaner() {
             owner.note_outside_wake();
         }
     });
@@ -225,7 +214,6 @@ fn use_one_thread(builder: &mut Builder, shared: &Arc<Shared>) {
 /// Makes the panics of the calling thread those of a runtime.
 pub(super) fn adopt_thread(owner: &Arc<Shared>) {
     OWNER.with(|cell| _ = cell.set(Arc::clone(owner)));
-    PHASE.set(Phase::InThread);
 }
 
 /// Returns the runtime for which this thread works.

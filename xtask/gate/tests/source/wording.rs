@@ -32,10 +32,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ),
     ("layout of a text that is only shown", &["large"]),
     ("the types of packets of byte streams", &["stream:"]),
-    (
-        "functions on a stack, and the field of an error that has one",
-        &["quanta::", "tokio::runtime::task::", "backtrace"],
-    ),
+    ("functions on a stack, and the field of an error that has one", &["quanta::", "backtrace"]),
     (
         "panics of tokio and errors of the C library, which reach us only as text",
         &["IO is disabled", "no signal driver", "Bad file descriptor"],

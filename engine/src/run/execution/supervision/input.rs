@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
-use rumormill_node::internal::with_shown_labels;
+use rumormill_node::internal::{RoleLayout, with_shown_labels};
 
 use super::wait_clock::WaitClock;
 use super::{RUNS, Recipe, spawn_and_wait};
@@ -14,6 +14,7 @@ use crate::base::text::{printable, truncate_chars};
 use crate::base::thread_pool::{STACK_BYTES, lock};
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
+use crate::sim::active_faults::{is_ruled_out, spare_roles};
 use crate::sim::handler_status::{HandlerCall, InputKind};
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::describe_payload;
@@ -69,7 +70,7 @@ impl Repeater {
     ) -> Prelude {
         let (sender, findings) = channel();
         let repeat = move || {
-            let drawing = focus.map(|focus| Drawing::new(focus, call));
+            let drawing = focus.map(|focus| Drawing::new(focus, call, &recipe));
             let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), drawing, sender };
             (recipe.repeat)(&recipe.scenario, recipe.reseed, &mut finder);
         };
@@ -106,13 +107,26 @@ fn has_second_overflow() -> bool {
 struct Drawing {
     focus: Focus,
     timeline: Timeline,
+    roles: Option<RoleLayout>,
 }
 
 impl Drawing {
-    fn new(focus: Focus, call: HandlerCall) -> Drawing {
+    fn new(focus: Focus, call: HandlerCall, recipe: &Recipe) -> Drawing {
         let mut timeline = Timeline::focused(&focus);
         timeline.expect_events(call.events);
-        Drawing { focus, timeline }
+        Drawing { focus, timeline, roles: (recipe.find_roles)(&recipe.scenario.protocol) }
+    }
+
+    /// Adds an event. The run is not shrunk, so it still has faults for hosts that do not allow them.
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match (*event, &self.roles) {
+            (TraceEvent::FaultBegins(_, fault) | TraceEvent::FaultEnds(_, fault), Some(roles))
+                if is_ruled_out(fault, roles) => {}
+            (TraceEvent::FaultBegins(index, fault), Some(roles)) => {
+                self.timeline.see(now, &TraceEvent::FaultBegins(index, &spare_roles(fault, roles)));
+            }
+            _ => self.timeline.see(now, event),
+        }
     }
 
     fn finish(&self) -> String {
@@ -176,7 +190,7 @@ impl Observer for InputFinder {
     /// returns.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let Some(drawing) = &mut self.drawing {
-            drawing.timeline.see(now, event);
+            drawing.see(now, event);
         }
 
         // The event that delivers a request has only the index of its operation, so keep the text for it.

@@ -4,14 +4,14 @@ use std::io::{self, Write};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rumormill_node::internal::NodeLabels;
+use rumormill_node::internal::{AbortFacts, NodeLabels};
 
 use super::input::{Prelude, Repeater};
 use super::unreported::list_unreported;
 use super::watchdog::LIMIT_VARIABLE;
 use super::{Recipe, StepReporter, SupervisedRun};
 use crate::base::rounded::format_time;
-use crate::base::text::{printable, shell_word};
+use crate::base::text::{printable, shell_word, truncate_chars};
 use crate::base::thread_pool::lock;
 use crate::run::execution::panics::join_lines;
 use crate::scenario::Scenario;
@@ -94,7 +94,7 @@ impl Symptom {
                 "did not return, while the process grew by gigabytes. Look for an endless loop. {advice}"
             ),
             Symptom::StackOverflow => "overflowed its stack. Look for an endless recursion".to_owned(),
-            Symptom::Abort => "aborted the process. It may have run out of stack or memory".to_owned(),
+            Symptom::Abort => describe_abort(run.thread.abort_context.read()),
             Symptom::Exit => {
                 "called `process::exit`, which ends all nodes. Let the node refuse requests instead"
                     .to_owned()
@@ -129,6 +129,32 @@ impl Symptom {
         };
         Some(text)
     }
+}
+
+/// Returns the words for an abort, with the last lines that the node has written if the user has not seen
+/// them. Rust may print a backtrace and notes after its message, which are left out.
+fn describe_abort(facts: AbortFacts) -> String {
+    const MAX_LINES: usize = 4;
+    const MAX_LINE_CHARS: usize = 300;
+    const SKIPPED_BEGINNINGS: [&str; 3] = [" ", "note: ", "stack backtrace:"];
+
+    if let Some(cause) = facts.cause {
+        return cause;
+    }
+
+    let output = String::from_utf8_lossy(&facts.output);
+    let mut lines = Vec::new();
+    for line in output.lines() {
+        if !line.is_empty() && !SKIPPED_BEGINNINGS.iter().any(|beginning| line.starts_with(beginning)) {
+            lines.push(format!("`{}`", truncate_chars(&printable(line), MAX_LINE_CHARS)));
+        }
+    }
+
+    if lines.is_empty() {
+        return "aborted the process. It may have run out of stack or memory".to_owned();
+    }
+    let last_lines = &lines[lines.len().saturating_sub(MAX_LINES)..];
+    format!("aborted the process, after it had printed {}", last_lines.join(", "))
 }
 
 /// A handler that loops, aborts, exits or has overflowed its stack.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rumormill_node::internal::BlockingWait;
+use rumormill_node::internal::{AbortContext, BlockingWait};
 
 /// The unit of CPU times in `/proc`, in milliseconds.
 const TICK_MILLIS: u64 = 10;
@@ -28,6 +28,7 @@ pub(super) struct NodeThread {
     pub(super) name: Option<String>,
     stat_file: Option<PathBuf>,
     pub(super) blocking_wait: BlockingWait,
+    pub(super) abort_context: AbortContext,
 }
 
 /// A measurement of a thread.
@@ -41,7 +42,8 @@ pub(super) struct Usage {
     pub(super) may_wait_for_reader: bool,
     /// Whether it waits for a closure of `spawn_blocking`, which only another thread can wake.
     pub(super) has_parked_closure: bool,
-    /// Whether the thread is in the signal handler of SIGABRT, and in that of SIGSEGV.
+    /// Whether the thread, or the one that runs the node's code for it, is in the signal handler of SIGABRT,
+    /// and in that of SIGSEGV.
     pub(super) is_aborting: bool,
     pub(super) has_faulted: bool,
 }
@@ -139,17 +141,22 @@ impl NodeThread {
             name: std::thread::current().name().map(str::to_owned),
             stat_file: folder.map(|folder| Path::new("/proc").join(folder).join("stat")),
             blocking_wait: BlockingWait::of_this_thread(),
+            abort_context: AbortContext::of_this_thread(),
         }
     }
 
     /// Reads the usage of this thread from `/proc`. Returns `None` if that is not possible.
     pub(super) fn measure(&self) -> Option<Usage> {
         let stat = Stat::read(self.stat_file.as_ref()?)?;
-        // A signal is blocked while its handler runs.
-        let blocked_signals = stat.number(BLOCKED_SIGNALS_FIELD)?;
-        let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
         let is_asleep = stat.has_state("S");
         let awaited = self.blocking_wait.get();
+        let helper = awaited.clone().or(self.abort_context.read().thread);
+        let helper_stat = helper.and_then(|thread| Stat::read(&thread.0.get()?.join("stat")));
+
+        // A signal is blocked while its handler runs.
+        let blocked_signals = stat.number(BLOCKED_SIGNALS_FIELD)?
+            | helper_stat.and_then(|stat| stat.number(BLOCKED_SIGNALS_FIELD)).unwrap_or(0);
+        let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
         Some(Usage {
             cpu_time: stat.cpu_time()?,
             memory_bytes: stat.number(RESIDENT_PAGES_FIELD)? * PAGE_BYTES,

@@ -150,10 +150,15 @@ fn run_once<N: Node<Workload: Workload>>(scenario: &Scenario, options: RunOption
 
 /// Creates the supervision of a scenario's runs, and tells it how to repeat a run with this node type.
 fn supervise<N: Node<Workload: Workload>>(scenario: &Scenario) -> Supervision {
-    Supervision::of_scenario(scenario, std::any::type_name::<N>(), |scenario, reseed, observer| {
-        // A warm-up would be stuck in the same handler before the observer has seen anything.
-        run_once::<N>(scenario, RunOptions::new(reseed, Some(observer)));
-    })
+    Supervision::of_scenario(
+        scenario,
+        std::any::type_name::<N>(),
+        roles::layout_of::<N>,
+        |scenario, reseed, observer| {
+            // A warm-up would be stuck in the same handler before the observer has seen anything.
+            run_once::<N>(scenario, RunOptions::new(reseed, Some(observer)));
+        },
+    )
 }
 
 /// Takes a setup through the whole pipeline, with everything that watches or steers its run.

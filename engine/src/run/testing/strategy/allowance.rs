@@ -4,6 +4,7 @@
 //! The clock decides only which runs are made, and never what happens in one.
 
 use std::cell::Cell;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::Budget;
@@ -27,6 +28,8 @@ pub struct Allowance {
     started_at: Instant,
     /// The number by which all its times are divided.
     divisor: u32,
+    /// Is set once something other than the budget is used up.
+    is_cut_short: Option<&'static AtomicBool>,
 }
 
 #[expect(clippy::disallowed_methods, reason = "no run can see this clock")]
@@ -38,7 +41,12 @@ impl Allowance {
 
     /// Begins to spend a budget that no variable replaces.
     pub(crate) fn start_exactly(budget: Budget) -> Allowance {
-        Allowance { budget, started_at: Instant::now(), divisor: 1 }
+        Allowance { budget, started_at: Instant::now(), divisor: 1, is_cut_short: None }
+    }
+
+    /// Returns the same allowance, which lets no further case begin once a flag is set.
+    pub fn until(self, is_cut_short: &'static AtomicBool) -> Allowance {
+        Allowance { is_cut_short: Some(is_cut_short), ..self }
     }
 
     /// Begins to spend a further budget, which is this one divided by `divisor`.
@@ -62,6 +70,9 @@ impl Allowance {
 
     /// Returns whether a further case may begin after so many.
     pub(super) fn allows_case(self, case_count: u64) -> bool {
+        if self.is_cut_short.is_some_and(|flag| flag.load(Ordering::Relaxed)) {
+            return false;
+        }
         match self.budget {
             Budget::Cases(count) => case_count < u64::from(count),
             Budget::Seconds(_) => !self.is_exceeded_by(Duration::ZERO),

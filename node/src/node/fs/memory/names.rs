@@ -77,7 +77,13 @@ impl Backend for SharedView {
         let change = if to.target.is_some() { NameChange::Replace } else { NameChange::Rename };
         let work = Work::Edit(Edit::Names(change, vec![from.to_entry(None), to.to_entry(Some(inode))]));
         let path = from.describe(view);
-        view.record(Call { name: Some(FileCall::Rename), path, new_path: Some(new_path), work });
+        view.record(Call {
+            name: Some(FileCall::Rename),
+            path,
+            new_path: Some(new_path),
+            work,
+            notes: Vec::new(),
+        });
         if let Some(replaced) = to.target {
             view.release_name(replaced);
         }

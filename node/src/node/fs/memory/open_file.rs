@@ -216,9 +216,20 @@ impl Handle for OpenFile {
 impl Drop for OpenFile {
     fn drop(&mut self) {
         let view = &mut *self.view.lock();
+        // A handle may outlive its process, whose end has closed it.
+        if view.usages.get(&self.inode).is_none_or(|usage| usage.handle_count == 0) {
+            return;
+        }
+
         if self.options.can_write() {
             let path = view.path_of(self.inode);
-            view.record(Call { name: None, path, new_path: None, work: Work::Close(self.inode) });
+            view.record(Call {
+                name: None,
+                path,
+                new_path: None,
+                work: Work::Close(self.inode),
+                notes: Vec::new(),
+            });
         }
         view.usage(self.inode).locks.remove(&self.number);
         view.usage(self.inode).handle_count -= 1;

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use rumormill_engine::base::thread_pool::lock;
 use rumormill_engine::internal::DataLoss;
+use rumormill_engine::text::printable;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{offer_sync_timer, pin_calls};
+use rumormill_node::internal::files::{note_after_calls, offer_sync_timer, pin_calls};
 use rumormill_node::internal::streams::{
     Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
     to_kernel_finder, with_release_observer,
 };
-use rumormill_node::internal::{HostFaults, RoleLayout, to_host_layout};
+use rumormill_node::internal::{HostFaults, RoleLayout, log_queue, to_host_layout};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::internal::HostRuntime;
@@ -186,7 +187,11 @@ impl Machine {
     /// Ends the process after its `main` has failed, or a task has panicked at an error of the disk.
     /// Its connections close as after a kill.
     fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
-        ctx.note(format_args!("exits: {}", error.text));
+        // Its row must follow those of the calls on files that have led to it.
+        let text = printable(&format!("exits: {}", error.text));
+        if log_queue(ctx).is_some() && !note_after_calls(&text) {
+            ctx.note(format_args!("exits: {}", error.text));
+        }
         let Some(program) = self.program.take() else { return };
         let exit = Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref());
         self.run.early_exit_count.update(|count| count + u64::from(exit.is_early));

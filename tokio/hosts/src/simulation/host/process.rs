@@ -3,8 +3,10 @@
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::panic::Location;
 use std::rc::Rc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use rumormill_engine::base::rounded::format_span;
@@ -20,6 +22,7 @@ use super::admission::Concurrency;
 use super::packet::Packet;
 use super::remedy_trial::{Tried, try_or_unknown, try_timeout};
 use super::run::Run;
+use super::script_tasks::AbandonOnDrop;
 use crate::role::{Action, RoleKind, RolePlan, State};
 use crate::simulation::judge::causes::MAX_BRIEF_LAG;
 use crate::simulation::judge::to_problem;
@@ -59,6 +62,8 @@ pub(super) struct Process {
     needs_new_client: Cell<bool>,
     /// The requests whose steps have not returned, the oldest first.
     open_steps: RefCell<Vec<Request>>,
+    /// The same for the calls of a script, by their ids.
+    pub(super) open_calls: RefCell<BTreeMap<u64, AbandonOnDrop>>,
     /// The last two instants at which requests have arrived.
     request_times: Cell<(Time, Time)>,
     /// When it has last got data from the network.
@@ -83,6 +88,7 @@ impl Process {
             connect_count: Cell::new(0),
             needs_new_client: Cell::new(false),
             open_steps: RefCell::default(),
+            open_calls: RefCell::default(),
             request_times: Cell::new((Time::ZERO, Time::ZERO)),
             received_at: Cell::new(Time::ZERO),
             read_failed_at: Cell::new(None),
@@ -151,6 +157,10 @@ impl Process {
         }
     }
 
+    pub(super) fn host_name(&self) -> &'static str {
+        self.run.sim.hosts[self.me.index()].name
+    }
+
     fn host_index(&self) -> usize {
         self.run.sim.hosts[self.me.index()].index
     }
@@ -195,11 +205,20 @@ impl Process {
                 _ = self.has_main_returned.set(());
             }
             Err(error) => {
+                self.note_failed_start();
                 if !self.may_exit() {
                     self.fail(Failure::new(FailureKind::Exit, "main", &error));
                 }
                 self.push(Effect::Exit(error));
             }
+        }
+    }
+
+    /// Notes an error or a panic if `main` has not returned, and an earlier process has left files open.
+    pub(super) fn note_failed_start(&self) {
+        if !self.has_main_returned.initialized() && self.run.hosts_with_left_files.borrow().contains(&self.me)
+        {
+            self.run.session.has_failed_reopening.store(true, Ordering::Relaxed);
         }
     }
 
@@ -438,8 +457,9 @@ impl Process {
         counts.hit_count += success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
     }
 
-    /// Forgets the open steps of a process that ends.
+    /// Forgets the open steps and calls of a process that ends.
     pub(super) fn abandon_steps(&self) {
+        self.open_calls.take();
         self.run.open_step_count.update(|count| count - self.open_steps.take().len());
     }
 

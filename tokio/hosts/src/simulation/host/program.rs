@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use rumormill_engine::base::rounded::format_span;
 use rumormill_engine::base::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{end_process, wake_tasks};
+use rumormill_node::internal::files::wake_tasks;
 use rumormill_node::internal::{DetachedContext, PanicSite, log_queue};
 use rumormill_node::node::Context;
 use rumormill_node::time::{Span, Time};
@@ -21,10 +21,12 @@ use super::process::{Effect, Process};
 use super::run::Run;
 use super::runtime_hooks::to_hooks;
 use crate::Error;
-use crate::simulation::os::current::{HostScope, SharedKernel, with_kernel};
+use crate::simulation::os::current::{HostScope, SharedKernel};
 use crate::simulation::os::kernel::{Inheritance, Kernel};
 use crate::simulation::os::output::Output;
-use crate::simulation::os::threads::lifecycle::{describe_threads, end_threads};
+use crate::simulation::os::threads::ended::CleanupTime;
+use crate::simulation::os::threads::lifecycle::describe_threads;
+use crate::simulation::session::refusal::Hint;
 
 /// Minimum delay of a timer. On a clock that drifts, a shorter one may be rounded to nothing.
 const MIN_DELAY: Span = Span::from_nanos(1_000);
@@ -42,7 +44,9 @@ pub(super) struct Program {
 impl Program {
     pub(super) fn boot(run: &Rc<Run>, inherited: Inheritance, ctx: &mut Context<'_, Machine>) -> Program {
         let session = Arc::clone(&run.session);
-        let kernel = Kernel::new(ctx.me(), session, inherited, ctx.rng().next_word());
+        let mut kernel = Kernel::new(ctx.me(), session, inherited, ctx.rng().next_word());
+        kernel.threads.ended = Arc::clone(&run.ended_processes);
+        kernel.threads.skips_single_yields = run.skips_single_yields;
         let hooks = to_hooks(&kernel);
         let kernel = Arc::new(Mutex::new(kernel));
         let process = Rc::new(Process::new(Rc::clone(run), ctx.me()));
@@ -128,6 +132,7 @@ impl Program {
         self.process.note_failed_read(kernel.files.read_faults.failed_at);
         drop(kernel);
 
+        run.session.sharing.handoffs.pause(|| run.session.stop.get().is_some());
         assert!(run.session.stop.get().is_none(), "the test was refused");
     }
 
@@ -137,6 +142,10 @@ impl Program {
         let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
         run.session.note_host_text(text);
         if !self.process.may_stop() {
+            self.process.note_failed_start();
+            if self.runtime.has_unlisted_panic() {
+                run.session.add_hint(Hint::UnlistedPanic(self.process.host_name()));
+            }
             run.note_failure(format!("{me} panicked: {text}"));
             resume_unwind(panic);
         }
@@ -165,14 +174,14 @@ impl Program {
     pub(super) fn kill(self) {
         self.process.abandon_steps();
 
-        let scope = HostScope::enter(&self.kernel);
-        with_kernel(Kernel::end);
-        end_process(|| {
-            self.runtime.crash(self.process);
-            end_threads();
-            with_kernel(|kernel| kernel.files.close_all());
-        });
-        drop(scope);
-        lock(&self.kernel).note_leaks();
+        let run = &self.process.run;
+        if lock(&self.kernel).files.has_open_files() {
+            run.hosts_with_left_files.borrow_mut().insert(self.process.me);
+        }
+
+        let is_at_once = run.drops_at_kill || self.process.role().drops_at_kill;
+        let time = if is_at_once { CleanupTime::AtOnce } else { CleanupTime::AfterRun };
+        let ended = Arc::clone(&run.ended_processes);
+        ended.add(self.kernel, self.runtime.into_cleanup_steps(self.process), time);
     }
 }

@@ -30,6 +30,7 @@ use crate::simulation::os::file_system::Attributes;
 use crate::simulation::os::libc_functions::monitor::start_monitor;
 use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::simulation::os::output::Muted;
+use crate::simulation::os::threads::ended::EndedProcesses;
 use crate::simulation::session::refusal::Hint;
 use crate::simulation::session::remedy::Remedy;
 use crate::simulation::session::step_counts::StepCounts;
@@ -60,6 +61,12 @@ pub(crate) struct Config {
     /// The roles that sync files, and so are also killed and crashed.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) syncing_roles: BTreeSet<String>,
+    /// Whether only a loop of yields lets other threads run, so that parallel runs cannot change this one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) skips_single_yields: bool,
+    /// Whether all hosts behave as with `drop_at_kill`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) drops_at_kill: bool,
     /// The faults that the test allowed. Only a retest reads them.
     pub(crate) network_faults: Vec<String>,
     #[serde(skip)]
@@ -121,6 +128,11 @@ pub(crate) struct Run {
     pub(crate) max_lag: Span,
     pub(crate) has_whole_reads: bool,
     pub(crate) has_plain_order: bool,
+    pub(super) skips_single_yields: bool,
+    pub(super) drops_at_kill: bool,
+    pub(super) ended_processes: Arc<EndedProcesses>,
+    /// The hosts of which a process has ended with open files.
+    pub(super) hosts_with_left_files: RefCell<BTreeSet<NodeId>>,
     /// One for each host.
     pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
     /// The processes that all hosts have started.
@@ -182,6 +194,10 @@ impl Run {
             max_lag: config.max_lag.unwrap_or(MAX_BRIEF_LAG),
             has_whole_reads: config.has_whole_reads,
             has_plain_order: config.has_plain_order,
+            skips_single_yields: config.skips_single_yields,
+            drops_at_kill: config.drops_at_kill,
+            ended_processes: Arc::default(),
+            hosts_with_left_files: RefCell::default(),
             awaited: RefCell::default(),
             script_records: RefCell::default(),
             counts: RefCell::default(),
@@ -273,9 +289,12 @@ fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
     }
 }
 
-impl Drop for Run {
+/// The run itself may never be dropped, because a process whose destructors cannot run is leaked.
+impl Drop for RunSlot {
     fn drop(&mut self) {
-        lock(&self.session.counts).add_run(self.counts.get_mut());
-        self.time_meter.get_mut().report(&self.session);
+        if let Some(run) = self.0.get() {
+            lock(&run.session.counts).add_run(&mut run.counts.borrow_mut());
+            run.time_meter.borrow_mut().report(&run.session);
+        }
     }
 }

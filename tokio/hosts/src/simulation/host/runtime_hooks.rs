@@ -1,4 +1,4 @@
-//! What the runtime of a host needs from its operating system: sockets, threads and the allocator.
+//! What the runtime of a host needs from its operating system: sockets and threads.
 
 use std::sync::Arc;
 
@@ -6,7 +6,6 @@ use rumormill_tokio::internal::SocketHooks;
 
 use crate::simulation::os::current::{OutsideHost, report_busy_task, with_kernel};
 use crate::simulation::os::kernel::Kernel;
-use crate::simulation::os::libc_functions::allocator::ALLOCATOR_HOOKS;
 use crate::simulation::os::threads::futexes::POOL_KEEP_ALIVE;
 use crate::simulation::os::threads::lifecycle::announce_pool_thread;
 use crate::simulation::os::threads::turns::{count_turns, run_threads};
@@ -39,7 +38,6 @@ pub(super) fn to_hooks(kernel: &Kernel) -> SocketHooks {
         thread_keep_alive: POOL_KEEP_ALIVE,
         note_closure: || _ = with_kernel(|kernel| kernel.threads.note_use_by_program()),
         refuse_wake: Box::new(refuse_wake),
-        allocator: *ALLOCATOR_HOOKS,
     }
 }
 

@@ -38,8 +38,9 @@ pub(super) fn to_handler(
     let guard = (request.step == CALL && call.is_some()).then(|| AbandonOnDrop(call.clone()));
 
     move |process| {
-        if let Some(guard) = guard {
-            return HostRuntime::spawn(CALL, run_call(process, guard, reply_to));
+        if let Some((guard, call)) = guard.zip(call.clone()) {
+            process.open_calls.borrow_mut().insert(call.id, guard);
+            return HostRuntime::spawn(CALL, run_call(process, call, reply_to));
         }
 
         process.push(Effect::Reply(reply_to, Response::Ok(Success::default())));
@@ -54,7 +55,7 @@ pub(super) fn to_handler(
 }
 
 /// A guard that marks a call as abandoned, unless it is emptied first.
-struct AbandonOnDrop(Option<Rc<HostCall>>);
+pub(super) struct AbandonOnDrop(Option<Rc<HostCall>>);
 
 impl Drop for AbandonOnDrop {
     fn drop(&mut self) {
@@ -65,8 +66,7 @@ impl Drop for AbandonOnDrop {
 }
 
 /// Runs a call on its host. The reply waits for the disk, so the script goes on only after the call's syncs.
-async fn run_call(process: Rc<Process>, mut guard: AbandonOnDrop, reply_to: Call) {
-    let call = guard.0.clone().expect("the guard is new");
+async fn run_call(process: Rc<Process>, call: Rc<HostCall>, reply_to: Call) {
     let mut cancellation = pin!(call.cancellation.notified());
     let mut work = pin!(process.perform(&call.action, call.id));
     let result = poll_fn(|cx| {
@@ -77,7 +77,9 @@ async fn run_call(process: Rc<Process>, mut guard: AbandonOnDrop, reply_to: Call
     })
     .await;
 
-    guard.0 = None;
+    if let Some(mut guard) = process.open_calls.borrow_mut().remove(&call.id) {
+        guard.0 = None;
+    }
     let response = match &result {
         Ok(_) => Response::Ok(Success::default()),
         Err(error) => Response::Failed { error: error.text.clone(), unknown: None },

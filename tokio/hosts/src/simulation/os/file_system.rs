@@ -234,6 +234,10 @@ impl FileSystem {
         self.attributes = Arc::new(Mutex::new(copy));
     }
 
+    pub(crate) fn has_open_files(&self) -> bool {
+        !self.open_files.is_empty()
+    }
+
     pub(crate) fn close_all(&mut self) {
         self.open_files.clear();
     }

@@ -25,6 +25,7 @@ use rumormill_node::time::{Span, Time};
 use super::file_system::{Attributes, FileError, FileResult, FileSystem};
 use super::identity::Identity;
 use super::output::Output;
+use super::outside_threads::count_sleeps;
 use super::threads::table::ThreadTable;
 use super::variables::Variables;
 use crate::channel::Record;
@@ -161,6 +162,8 @@ pub(crate) struct Kernel {
     pub(crate) records: Vec<(usize, Record)>,
     /// `None` between handlers, and unless the run is observed.
     pub(crate) output: Option<Output>,
+    /// The number of times that any thread had fallen asleep when the present handler began.
+    pub(super) earlier_sleep_count: u64,
     refusal_count: u64,
     empty_call_counts: BTreeMap<SocketKey, u64>,
     /// The function that has made too many of those calls.
@@ -207,6 +210,7 @@ impl Kernel {
             outbox: Vec::new(),
             records: Vec::new(),
             output: None,
+            earlier_sleep_count: 0,
             refusal_count: 0,
             empty_call_counts: BTreeMap::new(),
             looping_caller: None,
@@ -243,6 +247,7 @@ impl Kernel {
         self.files.now = Duration::from_secs(self.session.start_date.as_unix_seconds())
             + Duration::from_nanos(wall_time.as_nanos());
         self.output = output;
+        self.earlier_sleep_count = count_sleeps();
         self.threads.begin_handler(now);
         self.empty_call_counts.clear();
     }
@@ -312,6 +317,10 @@ impl Kernel {
         self.phase = Phase::Ended;
         self.files.detach_attributes();
         self.threads.limit_timeouts();
+    }
+
+    pub(super) fn list_runtime_fds(&self) -> Vec<RawFd> {
+        self.descriptors.keys().copied().filter(|fd| is_of_runtime(*fd)).collect()
     }
 
     /// Notes the sockets that are still open after all tasks have been dropped.

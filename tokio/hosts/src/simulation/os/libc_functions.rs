@@ -106,7 +106,6 @@ macro_rules! real_function {
     };
 }
 
-pub(crate) mod allocator;
 mod call_sites;
 mod descriptors;
 mod fair_locks;
@@ -123,7 +122,6 @@ mod rare_paths;
 mod refused;
 mod sockets;
 mod status;
-mod stdout_buffer;
 mod streams;
 pub(crate) mod system_calls;
 mod threads;

@@ -9,7 +9,6 @@ use rumormill_engine::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
 use rumormill_engine::text::printable;
 use rumormill_node::NodeId;
 use rumormill_node::time::Time;
-use rumormill_tokio::internal::is_aborting;
 
 use super::current::is_in_host;
 use crate::simulation::session::Session;
@@ -20,9 +19,7 @@ thread_local! {
 
 /// Returns whether a write to this descriptor must not reach the real one.
 pub(crate) fn is_output(fd: RawFd) -> bool {
-    matches!(fd, libc::STDOUT_FILENO | libc::STDERR_FILENO)
-        && (is_in_host() || IS_MUTED.get())
-        && !is_aborting()
+    matches!(fd, libc::STDOUT_FILENO | libc::STDERR_FILENO) && (is_in_host() || IS_MUTED.get())
 }
 
 /// A guard during which the output of the thread is dropped, although it works for no host.

@@ -2,21 +2,29 @@
 //! It knows neither what they wait for, nor the system call.
 //!
 //! A pool may fall asleep before the first test begins, so the waits of all threads are listed.
+//!
+//! Any two threads may contend for a lock by chance. But a thread that has slept since before a handler began
+//! does not wait for a lock of that handler, so waking it hands over work.
 
 use std::cell::Cell;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use rumormill_engine::base::thread_pool::lock;
 
 use super::current::{has_worked_for_host, is_in_host, with_kernel};
-use crate::simulation::session::sharing::Sharing;
-use crate::simulation::session::sharing::handoffs::{StackKey, WakeUp};
 
 /// Maximum number of threads that are listed at once.
 const MAX_SLEEPERS: usize = 4_096;
 
 /// This never grows under its lock, because the allocator may have a lock that waits on a futex.
 static SLEEPERS: Mutex<Vec<Sleeper>> = Mutex::new(Vec::new());
+
+/// The number of times that any thread has fallen asleep on a futex.
+static SLEEP_COUNT: AtomicU64 = AtomicU64::new(0);
+
+/// The number of sleeps for a fixed time that threads outside the hosts have begun.
+static TIMED_SLEEP_COUNT: AtomicU64 = AtomicU64::new(0);
 
 thread_local! {
     /// Whether the thread is within this module, whose own locks are not watched.
@@ -34,14 +42,11 @@ struct Sleeper {
     thread: usize,
     futex: usize,
     side: Side,
-    /// `Some` once a thread of the other side has woken it.
-    waker: Option<Waker>,
-}
-
-#[derive(Clone)]
-enum Waker {
-    Host(&'static str, Arc<Sharing>),
-    Outside,
+    /// Whether it is in `thread::park`.
+    is_parked: bool,
+    /// The value of [`SLEEP_COUNT`] before this sleep.
+    number: u64,
+    is_woken_by_other_side: bool,
 }
 
 /// A guard during which the calls of a thread on futexes are not watched again.
@@ -67,43 +72,44 @@ impl Watch {
 
     /// Marks the threads of the other side that sleep on a futex. Call it before they are woken.
     pub(super) fn note_wake(&self, futex: usize) {
-        let is_woken = |it: &Sleeper| it.futex == futex && it.side != self.side && it.waker.is_none();
-        if !lock(&SLEEPERS).iter().any(is_woken) {
-            return;
+        let mut first_number = None;
+        for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| it.futex == futex && it.side != self.side) {
+            sleeper.is_woken_by_other_side = true;
+            first_number = Some(sleeper.number.min(first_number.unwrap_or(u64::MAX)));
         }
 
-        let waker = match self.side {
-            Side::Host => with_kernel(|kernel| {
-                kernel.session.sharing.handoffs.expect_outside_thread();
-                Waker::Host(kernel.host().name, Arc::clone(&kernel.session.sharing))
-            }),
-            Side::Outside => Some(Waker::Outside),
-        };
-        for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| is_woken(it)) {
-            sleeper.waker.clone_from(&waker);
+        if let Some(number) = first_number
+            && with_kernel(|kernel| number < kernel.earlier_sleep_count) == Some(true)
+        {
+            note_handoff();
         }
     }
 
-    pub(super) fn begin_wait(&self, futex: usize) {
+    pub(super) fn begin_wait(&self, futex: usize, is_parked: bool) {
+        let number = SLEEP_COUNT.fetch_add(1, Ordering::Relaxed);
         let mut sleepers = lock(&SLEEPERS);
         if sleepers.len() < sleepers.capacity() {
-            sleepers.push(Sleeper { thread: identify_thread(), futex, side: self.side, waker: None });
+            let thread = identify_thread();
+            sleepers.push(Sleeper {
+                thread,
+                futex,
+                side: self.side,
+                is_parked,
+                number,
+                is_woken_by_other_side: false,
+            });
         }
     }
 
-    /// Ends a wait. If the other side has woken the thread, this notes its stack, unless `find_stack` returns
-    /// `None`. So the session knows of an outside thread before that thread does any work for it.
-    pub(super) fn end_wait(&self, find_stack: impl FnOnce() -> Option<StackKey>) {
+    /// Ends a wait. An outside thread that has ended `thread::park` for a host has handed over a result.
+    pub(super) fn end_wait(&self) {
         let mut sleepers = lock(&SLEEPERS);
         let position = sleepers.iter().position(|it| it.thread == identify_thread());
-        let waker = position.and_then(|position| sleepers.swap_remove(position).waker);
+        let sleeper = position.map(|position| sleepers.swap_remove(position));
         drop(sleepers);
 
-        let Some(waker) = waker else { return };
-        let Some(stack) = find_stack() else { return };
-        match waker {
-            Waker::Host(host, sharing) => sharing.handoffs.note(host, WakeUp::OutsideThread, stack),
-            Waker::Outside => note_for_host(WakeUp::Host, stack),
+        if sleeper.is_some_and(|it| it.is_woken_by_other_side && it.is_parked) {
+            note_handoff();
         }
     }
 }
@@ -114,9 +120,29 @@ impl Drop for Watch {
     }
 }
 
-/// Notes a wake-up with the stack of the present host.
-pub(super) fn note_for_host(wake_up: WakeUp, stack: StackKey) {
-    with_kernel(|kernel| kernel.session.sharing.handoffs.note(kernel.host().name, wake_up, stack));
+/// Notes that the present host, if there is one and it lives, works with a thread or an event loop outside it.
+pub(super) fn note_handoff() {
+    with_kernel(|kernel| {
+        if !kernel.has_ended() {
+            kernel.session.sharing.handoffs.note(kernel.host().name);
+        }
+    });
+}
+
+pub(super) fn count_sleeps() -> u64 {
+    SLEEP_COUNT.load(Ordering::Relaxed)
+}
+
+/// Notes that the calling thread sleeps for a fixed time. If it is outside the hosts, it may poll for work.
+pub(super) fn note_real_sleep() {
+    if !has_worked_for_host() {
+        TIMED_SLEEP_COUNT.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+/// Returns a number that grows while a thread outside the hosts polls for work, which no host needs to wake.
+pub(crate) fn count_timed_sleeps() -> u64 {
+    TIMED_SLEEP_COUNT.load(Ordering::Relaxed)
 }
 
 fn identify_thread() -> usize {

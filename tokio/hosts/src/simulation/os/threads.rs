@@ -8,6 +8,7 @@ use std::cell::Cell;
 
 pub(crate) mod activity;
 pub(crate) mod call_site;
+pub(crate) mod ended;
 pub(crate) mod futexes;
 pub(crate) mod lifecycle;
 pub(crate) mod table;

@@ -35,7 +35,7 @@ pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
     let (mut leftovers, mut suspects): (BTreeSet<_>, BTreeSet<_>) =
         list_paths(RealEntry::File).cloned().partition(|path| records[path].is_wanted);
     // After a refusal of any other kind, a further run may meet the broken state that it has left.
-    if leftovers.is_empty() && session.stop.get().is_some_and(|stop| !is_about_real_file(stop)) {
+    if leftovers.is_empty() && session.stop.get().is_some_and(|stop| !is_about_real_file(&stop)) {
         return leftovers;
     }
 

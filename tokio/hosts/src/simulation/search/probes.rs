@@ -21,7 +21,13 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
     run_in_order(
         seeds,
         &mut vec![(); thread_count],
-        |(), seed| Some(of::<Machine>().run(&scenarios::to_stormy(&session, seed), None, None)),
+        |(), seed| {
+            Some(of::<Machine>().run(
+                &scenarios::to_comparable(&scenarios::to_stormy(&session, seed)),
+                None,
+                None,
+            ))
+        },
         |summary| {
             digests.push(format!("{} {}", summary.verdict, summary.digest));
             ControlFlow::<()>::Continue(())

@@ -37,6 +37,9 @@ pub(super) enum TestError {
     /// Two runs with one seed have other events. This is the first difference, if it was found again.
     Unrepeatable(Option<String>),
     Stop(Stop),
+    /// A host can open its files again only after the destructors of its killed process. The test begins
+    /// again with those.
+    FailedReopening,
     Lack(Lack),
     /// Too many runs have no verdict. `tried` describes the runs so far.
     TooFewVerdicts {
@@ -118,6 +121,7 @@ impl fmt::Display for TestError {
                 difference.as_deref().unwrap_or("Further repetitions have shown no row that differs.")
             ),
             TestError::Stop(stop) => stop.fmt(f),
+            TestError::FailedReopening => writeln!(f, "REFUSED  A host keeps its open files in a static."),
             TestError::Lack(lack) => writeln!(f, "UNKNOWN  This test proves nothing: {lack}."),
             TestError::TooFewVerdicts { cause, tried } => {
                 writeln!(f, "UNKNOWN  This test proves nothing: in too many runs {cause}.\n  tried   {tried}")
@@ -206,7 +210,7 @@ impl Report {
     /// runs after it have only failed for its sake.
     pub(super) fn conclude<T>(session: &Session, result: Result<T, TestError>) -> Result<T, Report> {
         let (error, hints) = match (session.stop.get(), result) {
-            (Some(stop), _) => (TestError::Stop(stop.clone()), BTreeSet::new()),
+            (Some(stop), _) => (TestError::Stop(stop), BTreeSet::new()),
             (None, Err(error)) => {
                 let mut hints = std::mem::take(&mut *lock(&session.hints));
                 hints.extend(session.sharing.list_for_failure().into_iter().map(Hint::Sharing));

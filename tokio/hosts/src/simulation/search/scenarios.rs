@@ -106,6 +106,8 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         has_whole_reads: false,
         has_plain_order: false,
         syncing_roles: session.planned_syncing_roles.get().cloned().unwrap_or_default(),
+        skips_single_yields: false,
+        drops_at_kill: test.drops_at_kill,
         network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
         run: RunSlot::default(),
     };
@@ -301,9 +303,19 @@ pub(super) fn has_syncing_roles(scenario: &Scenario) -> bool {
 
 /// Returns the same run, in which each read takes all that has arrived.
 pub(super) fn without_short_reads(scenario: &Scenario) -> Scenario {
+    with_flag(scenario, "has_whole_reads")
+}
+
+/// Returns the same run, in which a flag of [`Config`] is set.
+pub(super) fn with_flag(scenario: &Scenario, name: &str) -> Scenario {
     let mut json = to_value(scenario);
-    json["protocol"][PROTOCOL]["has_whole_reads"] = json!(true);
+    json["protocol"][PROTOCOL][name] = json!(true);
     to_scenario(&json)
+}
+
+/// Returns the same run in a form that parallel runs cannot change, so that its repetitions can be compared.
+pub(super) fn to_comparable(scenario: &Scenario) -> Scenario {
+    with_flag(scenario, "skips_single_yields")
 }
 
 /// Returns whether a run comes from [`without_short_reads`].

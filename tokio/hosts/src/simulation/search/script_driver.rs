@@ -16,6 +16,7 @@ use rumormill_engine::workload::Verdict;
 use rumormill_node::node::Node as _;
 use rumormill_node::time::Span;
 
+use super::own_causes::{describe_revision, find_own_cause};
 use super::report::{Report, TestError};
 use super::scenarios::{MAX_EVENTS, to_script};
 use super::{PROGRESS_INTERVAL, revise_test};
@@ -71,13 +72,13 @@ fn check_plan(test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
 
     let session = Session::open(Test { script: Some(plan.clone()), ..test.clone() });
     let result = run_uncaptured(|| run_quietly(|| run_and_report(&session)));
-    if let Some(Test { leftovers, .. }) = revise_test(&session, &result) {
+    if let Some(Test { leftovers, drops_at_kill, .. }) = revise_test(&session, &result) {
         drop(session);
-        return check_plan(Test { leftovers, ..test }, plan);
+        return check_plan(Test { leftovers, drops_at_kill, ..test }, plan);
     }
     Report::conclude(&session, result)?;
 
-    let caveats = session.sharing.describe_for_pass();
+    let caveats = session.sharing.describe_for_pass() + describe_revision(&session);
     if !caveats.is_empty() {
         notes.push(format!("the script of `{}` has passed{caveats}", session.test.name));
     }
@@ -112,7 +113,7 @@ fn run_and_report(session: &Session) -> Result<(), TestError> {
     });
 
     if let Some(stop) = session.stop.get() {
-        return Err(TestError::Stop(stop.clone()));
+        return Err(TestError::Stop(stop));
     }
     let panic_text = match outcome {
         Ok(End::Pass) => return Ok(()),
@@ -150,6 +151,10 @@ fn report_failure(
 
     // Without a driver, the script has added nothing to the scenario.
     let scenario = driver.map_or(scenario, Driver::into_scenario);
+    if let Some(error) = find_own_cause(session, &scenario) {
+        return error;
+    }
+
     let summary = of::<Machine>().run_for(&scenario, &[]);
     if summary.verdict == Verdict::Fail && *lock(&session.first_failure) == first_failure {
         TestError::Failure(explain(of::<Machine>(), &scenario, &summary) + &waiting_rows)

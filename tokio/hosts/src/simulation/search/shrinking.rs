@@ -8,6 +8,7 @@ use rumormill_engine::base::thread_pool::lock;
 use rumormill_engine::internal::hosts::{FailingRun, ShrunkRun, print_note};
 use rumormill_engine::run::of;
 
+use super::own_causes::find_own_cause;
 use super::remedies::advise;
 use super::report::{Lack, TestError};
 use super::scenarios::{has_whole_reads, without_short_reads};
@@ -29,7 +30,8 @@ const END_OF_EXCERPTS: u32 = 70;
 const OVERTIME: Duration = Duration::from_secs(2);
 
 /// The time for shrinking one run.
-struct TimeLimit {
+struct TimeLimit<'a> {
+    session: &'a Session,
     started_at: Instant,
     time: Duration,
     /// The number of batches of runs that replaces the time, in the tests of this package.
@@ -37,14 +39,18 @@ struct TimeLimit {
     batch_count: Cell<u64>,
 }
 
-impl TimeLimit {
-    fn start(session: &Session, time: Duration) -> TimeLimit {
+impl TimeLimit<'_> {
+    fn start(session: &Session, time: Duration) -> TimeLimit<'_> {
         let max_batches = session.test.max_shrink_batches;
-        TimeLimit { started_at: Instant::now(), time, max_batches, batch_count: Cell::new(0) }
+        TimeLimit { session, started_at: Instant::now(), time, max_batches, batch_count: Cell::new(0) }
     }
 
     /// Returns whether a further batch of runs may begin within this percentage of the limit, and counts it.
     fn admit_batch(&self, percent: u32) -> bool {
+        if self.has_reached_other_limit() {
+            return false;
+        }
+
         let is_admitted = match self.max_batches {
             Some(max_count) => self.batch_count.get() < max_count * u64::from(percent) / 100,
             None => self.started_at.elapsed() < self.time * percent / 100,
@@ -54,14 +60,19 @@ impl TimeLimit {
     }
 
     fn has_overtime_left(&self) -> bool {
-        self.max_batches.is_some() || self.started_at.elapsed() < self.time + OVERTIME
+        !self.has_reached_other_limit()
+            && (self.max_batches.is_some() || self.started_at.elapsed() < self.time + OVERTIME)
+    }
+
+    fn has_reached_other_limit(&self) -> bool {
+        self.session.stop.get().is_some() || !self.session.left_over_threads.has_room_for_shrinking()
     }
 }
 
 /// Saves, shrinks and reports a run that has failed.
 pub(super) fn examine_failure(session: &Session, failing: &FailingRun) -> TestError {
-    if let Some(stop) = session.stop.get() {
-        return TestError::Stop(stop.clone());
+    if let Some(error) = find_own_cause(session, &failing.scenario) {
+        return error;
     }
 
     let limit = TimeLimit::start(session, SHRINK_TIME);
@@ -92,11 +103,12 @@ pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> O
 }
 
 /// Shrinks and saves a run, gives the session its remedies, and returns its report.
-fn shrink_and_report(session: &Session, mut run: ShrunkRun<'_>, limit: &TimeLimit) -> String {
+fn shrink_and_report(session: &Session, mut run: ShrunkRun<'_>, limit: &TimeLimit<'_>) -> String {
     shrink(&mut run, limit);
     let needs_short_read = !has_whole_reads(run.scenario());
     let text = run.report();
     advise(session, run.scenario());
+    session.stop.take_if_local();
 
     // Shared state cannot explain a failure that needs a short read. The hint is removed only now, because
     // the runs for the report add it again.
@@ -115,11 +127,14 @@ pub(super) fn shrink_briefly(session: &Session, failing: &FailingRun) -> Option<
 }
 
 /// Shrinks a run, and removes the rare paths and the short reads without which it fails, too.
-fn shrink(run: &mut ShrunkRun<'_>, limit: &TimeLimit) {
+fn shrink(run: &mut ShrunkRun<'_>, limit: &TimeLimit<'_>) {
     run.try_excerpts(&|| limit.admit_batch(END_OF_EXCERPTS));
     run.shrink(&|| limit.admit_batch(100));
     if limit.has_overtime_left() {
         run.remove_needless_paths();
         run.try_simpler(without_short_reads(run.scenario()));
     }
+
+    // A limit or a refusal of a smaller run ends only the shrinking.
+    limit.session.stop.take_if_local();
 }

@@ -37,12 +37,12 @@ const RUSTIX: &str = if cfg!(rustix_use_libc) {
 /// Something that ends a test without a verdict.
 #[derive(Clone)]
 pub(crate) enum Refusal {
-    /// A thread that was started while a static was initialised has outlived its process.
-    StaticThread,
     /// A host has woken a thread of another process.
     ForeignThread,
     /// A thread outside the hosts has woken a task or a thread of one.
     OutsideWake,
+    /// A run fails unless a thread outside the hosts gets real time.
+    OutsideWait,
     WaitOnStatic,
     /// A task waits for something that no thread of its host brings about.
     BlockedTasks,
@@ -73,12 +73,12 @@ pub(crate) enum Refusal {
 impl Refusal {
     fn describe_deed(&self) -> String {
         match self {
-            Refusal::StaticThread => "starts a thread that belongs to a static or a `OnceLock`".to_owned(),
             Refusal::ForeignThread => {
                 "shares a thread with another host, or with an earlier start or run, as a static does"
                     .to_owned()
             }
             Refusal::OutsideWake => "is woken by a thread that was started outside it".to_owned(),
+            Refusal::OutsideWait => "waits for a thread that was started outside it".to_owned(),
             Refusal::WaitOnStatic => "waits for long on a lock or a condition in a static".to_owned(),
             Refusal::BlockedTasks => {
                 "blocks its runtime with a wait that none of its threads ends".to_owned()
@@ -111,7 +111,7 @@ impl Refusal {
 
     fn describe_remedy(&self) -> String {
         let remedy = match self {
-            Refusal::StaticThread | Refusal::ForeignThread | Refusal::OutsideWake | Refusal::WaitOnStatic => {
+            Refusal::ForeignThread | Refusal::OutsideWait | Refusal::OutsideWake | Refusal::WaitOnStatic => {
                 "start threads and pools inside the host that uses them, as with rayon's \
                  `ThreadPoolBuilder::build`, and keep neither them nor their queues and locks in a static"
             }
@@ -188,6 +188,12 @@ pub(crate) fn list_callers() -> Vec<String> {
 /// Something that correct code may do, but that often explains a failure.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Hint {
+    /// A host, and the words for its threads that wait for locks forever.
+    Deadlock(&'static str, String),
+    /// A host has failed with a panic that it may have handled.
+    UnlistedPanic(&'static str),
+    /// The run passes if destructors run at a kill.
+    Destructors,
     UnknownName(String),
     UnknownAddress(SocketAddr),
     /// A host, and its address that others cannot reach.
@@ -208,6 +214,17 @@ pub(crate) enum Hint {
 impl Hint {
     pub(crate) fn describe(&self) -> String {
         match self {
+            Hint::Deadlock(host, threads) => format!(
+                "{host} has had a deadlock, in which threads wait for locks that are never released: {}",
+                printable(threads)
+            ),
+            Hint::UnlistedPanic(host) => format!(
+                "a panic fails a run even if it is caught. If {host} is meant to survive this one, give it \
+                 `.allow_panics(&[\"beginning of the message\"])`"
+            ),
+            Hint::Destructors => "this run passes if the destructors and threads of a killed process go on, \
+                which a real kill prevents. If only the test needs them, give that host `.drop_at_kill()`"
+                .to_owned(),
             Hint::UnknownName(name) => {
                 format!("a host has looked up `{}`, but no host has that name", printable(name))
             }

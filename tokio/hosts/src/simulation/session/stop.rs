@@ -1,6 +1,10 @@
 //! What ends all runs of a test without a verdict.
 
 use std::fmt;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rumormill_engine::base::thread_pool::lock;
 
 use super::limit::Limit;
 use super::refusal::{Refusal, list_callers};
@@ -26,6 +30,37 @@ impl Stop {
     /// Returns the stop for a refusal of the present call.
     pub(crate) fn refuse_call(host: &'static str, refusal: Refusal) -> Stop {
         Stop::Refusal { host, refusal, callers: list_callers() }
+    }
+}
+
+/// The first [`Stop`] of a test.
+#[derive(Default)]
+pub(crate) struct StopCell {
+    /// Spares each handler the lock.
+    is_set: AtomicBool,
+    stop: Mutex<Option<Stop>>,
+}
+
+impl StopCell {
+    pub(crate) fn get(&self) -> Option<Stop> {
+        if self.is_set.load(Ordering::Acquire) { lock(&self.stop).clone() } else { None }
+    }
+
+    pub(crate) fn get_or_init(&self, create: impl FnOnce() -> Stop) -> Stop {
+        let new = self.get().unwrap_or_else(create);
+        let mut stop = lock(&self.stop);
+        self.is_set.store(true, Ordering::Release);
+        stop.get_or_insert(new).clone()
+    }
+
+    /// Removes the stop if it concerns only its own run, so that the failure of another can be reported.
+    pub(crate) fn take_if_local(&self) -> Option<Stop> {
+        use Refusal::{ForeignThread, OutsideWait, OutsideWake};
+        lock(&self.stop).take_if(|stop| match stop {
+            Stop::Limit { .. } => true,
+            Stop::Refusal { refusal, .. } => !matches!(refusal, ForeignThread | OutsideWait | OutsideWake),
+            Stop::ChangingTest => false,
+        })
     }
 }
 

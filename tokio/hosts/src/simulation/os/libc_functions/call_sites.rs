@@ -9,18 +9,13 @@ use rumormill_engine::base::thread_pool::lock;
 use crate::simulation::os::current::OutsideHost;
 use crate::simulation::os::threads::call_site::CallSite;
 
-/// Fills a buffer with the innermost return addresses of the calling thread, as far as it has any.
-pub(super) fn read_return_addresses(addresses: &mut [usize]) {
-    // SAFETY: the buffer has room for so many addresses.
-    unsafe { libc::backtrace(addresses.as_mut_ptr().cast(), addresses.len() as c_int) };
-}
-
 /// Returns the site of the present call. All calls that agree in so many frames share one.
 pub(super) fn find_call_site(depth: usize) -> Arc<CallSite> {
     static SITES: Mutex<BTreeMap<Vec<usize>, Arc<CallSite>>> = Mutex::new(BTreeMap::new());
 
     let _outside = OutsideHost::begin();
-    let mut addresses = vec![0; depth];
-    read_return_addresses(&mut addresses);
+    let mut addresses = vec![0_usize; depth];
+    // SAFETY: the buffer has room for so many addresses.
+    unsafe { libc::backtrace(addresses.as_mut_ptr().cast(), depth as c_int) };
     Arc::clone(lock(&SITES).entry(addresses).or_insert_with(|| Arc::new(CallSite::capture())))
 }

@@ -12,12 +12,14 @@ use super::files::{control_file, read_file, write_file};
 use super::memory::{as_parts, as_slice, to_parts};
 use super::refused::{is_network, is_real_file};
 use super::sockets::{control_device, receive_parts, send_parts};
-use super::wake_ups::{is_real_eventfd, note_woken_event_loop};
+use super::wake_ups::is_real_eventfd;
 use super::{DONE, is_ours, on_files, on_host, to_errno};
 use crate::simulation::os::current::with_kernel;
 use crate::simulation::os::file_system::is_file;
 use crate::simulation::os::kernel::{Descriptor, Errno, is_of_runtime};
 use crate::simulation::os::output::is_output;
+use crate::simulation::os::outside_threads::note_handoff;
+use crate::simulation::os::threads::activity::Activity;
 
 functions! {
     fn dup(fd: c_int) -> c_int,
@@ -84,9 +86,9 @@ unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
         if is_network(fd) {
             send_parts(fd, parts, 0, null(), 0)
         } else if is_output(fd) {
-            print_parts(parts)
+            print_parts(fd, parts)
         } else if !is_file(fd) && is_real_eventfd(fd) {
-            note_woken_event_loop();
+            note_handoff();
             to_errno(real::writev(fd, parts.as_ptr(), parts.len() as c_int)).map(isize::cast_unsigned)
         } else {
             write_file(fd, parts, None)
@@ -95,12 +97,15 @@ unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
 }
 
 /// Takes all bytes for stdout or stderr, whether or not the run is observed.
-unsafe fn print_parts(parts: &[iovec]) -> Errno<usize> {
+unsafe fn print_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
     let mut length = 0;
     for part in parts {
         // SAFETY: each part is valid.
         let bytes = unsafe { as_slice(part.iov_base.cast(), part.iov_len) }?;
         with_kernel(|kernel| kernel.output.as_mut().map(|output| output.write(bytes)));
+        if fd == libc::STDERR_FILENO {
+            Activity::with_abort_context(|context| context.add_output(bytes));
+        }
         length += bytes.len();
     }
     Ok(length)

@@ -8,11 +8,12 @@ use std::ops::Range;
 use std::os::unix::ffi::OsStrExt as _;
 
 use libc::{EINVAL, iovec, off_t};
+use rumormill_node::internal::files::report_short_write;
 
 use super::memory::{as_parts, as_slice, scatter, to_parts};
 use super::refused::is_real_file;
 use super::{DONE, Opaque, on_files, refuse};
-use crate::simulation::os::current::{is_in_host, with_kernel};
+use crate::simulation::os::current::is_in_host;
 use crate::simulation::os::file_system::{FileResult, OpenFile, RangeLock, is_file};
 use crate::simulation::os::kernel::Errno;
 use crate::simulation::os::threads::thread::find_me;
@@ -96,10 +97,7 @@ pub(super) unsafe fn write_file(fd: c_int, parts: &[iovec], offset: Option<off_t
     }
     let written_bytes = on_files(|files| files.edit("write", fd, |file| file.write(&bytes, offset)))?;
     if written_bytes < bytes.len() {
-        let path = on_files(|files| Ok(files.file(fd)?.path.clone()))?;
-        with_kernel(|kernel| {
-            kernel.output.as_ref().map(|it| it.note_short_write(written_bytes, bytes.len(), &path.display()))
-        });
+        report_short_write(written_bytes, bytes.len());
     }
     Ok(written_bytes)
 }

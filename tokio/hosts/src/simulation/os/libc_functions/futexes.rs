@@ -40,8 +40,7 @@ extern "C" fn begin_routing() {
 
 /// Makes a call of futex(2) on any thread, and returns its result and its `errno`. `call` makes the real one.
 unsafe fn route_futex(arguments: [c_long; 6], call: &dyn Fn() -> c_long) -> c_long {
-    // SAFETY: the arguments are valid.
-    let call_for_real = || unsafe { watch_futex(arguments, call) };
+    let call_for_real = || watch_futex(arguments, call);
     if Scheduling::is_active() {
         return call_for_real();
     }
@@ -55,6 +54,9 @@ unsafe fn route_futex(arguments: [c_long; 6], call: &dyn Fn() -> c_long) -> c_lo
             let read = || unsafe { read_word(address) };
             let woken_count = futexes::wake(address as usize, value as u32 as usize, &read);
             let count = call_for_real();
+            if is_of_host && count >= 0 {
+                futexes::hand_over(address as usize);
+            }
             if count < 0 { count } else { count + woken_count as c_long }
         }
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET if is_of_host => {
@@ -63,6 +65,10 @@ unsafe fn route_futex(arguments: [c_long; 6], call: &dyn Fn() -> c_long) -> c_lo
         }
         _ => call_for_real(),
     }
+}
+
+pub(super) fn is_in_static(address: usize) -> bool {
+    ((&raw const __ehdr_start).addr()..(&raw const _end).addr()).contains(&address)
 }
 
 unsafe fn read_word(address: c_long) -> u32 {
@@ -82,11 +88,10 @@ unsafe fn wait([address, operation, value, time, ..]: [c_long; 6]) -> Errno<()> 
     let timeout = (time != 0).then(|| unsafe { read_timeout(with_exposed_provenance(time as usize), clock) });
     let timeout = timeout.transpose()?;
 
-    let statics = (&raw const __ehdr_start).addr()..(&raw const _end).addr();
     let futex = Futex {
         address: address as usize,
         expected: value as u32,
-        is_in_static: statics.contains(&(address as usize)),
+        is_in_static: is_in_static(address as usize),
         find_site: || find_call_site(WAIT_DEPTH),
         // SAFETY: the futex outlives this wait.
         read: &|| unsafe { read_word(address) },

@@ -66,7 +66,8 @@ pub(crate) fn start_monitor() {
 fn monitor(limit: Duration) {
     let mut observations = BTreeMap::new();
     loop {
-        std::thread::sleep(POLL_INTERVAL);
+        // A sleep would make this thread look like one that polls for the work of a host.
+        std::thread::park_timeout(POLL_INTERVAL);
         let handlers = RunningHandler::list_all();
         observations = handlers.iter().filter_map(|handler| observe(handler, &observations, limit)).collect();
     }
@@ -99,7 +100,7 @@ fn observe(
     seen.last_cpu_time = cpu_time;
 
     // The watchdog ends a task that spins, and a closure may compute for a long time.
-    let is_of_program = thread.is_some_and(|thread| thread.origin.is_some());
+    let is_of_program = thread.map_or(handler.activity.is_cleaner, |thread| thread.origin.is_some());
     let is_spinning = is_of_program && cpu_time.saturating_sub(seen.first_cpu_time) >= limit;
     if seen.asleep >= limit || is_spinning || seen.since_signal.is_some() {
         seen.since_signal = Some(interrupt(id, is_spinning, seen.since_signal, limit));
@@ -108,12 +109,17 @@ fn observe(
 }
 
 /// Returns whether a thread of this program is asleep, and its CPU time, as in proc_pid_stat(5).
+/// Returns `None` while it aborts, because the watchdog reports that.
 fn read_state(id: i32) -> Option<(bool, Duration)> {
     let bytes = std::fs::read(format!("/proc/self/task/{id}/stat")).ok()?;
     let text = String::from_utf8_lossy(&bytes);
     // The name may have spaces. The state is the first field after it, and the times are the 12th and 13th.
     let fields: Vec<_> = text.rsplit_once(')')?.1.split_whitespace().collect();
     let read_ticks = |index: usize| fields.get(index)?.parse::<u32>().ok();
+    // A signal is blocked while its handler runs. The 30th field has those.
+    if fields.get(29)?.parse::<u64>().ok()? & (1 << (libc::SIGABRT - 1)) != 0 {
+        return None;
+    }
     Some((*fields.first()? == "S", TICK * (read_ticks(11)? + read_ticks(12)?)))
 }
 

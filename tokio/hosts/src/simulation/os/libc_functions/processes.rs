@@ -16,6 +16,9 @@ use crate::simulation::os::kernel::Errno;
 /// The id that stands for the calling process.
 pub(super) const ITSELF: pid_t = 0;
 
+/// The bytes that our functions may need on the stack of a signal handler.
+const SIGNAL_STACK_MARGIN: c_ulong = 64 << 10;
+
 functions! {
     // A thread that is ending has no kernel any more, and this function cannot fail.
     fn getpid() -> pid_t,
@@ -42,6 +45,11 @@ functions! {
         if is_in_host() => send_signal(ITSELF, signal);
     fn pidfd_send_signal(fd: c_int, signal: c_int, details: Opaque, flags: u32) -> c_int,
         if is_in_host() => Errno::<c_int>::Err(libc::ENOSYS);
+
+    // The standard library sizes its stacks for signals by this. It reports an overflow on such a stack,
+    // through our `write`, and then aborts, which is a second signal.
+    fn getauxval(kind: c_ulong) -> c_ulong,
+        if kind == libc::AT_MINSIGSTKSZ => Errno::Ok(real::getauxval(kind) + SIGNAL_STACK_MARGIN);
 
     fn sysconf(name: c_int) -> c_long,
         if matches!(name, libc::_SC_NPROCESSORS_CONF | libc::_SC_NPROCESSORS_ONLN) && is_in_host() =>

@@ -143,7 +143,8 @@ fn refuse_copy(from: c_int, to: c_int, name: &'static str, error: c_int) -> Errn
 }
 
 /// Ends the test program as failed. The call can neither return nor unwind, and its own status could pass
-/// for the success of all tests.
+/// for the success of all tests. Not even an ended process can stay behind here, because the standard library
+/// lets only one thread of a program exit.
 fn refuse_exit(status: c_int) -> ! {
     with_kernel(|kernel| {
         let stop = Stop::refuse_call(kernel.host().name, Refusal::Exit(status));

@@ -14,11 +14,12 @@ use super::fair_locks::rule_out_fair_unlocking;
 use super::{DONE, Opaque};
 use crate::simulation::os::current::{OutsideHost, is_in_host, with_kernel};
 use crate::simulation::os::kernel::Errno;
+use crate::simulation::os::outside_threads::note_real_sleep;
 use crate::simulation::os::threads::lifecycle::{self, NewThread};
 use crate::simulation::os::threads::{Scheduling, waits};
 use crate::simulation::session::limit::Limit;
 
-/// The numbers of frames that tell two sites apart: of the start of a thread, and of a wait or a yield.
+/// The numbers of frames that tell two sites apart: of the start of a thread, and of a wait.
 const START_DEPTH: usize = 64;
 pub(super) const WAIT_DEPTH: usize = 32;
 
@@ -33,18 +34,18 @@ functions! {
         if is_scheduled() => Errno::Ok(join(handle, result));
     fn sched_yield() -> c_int,
         if is_scheduled() => {
-            waits::yield_turn(|| find_call_site(WAIT_DEPTH));
+            waits::yield_turn();
             DONE
         };
 
     fn abort() -> !,
-        if is_scheduled() && lifecycle::has_lost_process() => lifecycle::stay_behind();
+        if lifecycle::has_lost_process() => lifecycle::stay_behind();
 
     // No signal interrupts a sleep, so none has a rest.
     fn nanosleep(time: *const timespec, rest: *mut timespec) -> c_int,
-        if is_scheduled() => read_time(time).and_then(waits::sleep).and(DONE);
+        if is_sleep_scheduled() => read_time(time).and_then(waits::sleep).and(DONE);
     fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, rest: *mut timespec) -> c_int,
-        if is_scheduled() => {
+        if is_sleep_scheduled() => {
             let clock = (flags & libc::TIMER_ABSTIME != 0).then_some(clock);
             Errno::Ok(read_timeout(time, clock).and_then(waits::sleep).err().unwrap_or(0))
         };
@@ -58,6 +59,12 @@ functions! {
 /// Returns whether the waits of the calling thread belong to the scheduler of a host.
 pub(super) fn is_scheduled() -> bool {
     is_in_host() && !Scheduling::is_active()
+}
+
+/// Does the same for a sleep, and notes that of a thread outside the hosts.
+fn is_sleep_scheduled() -> bool {
+    note_real_sleep();
+    is_scheduled()
 }
 
 unsafe fn read_time(time: *const timespec) -> Errno<Duration> {

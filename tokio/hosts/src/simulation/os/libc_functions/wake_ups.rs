@@ -2,23 +2,15 @@
 //! writes to a real eventfd. It changes none of them.
 
 use std::ffi::{c_int, c_long};
-use std::sync::atomic::{AtomicU32, Ordering};
 
-use super::call_sites::read_return_addresses;
+use super::futexes::is_in_static;
 use super::{read_errno, set_errno};
 use crate::simulation::os::current::with_kernel;
-use crate::simulation::os::outside_threads::{Watch, note_for_host};
-use crate::simulation::os::threads::futexes::CONTENDED_MUTEX;
-use crate::simulation::session::sharing::handoffs::{StackKey, WakeUp};
+use crate::simulation::os::outside_threads::Watch;
+use crate::simulation::os::threads::futexes::{CONTENDED_MUTEX, PARKED_THREAD};
 
 /// Makes a call of futex(2) with `call`, and returns its result and its `errno`.
-///
-/// # Safety
-/// The arguments must be valid for the call.
-pub(super) unsafe fn watch_futex(
-    [address, operation, value, ..]: [c_long; 6],
-    call: &dyn Fn() -> c_long,
-) -> c_long {
+pub(super) fn watch_futex([address, operation, value, ..]: [c_long; 6], call: &dyn Fn() -> c_long) -> c_long {
     let Some(watch) = Watch::begin() else { return call() };
     let futex = address as usize;
     let expected = value as u32;
@@ -28,18 +20,12 @@ pub(super) unsafe fn watch_futex(
             watch.note_wake(futex);
             call()
         }
-        // Waits for a mutex are frequent, and their stacks would only show a lock.
+        // Waits for a mutex are frequent, and hand over no work.
         libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET if expected != CONTENDED_MUTEX => {
-            watch.begin_wait(futex);
+            watch.begin_wait(futex, expected == PARKED_THREAD && !is_in_static(futex));
             let result = call();
             let errno = read_errno();
-
-            // A wake-up that leaves the value as it was is a late one, for an earlier wait at this address.
-            watch.end_wait(|| {
-                // SAFETY: a futex is an atomic integer that outlives the waits on it.
-                let word = unsafe { AtomicU32::from_ptr(std::ptr::with_exposed_provenance_mut(futex)) };
-                (word.load(Ordering::Relaxed) != expected).then(identify_stack)
-            });
+            watch.end_wait();
             set_errno(errno);
             result
         }
@@ -51,15 +37,4 @@ pub(super) unsafe fn watch_futex(
 pub(super) fn is_real_eventfd(fd: c_int) -> bool {
     let target = with_kernel(|kernel| kernel.files.find_path(fd));
     matches!(target, Some(Ok(path)) if path.as_os_str() == "anon_inode:[eventfd]")
-}
-
-/// Notes that the present host wakes an event loop outside it, such as a runtime in a static.
-pub(super) fn note_woken_event_loop() {
-    note_for_host(WakeUp::EventLoop, identify_stack());
-}
-
-fn identify_stack() -> StackKey {
-    let mut key = StackKey::default();
-    read_return_addresses(&mut key);
-    key
 }

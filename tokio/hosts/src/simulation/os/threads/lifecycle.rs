@@ -1,12 +1,13 @@
 //! The start and the end of a thread, and what becomes of it when its process ends.
 //!
-//! A thread cannot be killed. So it gets turns until it returns, and its calls have no effect meanwhile. If
-//! it keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays parked, and is counted.
+//! A thread cannot be killed. So [after its run](super::ended) it gets turns until it returns, and its calls
+//! have no effect meanwhile. If it keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays parked,
+//! and is counted.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use libc::pthread_t;
@@ -15,22 +16,21 @@ use rumormill_engine::internal::write_without_lock;
 use rumormill_engine::text::format_count;
 use rumormill_node::internal::files::{self, Root};
 use rumormill_node::node::AmbientValues;
+use rumormill_tokio::internal::leave_cleaner_behind;
 
 use super::Scheduling;
+use super::activity::Activity;
 use super::call_site::CallSite;
 use super::table::ThreadTable;
 use super::thread::{Thread, find_me, set_me, take_me};
 use super::turns::block_tasks;
 use crate::simulation::os::current::{OutsideHost, SharedKernel, adopt_thread, find_kernel, with_kernel};
-use crate::simulation::session::limit::{Limit, MAX_LEFT_OVER_THREADS};
-use crate::simulation::session::refusal::Refusal;
+use crate::simulation::session::limit::{LeftOverThreads, Limit};
+use crate::simulation::session::refusal::{Hint, Refusal};
 use crate::simulation::session::stop::Stop;
 
 /// The exit status of a test program with a failed test.
 pub(crate) const FAILURE_STATUS: i32 = 101;
-
-/// The threads of this program that have outlived their processes.
-static LEFT_OVER_COUNT: AtomicUsize = AtomicUsize::new(0);
 
 // These have no destructors, because the destructors of other thread-locals may still wait.
 thread_local! {
@@ -58,6 +58,9 @@ impl NewThread {
     pub(crate) fn prepare(find_site: impl FnOnce() -> Arc<CallSite>) -> Option<NewThread> {
         let origin = if IS_POOL_THREAD_ANNOUNCED.take() { None } else { Some(find_site()) };
         let shared = find_kernel()?;
+        if LeftOverThreads::is_program_full() {
+            with_kernel(|kernel| kernel.stop_at(Limit::LeftOverThreads));
+        }
         with_kernel(|kernel| NewThread {
             thread: Arc::new(Thread::new(origin, kernel.host().name, Arc::clone(&kernel.session))),
             kernel: shared,
@@ -79,6 +82,7 @@ impl NewThread {
 
         rumormill_ambient::internal::enter(self.values);
         _ = self.thread.id.set(id);
+        _ = self.thread.folder.0.set(format!("/proc/self/task/{id}").into());
         set_me(self.thread);
     }
 }
@@ -108,7 +112,7 @@ pub(crate) fn end_thread() {
     let _scheduling = Scheduling::begin();
     let Some(me) = take_me() else { return };
     if !me.has_process() {
-        LEFT_OVER_COUNT.fetch_sub(1, Ordering::Relaxed);
+        me.session.left_over_threads.remove();
     }
     me.return_last_turn();
 }
@@ -124,17 +128,17 @@ pub(super) fn may_unwind() -> bool {
 /// Ends the threads of the present process, whose tasks have been dropped.
 pub(crate) fn end_threads() {
     let _scheduling = Scheduling::begin();
-    let remaining = run_to_end();
-    let is_of_static =
-        |thread: &&Arc<Thread>| thread.origin.as_ref().is_some_and(|it| it.initialises_static());
-    if let Some(thread) = remaining.iter().find(is_of_static) {
-        thread.refuse(Refusal::StaticThread);
-        return leave_parked(&remaining);
+    if run_to_end().is_empty() {
+        return;
     }
 
-    if !remaining.is_empty() {
-        with_kernel(|kernel| kernel.threads.begin_unwinding());
-        leave_parked(&run_to_end());
+    with_kernel(|kernel| kernel.threads.begin_unwinding());
+    let remaining = run_to_end();
+    leave_parked(&remaining);
+
+    // No task is left that could release the lock for which such a thread waits.
+    if let Some(threads) = describe_lock_waits() {
+        with_kernel(|kernel| kernel.session.add_hint(Hint::Deadlock(kernel.host().name, threads)));
     }
 }
 
@@ -148,11 +152,42 @@ fn run_to_end() -> Vec<Arc<Thread>> {
 fn leave_parked(threads: &[Arc<Thread>]) {
     for thread in threads {
         thread.is_left_over.store(true, Ordering::Relaxed);
-        if LEFT_OVER_COUNT.fetch_add(1, Ordering::Relaxed) >= MAX_LEFT_OVER_THREADS {
-            let limit = Limit::LeftOverThreads { thread: describe_origin(thread) };
-            thread.session.stop.get_or_init(|| Stop::Limit { host: thread.host, limit });
-        }
+        thread.session.left_over_threads.add(|| describe_origin(thread));
     }
+}
+
+/// Returns the words for the threads of the present process that wait for locks, if it has any.
+fn describe_lock_waits() -> Option<String> {
+    let waits = with_kernel(|kernel| kernel.threads.list_lock_waits())?;
+    let mut places = BTreeSet::new();
+    for (thread, site) in waits {
+        let caller = site
+            .callers()
+            .iter()
+            .find(|caller| !caller.contains("parking_lot") && !caller.contains("lock_api"));
+        let place = caller.map(|caller| format!(" in {caller}")).unwrap_or_default();
+        places.insert(format!("a thread {} waits{place}", describe_origin(&thread)));
+    }
+    (!places.is_empty()).then(|| Vec::from_iter(places).join("; "))
+}
+
+/// Returns the words for the threads that a blocked task waits for, if they are in a deadlock. The report then
+/// names them.
+pub(super) fn note_deadlock() -> Option<String> {
+    with_kernel(|kernel| !kernel.has_ended() && kernel.threads.is_deadlocked())?.then_some(())?;
+    let threads = describe_lock_waits()?;
+    with_kernel(|kernel| kernel.session.add_hint(Hint::Deadlock(kernel.host().name, threads.clone())));
+    Some(threads)
+}
+
+/// Ends the test program for a task that is in a deadlock with these threads, and so can never return.
+/// The watchdog reports the abort with its host, and saves its run.
+pub(super) fn fail_with_deadlock(threads: &str) -> ! {
+    let cause = format!("is in a deadlock: a task blocks, and its threads wait for locks: {threads}");
+    let _outside = OutsideHost::begin();
+    write_without_lock(std::io::stderr(), "note: a task of a host is in a deadlock\n");
+    Activity::with_abort_context(|context| context.lock().cause = Some(cause));
+    std::process::abort()
 }
 
 /// Returns the words that follow "a thread".
@@ -178,21 +213,31 @@ pub(crate) fn describe_threads(table: &ThreadTable) -> Vec<String> {
 pub(crate) fn abandon(refusal: Refusal) -> ! {
     let _scheduling = Scheduling::begin();
     let Some(me) = find_me() else { end_test_program(refusal) };
+    if has_lost_process() {
+        stay_behind();
+    }
+
     let _outside = OutsideHost::begin();
     me.session.stop.get_or_init(|| Stop::refuse_call(me.host, refusal));
     park_forever(&me)
 }
 
-/// Returns whether the calling thread belongs to a process that has ended.
+/// Returns whether the calling thread works for a process that has ended.
 pub(crate) fn has_lost_process() -> bool {
-    find_me().is_some() && with_kernel(|kernel| kernel.has_ended()) == Some(true)
+    with_kernel(|kernel| kernel.has_ended()) == Some(true)
 }
 
-/// Leaves the calling thread behind, in place of an abort. A killed process would not have got that far, and
+/// Leaves the calling thread behind, in place of an abort or an endless wait. A killed process would not have got that far, and
 /// we may have caused the panic, or poisoned a lock.
 pub(crate) fn stay_behind() -> ! {
     let _scheduling = Scheduling::begin();
-    let me = find_me().expect("a thread of a host is calling");
+    let Some(me) = find_me() else {
+        with_kernel(|kernel| kernel.session.left_over_threads.add(|| "that runs destructors".to_owned()));
+        let _outside = OutsideHost::begin();
+        Activity::retire();
+        leave_cleaner_behind()
+    };
+    with_kernel(|kernel| kernel.threads.remove(&me));
     leave_parked(std::slice::from_ref(&me));
     park_forever(&me)
 }
@@ -206,10 +251,15 @@ fn park_forever(me: &Thread) -> ! {
 }
 
 /// Prints the first refusal of the present test, or else this one, and ends the test program as failed.
+/// A process that has ended cannot do that, so its thread stays behind.
 pub(crate) fn end_test_program(refusal: Refusal) -> ! {
+    if has_lost_process() {
+        stay_behind();
+    }
+
     let _scheduling = Scheduling::begin();
     let stop = with_kernel(|kernel| {
-        kernel.session.stop.get_or_init(|| Stop::refuse_call(kernel.host().name, refusal.clone())).clone()
+        kernel.session.stop.get_or_init(|| Stop::refuse_call(kernel.host().name, refusal.clone()))
     });
     let _outside = OutsideHost::begin();
     let stop = stop.unwrap_or_else(|| Stop::refuse_call("a host", refusal));

@@ -1,6 +1,7 @@
 //! What the threads of one process wait for, and which of them is next. Nothing here waits or runs a thread.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use libc::pthread_t;
@@ -9,7 +10,10 @@ use rumormill_node::internal::{DetachedContext, SLOW_TASKS};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
 
+use super::call_site::CallSite;
+use super::ended::EndedProcesses;
 use super::thread::Thread;
+use super::waits::reset_yields;
 
 /// Minimum length of a timeout. It is the slack of Linux's timers, and lets a loop of short sleeps take time.
 const MIN_TIMEOUT: Span = Span::from_nanos(50_000);
@@ -19,6 +23,9 @@ const MIN_LAG: Span = Span::from_nanos(100_000);
 
 /// Number of timeouts that a thread of an ended process gets to notice that it should stop.
 const LAST_TIMEOUTS: u32 = 16;
+
+/// Of so many wake-ups that may release a lock, one ends the turn of its thread.
+const WAKES_PER_HANDOVER: u64 = 4;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Wait {
@@ -39,8 +46,8 @@ struct Entry {
     handle: pthread_t,
     wait: Wait,
     deadline: Option<Time>,
-    /// Its calls of `sched_yield` since its last wait.
-    yield_count: u64,
+    /// The site of its wait, if that is one for a lock.
+    lock_site: Option<Arc<CallSite>>,
     /// `None` while its process lives.
     timeouts_left: Option<u32>,
 }
@@ -62,7 +69,13 @@ pub(crate) struct ThreadTable {
     /// The steps that blocked tasks have taken in this handler: turns, and waits for the disk or a deadline.
     pub(super) blocked_step_count: u64,
     pub(super) turn_count: u64,
-    task_yield_count: u64,
+    /// The futexes on which a thread or the tasks may be waiting for a lock, once for each waiter.
+    pub(super) contended_futexes: Vec<usize>,
+    contended_wake_count: u64,
+    /// Whether only a loop of yields lets other threads run.
+    pub(crate) skips_single_yields: bool,
+    /// The processes of the run that have ended.
+    pub(crate) ended: Arc<EndedProcesses>,
     /// Whether threads do any work for the program, besides looking up names.
     is_used_by_program: bool,
     /// The context and the longest lag of the present handler, if it may still make a thread slow.
@@ -86,7 +99,10 @@ impl ThreadTable {
             blocked_time: Span::ZERO,
             blocked_step_count: 0,
             turn_count: 0,
-            task_yield_count: 0,
+            contended_futexes: Vec::new(),
+            contended_wake_count: 0,
+            skips_single_yields: false,
+            ended: Arc::default(),
             is_used_by_program: false,
             lag_offer: None,
             begun_lag: Span::ZERO,
@@ -97,6 +113,7 @@ impl ThreadTable {
     }
 
     pub(crate) fn begin_handler(&mut self, now: Time) {
+        reset_yields();
         self.now = now;
         self.blocked_time = Span::ZERO;
         self.blocked_step_count = 0;
@@ -132,13 +149,14 @@ impl ThreadTable {
 
     pub(super) fn add(&mut self, thread: Arc<Thread>, handle: pthread_t, has_process_ended: bool) {
         self.is_used_by_program |= thread.origin.is_some();
+        thread.is_killed.store(has_process_ended, Ordering::Relaxed);
         let timeouts_left = has_process_ended.then_some(LAST_TIMEOUTS);
         self.entries.push(Entry {
             thread,
             handle,
             wait: Wait::Nothing,
             deadline: None,
-            yield_count: 0,
+            lock_site: None,
             timeouts_left,
         });
     }
@@ -181,19 +199,44 @@ impl ThreadTable {
         let entry = &mut self.entries[position];
         entry.wait = wait;
         entry.deadline = timeout.map(|timeout| self.now + timeout.max(MIN_TIMEOUT));
-        if wait != Wait::Nothing {
-            entry.yield_count = 0;
-        }
         self.is_used_by_program |= !matches!(wait, Wait::Nothing | Wait::Closure(_));
     }
 
-    /// Counts a call of `sched_yield` by a thread, or with `None` by a task. Returns their number so far.
-    pub(super) fn count_yield(&mut self, thread: Option<&Arc<Thread>>) -> u64 {
-        let position = thread.and_then(|thread| self.find_position(thread));
-        let count =
-            position.map_or(&mut self.task_yield_count, |position| &mut self.entries[position].yield_count);
-        *count += 1;
-        *count
+    /// Notes where a thread waits for a lock, or with `None` that it no longer does.
+    pub(super) fn note_lock_wait(&mut self, thread: &Arc<Thread>, site: Option<Arc<CallSite>>) {
+        if let Some(position) = self.find_position(thread) {
+            self.entries[position].lock_site = site;
+        }
+    }
+
+    /// Returns the threads that wait for a lock without a timeout, each with the site of its wait.
+    pub(super) fn list_lock_waits(&self) -> Vec<(Arc<Thread>, Arc<CallSite>)> {
+        let waiting = self.entries.iter().filter(|entry| !entry.is_woken());
+        waiting.filter_map(|entry| Some((Arc::clone(&entry.thread), entry.lock_site.clone()?))).collect()
+    }
+
+    /// Returns whether some threads wait for locks, and all other busy ones only join threads.
+    pub(super) fn is_deadlocked(&self) -> bool {
+        let is_stuck = |entry: &Entry| entry.lock_site.is_some() || matches!(entry.wait, Wait::Join(_));
+        !self.list_lock_waits().is_empty()
+            && self.entries.iter().all(|entry| !entry.is_busy() || is_stuck(entry))
+    }
+
+    /// Removes one waiter from [`ThreadTable::contended_futexes`], if it has any on this futex.
+    pub(super) fn forget_contention(&mut self, address: usize) {
+        if let Some(position) = self.contended_futexes.iter().position(|other| *other == address) {
+            self.contended_futexes.swap_remove(position);
+        }
+    }
+
+    /// Counts a wake-up of a futex, and returns whether the thread that makes it must give back its turn.
+    /// Otherwise a thread that takes a lock again at once would starve its waiters.
+    pub(super) fn is_handover_due(&mut self, address: usize, has_process_ended: bool) -> bool {
+        if !self.contended_futexes.contains(&address) {
+            return false;
+        }
+        self.contended_wake_count += 1;
+        has_process_ended || self.contended_wake_count.is_multiple_of(WAKES_PER_HANDOVER)
     }
 
     /// Wakes at most so many of the threads that wait on a futex, and returns their number.
@@ -291,6 +334,7 @@ impl ThreadTable {
     pub(crate) fn limit_timeouts(&mut self) {
         for entry in &mut self.entries {
             entry.timeouts_left = Some(LAST_TIMEOUTS);
+            entry.thread.is_killed.store(true, Ordering::Relaxed);
         }
     }
 
@@ -319,7 +363,8 @@ impl Entry {
         match self.wait {
             Wait::Nothing => true,
             Wait::Sync(sync) => sync.has_ended(),
-            Wait::Lag | Wait::Sleep | Wait::Futex(_) | Wait::Closure(_) | Wait::Join(_) => false,
+            Wait::Futex(_) => self.thread.has_foreign_wake.load(Ordering::Relaxed),
+            Wait::Lag | Wait::Sleep | Wait::Closure(_) | Wait::Join(_) => false,
         }
     }
 
@@ -335,6 +380,7 @@ impl Entry {
 
         self.wait = Wait::Nothing;
         self.deadline = None;
+        self.thread.has_foreign_wake.store(false, Ordering::Relaxed);
         Choice { thread: Arc::clone(&self.thread), has_timed_out }
     }
 }

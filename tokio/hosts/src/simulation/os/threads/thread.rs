@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 
 use rumormill_engine::base::thread_pool::lock;
+use rumormill_node::internal::BlockingThread;
 use rumormill_node::node::AmbientValues;
 
 use super::activity::Activity;
@@ -25,11 +26,18 @@ pub(crate) struct Thread {
     pub(crate) origin: Option<Arc<CallSite>>,
     pub(super) host: &'static str,
     pub(super) session: Arc<Session>,
-    pub(super) activity: Option<Arc<Activity>>,
+    /// That of the thread which has given it its last turn.
+    activity: Mutex<Option<Arc<Activity>>>,
     /// The id that Linux gives it, once it has started.
     pub(crate) id: OnceLock<i32>,
-    /// Whether its process has ended, although it has not.
+    /// Its folder in `/proc`, likewise.
+    pub(super) folder: BlockingThread,
+    /// Whether its process has ended.
+    pub(super) is_killed: AtomicBool,
+    /// Whether it has also outlived the cleanup of that process.
     pub(super) is_left_over: AtomicBool,
+    /// Whether another process has woken the futex on which it waits.
+    pub(super) has_foreign_wake: AtomicBool,
     gate: Mutex<Gate>,
     has_gate_changed: Condvar,
 }
@@ -81,9 +89,12 @@ impl Thread {
             origin,
             host,
             session,
-            activity: Activity::find_current(),
+            activity: Mutex::new(Activity::find_current()),
             id: OnceLock::new(),
+            folder: BlockingThread::default(),
+            is_killed: AtomicBool::new(false),
             is_left_over: AtomicBool::new(false),
+            has_foreign_wake: AtomicBool::new(false),
             gate: Mutex::new(if has_released_parent { Gate::Released } else { Gate::Closed }),
             has_gate_changed: Condvar::new(),
         }
@@ -92,12 +103,18 @@ impl Thread {
     /// Gives it a turn, and waits for the end of that.
     pub(super) fn run(self: &Arc<Self>, turn: Turn) -> TurnEnd {
         let _outside = OutsideHost::begin();
-        self.activity.as_ref().inspect(|activity| activity.note_turn(Some(self)));
+        let activity = Activity::find_current();
+        lock(&self.activity).clone_from(&activity);
+        activity.as_ref().inspect(|activity| activity.note_turn(Some(self)));
         self.move_gate(Gate::Open(turn));
 
         let gate = self.wait_while(|gate| matches!(gate, Gate::Open(_)));
-        self.activity.as_ref().inspect(|activity| activity.note_turn(None));
+        activity.inspect(|activity| activity.note_turn(None));
         if matches!(gate, Gate::Closed) { TurnEnd::Waits } else { TurnEnd::NeedsNoTurns }
+    }
+
+    pub(super) fn find_activity(&self) -> Option<Arc<Activity>> {
+        lock(&self.activity).clone()
     }
 
     /// Waits for its next turn. Returns `None` if it was released.

@@ -1,6 +1,7 @@
 //! The waits that need no futex: sleeps, yields, joins and syncs. A thread gives back its turn in them, and a
 //! task hands out turns.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -11,9 +12,8 @@ use rumormill_node::internal::files::RunningSync;
 use rumormill_node::time::Span;
 
 use super::Scheduling;
-use super::call_site::CallSite;
-use super::lifecycle::{end_test_program, may_unwind};
-use super::table::Wait;
+use super::lifecycle::{end_test_program, may_unwind, note_deadlock};
+use super::table::{ThreadTable, Wait};
 use super::thread::{Thread, find_me};
 use super::turns::{Unblocked, block_tasks, give_turn};
 use crate::simulation::os::current::{OutsideHost, with_kernel};
@@ -24,6 +24,15 @@ use crate::simulation::session::refusal::Refusal;
 const YIELDS_PER_SLEEP: u64 = 64;
 const YIELD_TIME: Duration = Duration::from_millis(1);
 
+thread_local! {
+    /// The calls of `sched_yield` since the last wait of this thread, or since its handler has begun.
+    pub(super) static YIELD_COUNT: Cell<u64> = const { Cell::new(0) };
+}
+
+pub(super) fn reset_yields() {
+    YIELD_COUNT.set(0);
+}
+
 /// How the wait of a thread has ended.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum WaitEnd {
@@ -33,6 +42,9 @@ pub(crate) enum WaitEnd {
 
 /// Gives back the turn of the calling thread, and waits for the next. A released thread returns at once.
 pub(super) fn park(me: &Arc<Thread>, wait: Wait, timeout: Option<Span>) -> WaitEnd {
+    if wait != Wait::Nothing {
+        reset_yields();
+    }
     with_kernel(|kernel| kernel.threads.begin_wait(me, wait, timeout));
     me.return_turn();
 
@@ -61,30 +73,25 @@ pub(crate) fn sleep(length: Duration) -> Errno<()> {
     if may_unwind() { Err(libc::EINVAL) } else { Ok(()) }
 }
 
-/// Lets other threads of the host run. `find_site` returns the site of the call.
+/// Lets other threads of the host run at some of the yields of a thread or a task.
 ///
 /// It gives up the real processor only if the caller may be waiting for a thread that takes no turns with it.
 /// On a busy machine that costs a time slice, and an idle thread of rayon yields 32 times before it sleeps.
-pub(crate) fn yield_turn(find_site: impl FnOnce() -> Arc<CallSite>) {
+///
+/// A lock of parking_lot yields before it waits, and parallel runs contend for such locks by chance. No call
+/// tells that from a yield of the program, so runs that are compared with each other skip single yields.
+pub(crate) fn yield_turn() {
     let _scheduling = Scheduling::begin();
-    let me = find_me();
-    if with_kernel(|kernel| kernel.threads.has_busy_thread()) != Some(true) {
+    let count = YIELD_COUNT.get() + 1;
+    YIELD_COUNT.set(count);
+
+    let read_table = |table: &ThreadTable| (table.has_busy_thread(), table.skips_single_yields);
+    let Some((true, skips_single_yields)) = with_kernel(|kernel| read_table(&kernel.threads)) else {
         return std::thread::yield_now();
-    }
-
-    // Parallel runs contend for shared locks by chance, which must not change a run.
-    if find_site().waits_for_lock() {
-        std::thread::yield_now();
-    } else {
-        count_yield(me);
-    }
-}
-
-/// Gives up the turn at some of the yields of a thread, or with `None` hands out one for a task.
-fn count_yield(me: Option<Arc<Thread>>) {
-    let count = with_kernel(|kernel| kernel.threads.count_yield(me.as_ref())).unwrap_or(0);
-    match me {
+    };
+    match find_me() {
         _ if count.is_multiple_of(YIELDS_PER_SLEEP) => _ = sleep(YIELD_TIME),
+        _ if skips_single_yields => {}
         // A pool may yield dozens of times before it sleeps, and each turn costs two switches of threads.
         Some(me) if count.is_power_of_two() => _ = park(&me, Wait::Nothing, None),
         Some(_) => {}
@@ -110,7 +117,9 @@ pub(crate) fn join(handle: pthread_t) -> Errno<()> {
         None if block_tasks(&has_ended, None) == Unblocked::Done => {}
         None if std::thread::panicking() => end_test_program(Refusal::BlockedTasks),
         None => {
-            with_kernel(|kernel| kernel.refuse(Refusal::BlockedTasks));
+            if note_deadlock().is_none() {
+                with_kernel(|kernel| kernel.refuse(Refusal::BlockedTasks));
+            }
             return Err(libc::EDEADLK);
         }
     }
@@ -126,7 +135,7 @@ pub(crate) fn delay_sync() {
     match delay.flatten() {
         Some(delay) => park_in_sync(&me, Wait::Lag, Some(delay)),
         // The syncs of an ended process take no time, but a loop of them must still end.
-        None => count_yield(Some(me)),
+        None => yield_turn(),
     }
 }
 
@@ -145,7 +154,8 @@ pub(crate) fn await_syncs_of<T>(call: impl FnOnce() -> T) -> T {
 }
 
 fn park_in_sync(me: &Arc<Thread>, wait: Wait, timeout: Option<Span>) {
-    let count = me.activity.as_ref().map(|activity| &activity.syncing_count);
+    let activity = me.find_activity();
+    let count = activity.as_ref().map(|activity| &activity.syncing_count);
     count.map(|count| count.fetch_add(1, Ordering::Relaxed));
     park(me, wait, timeout);
     count.map(|count| count.fetch_sub(1, Ordering::Relaxed));

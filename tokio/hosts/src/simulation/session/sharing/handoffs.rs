@@ -1,11 +1,7 @@
-//! The wake-ups between a host and a thread outside it, and which of them hand over work.
-//!
-//! Any two threads may contend for a lock in a static, by chance. A futex does not tell that from a wait for
-//! work or for its result, but the stack of the waiting thread does. Stacks get their names only when the
-//! test ends, because that is slow.
+//! The work that the hosts of a test hand to threads outside them, and the real time that those get for it.
 
 use std::backtrace::Backtrace;
-use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
@@ -14,26 +10,18 @@ use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
 
 use super::Finding;
 
-/// Parts of the names of the functions in which a thread waits for a signal: condition variables of std and
-/// parking_lot, and `thread::park`, on which channels and executors build.
-const SIGNAL_WAITS: [&str; 5] = [
-    "::condvar::",
-    "std::thread::park",
-    "std::thread::functions::park",
-    "thread::Thread::park",
-    "thread::Thread>::park",
-];
-/// The same for locks. Those may be taken within the functions above, or use them.
-const LOCK_WAITS: [&str; 3] = ["lock_contended", "lock_slow", "::initialize_or_wait"];
-
 /// The crates whose functions say nothing about the purpose of a wait.
 const SYNC_CRATES: [&str; 2] = ["crossbeam", "parking_lot"];
 
 /// The real time for which the hosts of a test may wait in vain for an outside thread, for each kind of wait.
 /// Later waits are taken to be for their own threads and tasks.
 const MAX_TIME_IN_VAIN: Duration = Duration::from_millis(100);
-/// The same for signals, once a host and an outside thread have woken each other.
-const MAX_TIME_IN_VAIN_AFTER_WAKE_UP: Duration = Duration::from_secs(3);
+/// The same for signals, once a host has handed over work. A patient run may pause for as long in all.
+const MAX_TIME_IN_VAIN_AFTER_HANDOFF: Duration = Duration::from_secs(3);
+
+/// The pauses of a patient run: after a handler that has handed over work, and after any other.
+const PAUSE_AFTER_HANDOFF: Duration = Duration::from_secs(2);
+const USUAL_PAUSE: Duration = Duration::from_millis(10);
 
 /// What a thread waits for on a futex.
 #[derive(Clone, Copy, PartialEq)]
@@ -43,59 +31,38 @@ pub(crate) enum WaitKind {
     Signal,
 }
 
-/// The innermost return addresses of a stack.
-pub(crate) type StackKey = [usize; 24];
-
-/// What was woken. Each kind says whose stack is noted. A report prefers the earlier kinds.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum WakeUp {
-    /// It works for a host, and an outside thread has woken it.
-    Host,
-    /// It works for a host, and has woken an event loop outside it.
-    EventLoop,
-    /// It is an outside thread, and a host has woken it.
-    OutsideThread,
-}
-
 #[derive(Default)]
 pub(crate) struct Handoffs {
-    stacks: Mutex<BTreeMap<(WakeUp, StackKey), Sample>>,
-    /// The stack of a host at the first wake-up. A thread that is woken notes its own only when it gets a
-    /// core.
-    first_of_host: OnceLock<Backtrace>,
+    /// The host of the first handoff, and its stack.
+    first: OnceLock<(&'static str, Backtrace)>,
+    /// Whether there was one since the last pause.
+    has_new_handoff: AtomicBool,
     /// One for each [`WaitKind`].
     times_in_vain: Mutex<[Duration; 2]>,
-}
-
-/// The first wake-up with a certain stack.
-struct Sample {
-    host: &'static str,
-    stack: Backtrace,
+    is_patient: AtomicBool,
+    time_for_pauses: Mutex<Duration>,
 }
 
 impl Handoffs {
-    /// Notes a wake-up with the stack of the calling thread.
-    pub(crate) fn note(&self, host: &'static str, wake_up: WakeUp, key: StackKey) {
-        self.expect_outside_thread();
-        lock(&self.stacks)
-            .entry((wake_up, key))
-            .or_insert_with(|| Sample { host, stack: Backtrace::force_capture() });
+    /// Notes a handoff of the calling host.
+    pub(crate) fn note(&self, host: &'static str) {
+        self.first.get_or_init(|| (host, Backtrace::force_capture()));
+        self.has_new_handoff.store(true, Ordering::Relaxed);
     }
 
-    /// Notes that the calling host may wait for an outside thread from now on.
-    pub(crate) fn expect_outside_thread(&self) {
-        self.first_of_host.get_or_init(Backtrace::force_capture);
+    pub(crate) fn find_first_host(&self) -> Option<&'static str> {
+        self.first.get().map(|(host, _)| *host)
     }
 
     /// Returns the functions in which a host has first dealt with an outside thread.
     pub(crate) fn list_first_callers(&self) -> Vec<String> {
-        self.first_of_host.get().map(|stack| list_callers_in(&format_stack(stack))).unwrap_or_default()
+        self.first.get().map(|(_, stack)| list_callers_in(&format_stack(stack))).unwrap_or_default()
     }
 
     /// Returns the real time for which a host should still wait for an outside thread.
     pub(crate) fn find_time_left(&self, kind: WaitKind) -> Duration {
-        let is_expected = kind == WaitKind::Signal && self.first_of_host.get().is_some();
-        let limit = if is_expected { MAX_TIME_IN_VAIN_AFTER_WAKE_UP } else { MAX_TIME_IN_VAIN };
+        let is_expected = kind == WaitKind::Signal && self.first.get().is_some();
+        let limit = if is_expected { MAX_TIME_IN_VAIN_AFTER_HANDOFF } else { MAX_TIME_IN_VAIN };
         limit.saturating_sub(lock(&self.times_in_vain)[kind as usize])
     }
 
@@ -104,26 +71,39 @@ impl Handoffs {
         lock(&self.times_in_vain)[kind as usize] += time;
     }
 
-    /// Returns the first wake-up that has handed over work, and forgets all.
-    pub(super) fn find_outside_thread(&self) -> Option<Finding> {
-        let stacks = std::mem::take(&mut *lock(&self.stacks));
-        stacks.into_iter().find_map(|((wake_up, _), Sample { host, stack })| {
-            let stack = format_stack(&stack);
-            if wake_up != WakeUp::EventLoop && !is_waiting_for_signal(&stack) {
-                return None;
-            }
+    /// Makes a *patient* run, which pauses after its handlers so that outside threads can answer.
+    pub(crate) fn run_patiently<T>(&self, run: impl FnOnce() -> T) -> T {
+        let divisor = if self.first.get().is_some() { 1 } else { 6 };
+        *lock(&self.time_for_pauses) = MAX_TIME_IN_VAIN_AFTER_HANDOFF / divisor;
+        self.has_new_handoff.store(false, Ordering::Relaxed);
 
-            let mut callers = list_callers_in(&stack).into_iter();
-            let function = callers.find(|caller| !has_any(caller, &SYNC_CRATES));
-            Some(Finding::OutsideThread { host, function })
+        self.is_patient.store(true, Ordering::Relaxed);
+        let result = run();
+        self.is_patient.store(false, Ordering::Relaxed);
+        result
+    }
+
+    /// Pauses after a handler if the run is patient, until an outside thread has answered.
+    pub(crate) fn pause(&self, has_answer: impl Fn() -> bool) {
+        if !self.is_patient.load(Ordering::Relaxed) {
+            return;
+        }
+
+        let has_handoff = self.has_new_handoff.swap(false, Ordering::Relaxed);
+        let mut time_left = lock(&self.time_for_pauses);
+        let end = time_left.saturating_sub(if has_handoff { PAUSE_AFTER_HANDOFF } else { USUAL_PAUSE });
+        while *time_left > end && !has_answer() {
+            std::thread::sleep(USUAL_PAUSE);
+            *time_left = time_left.saturating_sub(USUAL_PAUSE);
+        }
+    }
+
+    pub(super) fn find_outside_thread(&self) -> Option<Finding> {
+        let host = self.find_first_host()?;
+        let is_telling = |caller: &String| !SYNC_CRATES.iter().any(|name| caller.contains(name));
+        Some(Finding::OutsideThread {
+            host,
+            function: self.list_first_callers().into_iter().find(is_telling),
         })
     }
-}
-
-fn is_waiting_for_signal(stack: &str) -> bool {
-    has_any(stack, &SIGNAL_WAITS) && !has_any(stack, &LOCK_WAITS)
-}
-
-fn has_any(text: &str, names: &[&str]) -> bool {
-    names.iter().any(|name| text.contains(name))
 }
