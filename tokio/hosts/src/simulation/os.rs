@@ -11,5 +11,6 @@ pub(crate) mod kernel;
 pub(crate) mod libc_functions;
 pub(crate) mod output;
 pub(crate) mod outside_threads;
+mod outside_work;
 pub(crate) mod threads;
 pub(crate) mod variables;

@@ -234,3 +234,39 @@ fn awaiting_a_slow_thread_is_refused_and_saves_no_failure() {
     });
     assert_says(Some(&report), &["REFUSED  db", "a thread that was started outside it"]);
 }
+
+#[test]
+fn a_pool_changes_no_real_file_for_a_host_but_still_does_for_others() {
+    if skip_under_emulator(FOREIGN_CALLS) {
+        return;
+    }
+
+    let path = crate::create_real_folder("pool-file").join("id");
+    let (jobs, queue) = mpsc::channel::<(&str, mpsc::Sender<()>)>();
+    let of_pool = path.clone();
+    let pool = spawn(move || {
+        for (text, done) in queue {
+            _ = std::fs::write(&of_pool, text);
+            _ = done.send(());
+        }
+    });
+    let write = move |text| {
+        let (done, wait) = mpsc::channel();
+        _ = jobs.send((text, done));
+        _ = wait.recv();
+    };
+
+    await_sleep(&pool);
+    let of_script = write.clone();
+    let test = Test::new("pool-file", |sim| _ = sim.host("db", async || Ok(())));
+    let report = check_script(test, async move |_| {
+        of_script("from a host");
+        Ok(())
+    });
+    assert_says(Some(&report.unwrap_err().to_string()), &["REFUSED  script lets a thread", "pool-file/id"]);
+    assert!(!path.exists());
+
+    await_sleep(&pool);
+    write("from the test");
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), "from the test");
+}

@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use rumormill_engine::base::thread_pool::lock;
 
 use super::current::{has_worked_for_host, is_in_host, with_kernel};
+use super::outside_work::{Origin, set_origin};
 
 /// Maximum number of threads that are listed at once.
 const MAX_SLEEPERS: usize = 4_096;
@@ -47,6 +48,8 @@ struct Sleeper {
     /// The value of [`SLEEP_COUNT`] before this sleep.
     number: u64,
     is_woken_by_other_side: bool,
+    /// The host that has woken it in order to hand over work.
+    origin: Option<Origin>,
 }
 
 /// A guard during which the calls of a thread on futexes are not watched again.
@@ -82,6 +85,11 @@ impl Watch {
             && with_kernel(|kernel| number < kernel.earlier_sleep_count) == Some(true)
         {
             note_handoff();
+
+            let origin = with_kernel(|kernel| Origin::of(kernel));
+            for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| it.futex == futex && it.side != self.side) {
+                sleeper.origin.clone_from(&origin);
+            }
         }
     }
 
@@ -97,6 +105,7 @@ impl Watch {
                 is_parked,
                 number,
                 is_woken_by_other_side: false,
+                origin: None,
             });
         }
     }
@@ -108,8 +117,13 @@ impl Watch {
         let sleeper = position.map(|position| sleepers.swap_remove(position));
         drop(sleepers);
 
-        if sleeper.is_some_and(|it| it.is_woken_by_other_side && it.is_parked) {
+        let Some(Sleeper { is_woken_by_other_side, is_parked, origin, .. }) = sleeper else { return };
+        if is_woken_by_other_side && is_parked {
             note_handoff();
+        }
+        // A host may hand over further work within one handler, which leaves the origin as it is.
+        if origin.is_some() || !is_woken_by_other_side {
+            set_origin(origin);
         }
     }
 }

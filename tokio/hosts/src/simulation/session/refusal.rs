@@ -41,6 +41,8 @@ pub(crate) enum Refusal {
     ForeignThread,
     /// A thread outside the hosts has woken a task or a thread of one.
     OutsideWake,
+    /// Such a thread is about to change this real path for a host.
+    OutsideChange(PathBuf),
     /// A run fails unless a thread outside the hosts gets real time.
     OutsideWait,
     WaitOnStatic,
@@ -77,6 +79,9 @@ impl Refusal {
                 "shares a thread with another host, or with an earlier start or run, as a static does"
                     .to_owned()
             }
+            Refusal::OutsideChange(path) => {
+                format!("lets a thread that was started outside it change the real path {path:?}")
+            }
             Refusal::OutsideWake => "is woken by a thread that was started outside it".to_owned(),
             Refusal::OutsideWait => "waits for a thread that was started outside it".to_owned(),
             Refusal::WaitOnStatic => "waits for long on a lock or a condition in a static".to_owned(),
@@ -111,7 +116,11 @@ impl Refusal {
 
     fn describe_remedy(&self) -> String {
         let remedy = match self {
-            Refusal::ForeignThread | Refusal::OutsideWait | Refusal::OutsideWake | Refusal::WaitOnStatic => {
+            Refusal::ForeignThread
+            | Refusal::OutsideWait
+            | Refusal::OutsideChange(_)
+            | Refusal::OutsideWake
+            | Refusal::WaitOnStatic => {
                 "start threads and pools inside the host that uses them, as with rayon's \
                  `ThreadPoolBuilder::build`, and keep neither them nor their queues and locks in a static"
             }

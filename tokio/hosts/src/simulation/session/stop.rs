@@ -55,10 +55,12 @@ impl StopCell {
 
     /// Removes the stop if it concerns only its own run, so that the failure of another can be reported.
     pub(crate) fn take_if_local(&self) -> Option<Stop> {
-        use Refusal::{ForeignThread, OutsideWait, OutsideWake};
+        use Refusal::{ForeignThread, OutsideChange, OutsideWait, OutsideWake};
         lock(&self.stop).take_if(|stop| match stop {
             Stop::Limit { .. } => true,
-            Stop::Refusal { refusal, .. } => !matches!(refusal, ForeignThread | OutsideWait | OutsideWake),
+            Stop::Refusal { refusal, .. } => {
+                !matches!(refusal, ForeignThread | OutsideChange(_) | OutsideWait | OutsideWake)
+            }
             Stop::ChangingTest => false,
         })
     }

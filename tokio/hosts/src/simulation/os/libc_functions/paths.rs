@@ -19,6 +19,7 @@ use super::{DONE, Nullable, Path, on_files, on_host, to_errno};
 use crate::simulation::os::current::{OutsideHost, is_in_host, with_kernel};
 use crate::simulation::os::file_system::{FileSystem, OwnPath, Place, SystemFile, find_link_target};
 use crate::simulation::os::kernel::Errno;
+use crate::simulation::os::outside_work::{has_origin, refuse_change};
 use crate::simulation::session::limit::Limit;
 use crate::simulation::session::refusal::Refusal;
 
@@ -27,40 +28,40 @@ const OUTPUTS: [&str; 3] = ["/dev/null", "/dev/stdout", "/dev/stderr"];
 
 functions! {
     fn [open, open64](path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if is_in_host() => open_at(AT_FDCWD, path, flags, mode);
+        if is_in_host() || (may_change(flags) && is_change_for_host(path)) => open_at(AT_FDCWD, path, flags, mode);
     fn [openat, openat64](folder: c_int, path: Path, flags: c_int; mode: mode_t) -> c_int,
-        if is_in_host() => open_at(folder, path, flags, mode);
+        if is_in_host() || (may_change(flags) && is_change_for_host(path)) => open_at(folder, path, flags, mode);
     // C code that is compiled with `_FORTIFY_SOURCE` calls the next two.
     fn [__open_2, __open64_2](path: Path, flags: c_int) -> c_int,
-        if is_in_host() => open_at(AT_FDCWD, path, flags, 0);
+        if is_in_host() || (may_change(flags) && is_change_for_host(path)) => open_at(AT_FDCWD, path, flags, 0);
     fn [__openat_2, __openat64_2](folder: c_int, path: Path, flags: c_int) -> c_int,
-        if is_in_host() => open_at(folder, path, flags, 0);
+        if is_in_host() || (may_change(flags) && is_change_for_host(path)) => open_at(folder, path, flags, 0);
     fn [creat, creat64](path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => open_at(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode);
+        if is_change_for_host(path) => open_at(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode);
     fn [truncate, truncate64](path: Path, length: off_t) -> c_int,
-        if is_in_host() => set_length(path, length);
+        if is_change_for_host(path) => set_length(path, length);
 
     fn mkdir(path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => create_folder(AT_FDCWD, path, mode);
+        if is_change_for_host(path) => create_folder(AT_FDCWD, path, mode);
     fn mkdirat(folder: c_int, path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => create_folder(folder, path, mode);
+        if is_change_for_host(path) => create_folder(folder, path, mode);
     fn rmdir(path: Path) -> c_int,
-        if is_in_host() => remove_at(AT_FDCWD, path, libc::AT_REMOVEDIR);
+        if is_change_for_host(path) => remove_at(AT_FDCWD, path, libc::AT_REMOVEDIR);
     fn unlink(path: Path) -> c_int,
-        if is_in_host() => remove_at(AT_FDCWD, path, 0);
+        if is_change_for_host(path) => remove_at(AT_FDCWD, path, 0);
     fn unlinkat(folder: c_int, path: Path, flags: c_int) -> c_int,
-        if is_in_host() => remove_at(folder, path, flags);
+        if is_change_for_host(path) => remove_at(folder, path, flags);
     fn remove(path: Path) -> c_int,
-        if is_in_host() => match remove_at(AT_FDCWD, path, 0) {
+        if is_change_for_host(path) => match remove_at(AT_FDCWD, path, 0) {
             Err(libc::EISDIR) => remove_at(AT_FDCWD, path, libc::AT_REMOVEDIR),
             result => result,
         };
     fn rename(old: Path, new: Path) -> c_int,
-        if is_in_host() => rename_at((AT_FDCWD, old), (AT_FDCWD, new), 0);
+        if is_change_for_host(new) => rename_at((AT_FDCWD, old), (AT_FDCWD, new), 0);
     fn renameat(old_folder: c_int, old: Path, new_folder: c_int, new: Path) -> c_int,
-        if is_in_host() => rename_at((old_folder, old), (new_folder, new), 0);
+        if is_change_for_host(new) => rename_at((old_folder, old), (new_folder, new), 0);
     fn renameat2(old_folder: c_int, old: Path, new_folder: c_int, new: Path, flags: c_uint) -> c_int,
-        if is_in_host() => rename_at((old_folder, old), (new_folder, new), flags);
+        if is_change_for_host(new) => rename_at((old_folder, old), (new_folder, new), flags);
 
     fn realpath(path: Path, result: *mut c_char) -> Nullable,
         if is_in_host() => resolve(path, result);
@@ -87,6 +88,22 @@ functions! {
         if is_in_host() => change_folder(AT_FDCWD, path);
     fn fchdir(fd: c_int) -> c_int,
         if is_for_host(fd) => change_folder(fd, c".".as_ptr());
+}
+
+/// Returns whether a call that changes a path must not reach the real function. For a thread outside the
+/// hosts that works for one, it refuses the test, and the call then fails.
+unsafe fn is_change_for_host(path: Path) -> bool {
+    // SAFETY: the path is null or a string of C.
+    let is_refused = || unsafe { read_path(path) }.is_ok_and(|path| !is_output(path) && refuse_change(path));
+    is_in_host() || (has_origin() && is_refused())
+}
+
+fn may_change(flags: c_int) -> bool {
+    flags & (libc::O_ACCMODE | O_CREAT | O_TRUNC) != libc::O_RDONLY
+}
+
+fn is_output(path: &std::path::Path) -> bool {
+    OUTPUTS.iter().any(|output| path == std::path::Path::new(output))
 }
 
 /// Returns where a path leads.
@@ -140,8 +157,7 @@ fn open_real(path: &std::path::Path, flags: c_int) -> Errno<c_int> {
     if flags & O_CREAT != 0 && flags & libc::O_EXCL != 0 {
         return Err(libc::EEXIST);
     }
-    let may_change = flags & (libc::O_ACCMODE | O_CREAT | O_TRUNC) != libc::O_RDONLY;
-    if may_change && !OUTPUTS.iter().any(|output| path == std::path::Path::new(output)) {
+    if may_change(flags) && !is_output(path) {
         return on_files(|_| {
             Err(if path.is_dir() {
                 libc::EISDIR.into()
@@ -152,7 +168,7 @@ fn open_real(path: &std::path::Path, flags: c_int) -> Errno<c_int> {
     }
 
     // An output may be redirected to a file, whose earlier content must stay.
-    let flags = if may_change { (flags & !(O_CREAT | O_TRUNC)) | libc::O_APPEND } else { flags };
+    let flags = if may_change(flags) { (flags & !(O_CREAT | O_TRUNC)) | libc::O_APPEND } else { flags };
     // SAFETY: the path is a string of C.
     check_limit(unsafe { real::open64(to_c_path(path).as_ptr(), flags, 0) })
 }
