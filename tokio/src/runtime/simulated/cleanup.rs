@@ -9,6 +9,7 @@ use std::mem::ManuallyDrop;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use rumormill_node::internal::{DEFERRED_CLEANUP, DeferredCleanup};
 
@@ -152,7 +153,8 @@ pub fn is_cleaner() -> bool {
 /// Stops the calling cleaner for good, which leaks what it was dropping.
 pub fn leave_cleaner_behind() -> ! {
     report(Outcome::LeftBehind);
+    // A destructor may have been stopped inside `thread::park`. A second call would then return at once.
     loop {
-        thread::park();
+        thread::sleep(Duration::MAX);
     }
 }
