@@ -232,39 +232,39 @@ const RING: &str = r#"{ "name": "ring", "nodes": 4, "protocol": { "gossip": {} }
                    { "at": "10ms", "client": 1, "node": "n0", "request": { "type": "broadcast", "message": 2 } }] }"#;
 
 #[test]
-fn endless_forwarding_is_a_warning_but_heartbeats_are_not() {
+fn endless_forwarding_of_a_program_fails_but_heartbeats_do_not() {
     if skip_without(&["python3"]) {
         return;
     }
 
     let topology =
         ("topology", "near.extend(body['topology'][node.id]); node.reply(msg, type='topology_ok')");
-    let told = |learns: &str, every: &str| {
+    let told = |learns: &str, every: &str, options: &[&str]| {
         let learn = format!("v = body['{{}}']\n{learns}");
         let [broadcast, tell] = ["message", "value"].map(|key| learn.replace("{}", key));
         let broadcast = broadcast + "\nnode.reply(msg, type='broadcast_ok')";
         let ping = ("ping", "node.send(src, type='pong')");
         let handlers =
             [READ, topology, ("broadcast", &broadcast), ("tell", &tell), ping, ("every 20", every)];
-        run(&python_node(&handlers), RING, &["--json"])
+        run(&python_node(&handlers), RING, options)
     };
 
     let send = "[node.send(peer, type='tell', value=v) for peer in near if peer != src]";
     // It mistakes any value that is not its newest for a new one.
     let forgets =
         format!("if v not in values[-1:]:\n  {send}\n  v in values and values.remove(v)\n  values.append(v)");
-    let output = told(&forgets, "pass");
-    let report = output.json();
-    assert!(output.code == 0 && report["warnings"].to_string().contains("never stop sending"), "{output:?}");
-    assert!(report["figures"]["idle_rate"].as_f64().unwrap() > 20.0, "{output:?}");
+    let output = told(&forgets, "pass", &[]);
+    assert!(output.code == 1 && output.stdout.contains("never stop sending"), "{output:?}");
+    let output = told(&forgets, "pass", &["--json", "--set", "max_events=200000000"]);
+    assert!(output.code == 0 && output.json()["figures"]["idle_rate"].as_f64().unwrap() > 20.0, "{output:?}");
 
     // Heartbeats arrive just when others are sent. By their times alone, each would seem to cause the next.
     let keeps = format!("if v not in values:\n  {send}\n  values.append(v)");
-    let output = told(&keeps, "[node.send(peer, type='ping') for peer in near]");
+    let output = told(&keeps, "[node.send(peer, type='ping') for peer in near]", &["--json"]);
     assert!(output.code == 0 && output.json()["warnings"].as_array().unwrap().is_empty(), "{output:?}");
     assert!(output.json()["figures"]["idle_messages"].as_u64().unwrap() > 500, "{output:?}");
 
-    let output = told(&keeps, "pass");
+    let output = told(&keeps, "pass", &["--json"]);
     assert!(output.json()["figures"]["idle_messages"].as_u64().unwrap() < 10, "{output:?}");
 }
 

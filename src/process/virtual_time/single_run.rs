@@ -10,11 +10,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_engine::internal::{
-    ClusterAction, Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery,
-    RecoveryLimit, RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
-    check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver, move_requests, run_with_guard,
-    set_ignored_output, stop_evidence, to_driver, to_idle_setup, with_driver, with_next_observer,
-    with_reactor,
+    ClusterAction, DEFAULT_MAX_EVENTS, Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents,
+    Reactor, Recovery, RecoveryLimit, RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs,
+    add_warnings, aimed_hits, check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver,
+    move_requests, run_with_guard, set_ignored_output, stop_evidence, to_driver, to_idle_setup, with_driver,
+    with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -61,6 +61,9 @@ const REPLICATION_GRACE: Span = Span::from_secs(1);
 
 /// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
 const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
+
+/// Maximum number of further messages with which that is confirmed. They take a few seconds.
+const MAX_CONFIRMING_MESSAGES: u64 = 100_000;
 
 /// Number of events at one virtual instant after which the simulator checks for a livelock.
 /// An external program needs some microseconds for each line, so a livelock is found within seconds.
@@ -175,7 +178,11 @@ impl SingleRun<'_> {
         let ProgramDiagnostics { problems, warnings: tolerated_violations, incidents, shortage } =
             run.state.finish();
         let incidents = self.with_served_types(incidents, &sim);
-        let sends_forever = self.sends_forever(sim, &run, &recovery);
+        let sends_forever = self.sends_forever(&mut sim, &run, &recovery);
+        let is_livelock = sends_forever
+            && summary.idle.is_some_and(|idle| idle.messages > 0)
+            && catch_node_panic(|| sim.outlasts_any_backlog(MAX_CONFIRMING_MESSAGES)).unwrap_or(false);
+        drop(sim);
         run.state.lock().run().blame_command_peers(&mut summary);
 
         let check_count = self.system().deployment().map_or(0, |deployment| deployment.checks.len());
@@ -183,12 +190,14 @@ impl SingleRun<'_> {
             abort_reason: run.abort_reason.clone(),
             violations: problems,
             recovery: &recovery,
+            is_livelock,
             has_unfinished_checks: self.is_complete(&run) && incidents.passed_checks.len() < check_count,
         };
 
         warnings.extend(findings.decide(&mut summary, self.scenario));
         run.state.lock().run().add_evidence_to(&mut summary);
 
+        let sends_forever = sends_forever && !is_livelock;
         let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
         let secrets = run.state.lock().run().secrets.clone();
         let too_late = run.guard.cancellation.check_deadline();
@@ -640,9 +649,10 @@ impl SingleRun<'_> {
     }
 
     /// Returns whether the nodes never stop sending.
-    /// This changes the state of the simulation, and so is the last use of it.
-    fn sends_forever(&self, mut sim: Simulation<'_>, run: &Simulated, recovery: &Recovery) -> bool {
+    /// This changes the state of the simulation, so its results must have been read.
+    fn sends_forever(&self, sim: &mut Simulation<'_>, run: &Simulated, recovery: &Recovery) -> bool {
         self.is_complete(run)
+            && self.scenario.max_events <= DEFAULT_MAX_EVENTS
             && !self.system().has_client_programs()
             && !recovery.has_failed()
             && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false)

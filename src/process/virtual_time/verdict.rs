@@ -17,6 +17,8 @@ pub(super) struct Findings<'a> {
     /// What programs have done wrong, such as a crash.
     pub(super) violations: Vec<Problem>,
     pub(super) recovery: &'a Recovery,
+    /// Whether the programs have answered each other without end after the run.
+    pub(super) is_livelock: bool,
     /// Whether a check of the system has not passed.
     pub(super) has_unfinished_checks: bool,
 }
@@ -26,9 +28,9 @@ impl Findings<'_> {
     /// Returns warnings about the nodes that it leaves out.
     ///
     /// The first of these that has a problem decides, because it may have caused the others: the programs,
-    /// the history, the recovery, and the final answers.
+    /// the history, the recovery, the final answers, and endless messages.
     pub(super) fn decide(self, summary: &mut Summary, scenario: &Scenario) -> Warnings {
-        let Findings { abort_reason, mut violations, recovery, has_unfinished_checks } = self;
+        let Findings { abort_reason, mut violations, recovery, is_livelock, has_unfinished_checks } = self;
         if let Some(reason) = abort_reason {
             // The judge has seen only a part of a history.
             summary.problems.clear();
@@ -48,6 +50,10 @@ impl Findings<'_> {
         recovery.list_findings(summary);
         summary.problems.rotate_right(judged_count);
         list_violations(summary, violations);
-        require_final_answers(summary, scenario)
+        let warnings = require_final_answers(summary, scenario);
+        if is_livelock && summary.verdict != Verdict::Fail {
+            summary.fail_by_endless_messages();
+        }
+        warnings
     }
 }

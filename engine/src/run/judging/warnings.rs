@@ -16,6 +16,7 @@ use super::fault_effects::{FaultEffect, NoEffectCause, fault_effects};
 use super::figures::{ALL_WARNINGS, WARNINGS};
 use super::rare_paths::list_unknown_paths;
 use super::stats::ResponseCounts;
+use super::summary::Finding;
 use crate::base::figure::Metric;
 use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
@@ -28,14 +29,18 @@ use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::Latency;
-use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
+use crate::workload::{Evidence, Problem, Verdict};
 
 pub(crate) mod groups;
 
 /// What follows the name of the key or the option that gives a date to a node which cannot see it.
 pub const DATE_WITHOUT_EFFECT: &str = "has no effect, because the node does not set `AMBIENT`, and so has no \
     virtual date. Set it to `rumormill_ambient::VIRTUAL`, or remove the date";
+
+/// The time for which a diagram shows endless messages, after nothing is new to any node.
+const ENDLESS_SAMPLE: Span = Span::from_millis(500);
 
 /// What a warning is about, the most important first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -256,6 +261,21 @@ impl Summary {
             idle.is_endless = catch_node_panic(sends_forever).unwrap_or(false);
         }
         self
+    }
+
+    /// Fails a run whose external programs are certain to answer each other without end. A mere suspicion is
+    /// [a warning](Summary::check_endless_messages).
+    pub fn fail_by_endless_messages(&mut self) {
+        let Some(idle) = self.idle else { return };
+        let text = format!(
+            "livelock: {}. If the nodes are meant to be that busy, set max_events to 200000000",
+            Warning::EndlessMessages(idle)
+        );
+
+        let problem = Problem::new(ProblemKind::Livelock, text);
+        let evidence = Some(Evidence::at(self.storm_end.max(idle.since) + ENDLESS_SAMPLE, Vec::new()));
+        self.verdict = Verdict::Fail;
+        self.insert_finding(0, Finding { problem, evidence });
     }
 
     /// Adds a warning for each setting that the protocol does not use as written, and for each listed rare

@@ -112,18 +112,23 @@ struct RunState {
 }
 
 impl RunState {
-    fn count_links(self) -> u64 {
-        (self.node_count * (self.node_count - 1)).max(1)
-    }
-
     fn max_long_exchanges(self) -> u64 {
-        MAX_LONG_EXCHANGES_PER_LINK * self.count_links()
+        MAX_LONG_EXCHANGES_PER_LINK * count_links(self.node_count)
     }
 
     fn max_messages(self) -> u64 {
-        let per_request = MESSAGES_PER_REQUEST_AND_LINK.saturating_mul(self.count_links());
-        BASE_MESSAGES.saturating_add(per_request.saturating_mul(self.request_count))
+        count_needed_messages(self.node_count, self.request_count)
     }
+}
+
+fn count_links(node_count: u64) -> u64 {
+    (node_count * (node_count - 1)).max(1)
+}
+
+/// Returns a number of messages that is ample for sending each request over each link on its own.
+pub(super) fn count_needed_messages(node_count: u64, request_count: u64) -> u64 {
+    let per_request = MESSAGES_PER_REQUEST_AND_LINK.saturating_mul(count_links(node_count));
+    BASE_MESSAGES.saturating_add(per_request.saturating_mul(request_count))
 }
 
 /// Whether the nodes keep an exchange going by design.

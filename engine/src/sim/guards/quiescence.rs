@@ -3,6 +3,7 @@
 //! Heartbeats, retries and periodic exchanges start with a timer. If messages continue without timers, each
 //! one is sent in response to an earlier one, in a chain that never ends.
 
+use super::endless_exchanges::count_needed_messages;
 use crate::node::{EventOf, Node};
 use crate::sim::pending::ScheduledEvent;
 use crate::sim::{Sim, Time};
@@ -26,6 +27,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 return false;
             }
         }
+        self.in_flight.len() > 0
+    }
+
+    /// Goes on after [`sends_forever`](Sim::sends_forever), and returns whether the nodes send more messages
+    /// than any backlog of their requests explains. Returns `false` at once if that takes over `max_messages`.
+    pub fn outlasts_any_backlog(&mut self, max_messages: u64) -> bool {
+        let needed =
+            count_needed_messages(self.env.members.present_count().into(), self.counters.invocations);
+        if needed > max_messages {
+            return false;
+        }
+
+        let limit = self.counters.sent + needed;
+        while self.counters.sent < limit && self.step_without_timers() {}
         self.in_flight.len() > 0
     }
 
