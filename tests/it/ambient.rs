@@ -9,7 +9,7 @@ use rumormill::cluster::{Cluster, secs};
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{assert_fixed, assert_seeds_pass};
 use rumormill::strategy::storms;
-use support::{CommandOutput, Workspace, assert_says, choose_cases, example, fixed_command};
+use support::{CommandOutput, Workspace, assert_says, capture_notes, choose_cases, example, fixed_command};
 
 #[path = "../fixtures/lazy.rs"]
 mod lazy;
@@ -66,15 +66,21 @@ fn statics_do_not_hide_a_saved_failure() {
 
 #[test]
 fn a_first_run_that_alone_differs_passes_every_check_of_determinism() {
-    for on in ["start", "request"] {
-        let text = &scenario(&format!(r#""on": "{on}", "statics": 1"#));
-        assert_eq!(find_panic(|| assert_seeds_pass::<Lazy>(text, 0..1)), None);
-        assert_eq!(find_panic(|| draw_storm(text)), None);
-        assert_eq!(find_panic(|| run_cluster(text)), None);
-    }
+    capture_notes(|| {
+        for on in ["start", "request"] {
+            let text = &scenario(&format!(r#""on": "{on}", "statics": 1"#));
+            assert_eq!(find_panic(|| assert_seeds_pass::<Lazy>(text, 0..1)), None);
+            assert_eq!(find_panic(|| draw_storm(text)), None);
+            assert_eq!(find_panic(|| run_cluster(text)), None);
+        }
 
-    let settings = r#""on": "request", "statics": 1, "are_shared": true"#;
-    assert_says(&run_with_settings(settings, "run s.json --check-determinism"), 0, &["every event the same"]);
+        let settings = r#""on": "request", "statics": 1, "are_shared": true"#;
+        assert_says(
+            &run_with_settings(settings, "run s.json --check-determinism"),
+            0,
+            &["every event the same"],
+        );
+    });
 }
 
 #[test]

@@ -8,7 +8,7 @@ use rumormill::node::{Context, Durability, Node, Role, Roles};
 use rumormill::run::{assert_seeds_pass, of, read};
 use rumormill::strategy::storms;
 use rumormill::workload::echo::Echo;
-use support::{Workspace, assert_says};
+use support::{Workspace, assert_says, capture_notes};
 
 use crate::first_tries::Methodless;
 use crate::own_node::{catch_message, run_odd_nodes};
@@ -64,11 +64,14 @@ impl Node for Syncing {
 
 #[test]
 fn a_node_that_stores_nothing_restarts_without_a_method() {
-    let hunt = run_odd_nodes(&Workspace::new(), "hunt -w echo -p stateless --nemesis crash --seeds 0..2", "");
-    assert_says(&hunt, 0, &["crashes"]);
-    assert!(!hunt.stderr.contains("durable"), "{hunt:?}");
+    capture_notes(|| {
+        let hunt =
+            run_odd_nodes(&Workspace::new(), "hunt -w echo -p stateless --nemesis crash --seeds 0..2", "");
+        assert_says(&hunt, 0, &["crashes"]);
+        assert!(!hunt.stderr.contains("durable"), "{hunt:?}");
 
-    assert_seeds_pass::<Roles<Syncing, Methodless<()>>>(&scenario("x", &crash_of("n1")), 0..1);
+        assert_seeds_pass::<Roles<Syncing, Methodless<()>>>(&scenario("x", &crash_of("n1")), 0..1);
+    });
 }
 
 #[test]
@@ -129,13 +132,15 @@ fn tests_refuse_the_runs_that_may_need_the_state() {
 
 #[test]
 fn each_role_is_checked_against_the_faults_and_syncs_that_concern_it() {
-    type Both = Roles<Methodless<()>, Methodless<u64>>;
-    assert_seeds_pass::<Both>(&scenario("x", &crash_of("n0")), 0..1);
+    capture_notes(|| {
+        type Both = Roles<Methodless<()>, Methodless<u64>>;
+        assert_seeds_pass::<Both>(&scenario("x", &crash_of("n0")), 0..1);
 
-    let crashed = catch_message(|| assert_seeds_pass::<Both>(&scenario("x", &crash_of("n2")), 0..1));
-    assert!(crashed.starts_with("the fault `crash` needs") && crashed.contains(ADVICE), "{crashed}");
+        let crashed = catch_message(|| assert_seeds_pass::<Both>(&scenario("x", &crash_of("n2")), 0..1));
+        assert!(crashed.starts_with("the fault `crash` needs") && crashed.contains(ADVICE), "{crashed}");
 
-    let calm = scenario("x", "");
-    let synced = catch_message(|| assert_seeds_pass::<Roles<Syncing, Methodless<u64>>>(&calm, 0..1));
-    assert!(synced.starts_with("a run of this protocol needs") && synced.contains(ADVICE), "{synced}");
+        let calm = scenario("x", "");
+        let synced = catch_message(|| assert_seeds_pass::<Roles<Syncing, Methodless<u64>>>(&calm, 0..1));
+        assert!(synced.starts_with("a run of this protocol needs") && synced.contains(ADVICE), "{synced}");
+    });
 }

@@ -3,7 +3,7 @@
 
 #[cfg(feature = "full")]
 use super::kafka::LogAnomaly;
-use super::problem_kind::ProblemKind;
+use super::problem_kind::{Fingerprint, ProblemKind};
 #[cfg(feature = "full")]
 use super::txn::kind::Kind;
 
@@ -26,6 +26,23 @@ pub fn problem_title(kind: &str) -> &str {
     match PROGRAM_TITLES.iter().find(|(id, _)| *id == kind) {
         Some((_, title)) => title,
         None => kind,
+    }
+}
+
+/// Returns a few words that say what fails in the runs with a fingerprint, for the name of a file.
+pub(crate) fn to_file_title(fingerprint: &str) -> String {
+    match Fingerprint::parse(fingerprint) {
+        Some(Fingerprint::Bound { figure }) => format!("bound on {figure}"),
+        // The name of an invariant says more than the title of its kind.
+        Some(Fingerprint::Fail { kind, .. })
+            if ProblemKind::from_kind(kind) == Some(ProblemKind::Invariant) =>
+        {
+            kind.to_owned()
+        }
+        Some(Fingerprint::Fail { kind, .. } | Fingerprint::Unknown { kind, .. }) => {
+            problem_title(kind).to_owned()
+        }
+        None => "run".to_owned(),
     }
 }
 

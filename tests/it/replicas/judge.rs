@@ -11,7 +11,7 @@ use rumormill::time::Time;
 use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, RunContext, Verdict, Workload};
 use rumormill::{Members, Value};
 use serde_json::{Value as Json, json};
-use support::choose_size;
+use support::{capture_notes, choose_size};
 
 use super::*;
 
@@ -26,14 +26,16 @@ fn run(flaw: Flaw) -> Summary {
 
 #[test]
 fn a_right_set_passes_and_wrong_ones_fail() {
-    assert_seeds_pass::<OrSet<RIGHT>>(STORM, 0..choose_size(4, 20, 20));
-    for (message, updates) in [
-        (failure_of(|| assert_seeds_pass::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(STORM, 0..20)), 2),
-        (failure_of(|| assert_seeds_pass::<OrSet<SENDS_ONCE>>(STORM, 0..20)), 1),
-    ] {
-        assert!(message.contains("FAIL  the replicas do not converge: in the end n"), "{message}");
-        assert_eq!(message.matches(r#""type": "update""#).count(), updates, "{message}");
-    }
+    capture_notes(|| {
+        assert_seeds_pass::<OrSet<RIGHT>>(STORM, 0..choose_size(4, 20, 20));
+        for (message, updates) in [
+            (failure_of(|| assert_seeds_pass::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(STORM, 0..20)), 2),
+            (failure_of(|| assert_seeds_pass::<OrSet<SENDS_ONCE>>(STORM, 0..20)), 1),
+        ] {
+            assert!(message.contains("FAIL  the replicas do not converge: in the end n"), "{message}");
+            assert_eq!(message.matches(r#""type": "update""#).count(), updates, "{message}");
+        }
+    });
 }
 
 #[test]

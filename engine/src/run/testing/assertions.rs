@@ -13,7 +13,7 @@ use super::test_failure::{
 };
 use super::totals::RunTotals;
 use super::unshrunk_file::UnshrunkFile;
-use crate::base::text::printable;
+use crate::base::text::{format_count, printable};
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
@@ -60,8 +60,7 @@ pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Ran
 /// Runs the scenario with each seed. The error is the message with which the test fails.
 ///
 /// That happens at the first seed that fails, if the nodes are not deterministic, or if there are no seeds or
-/// most have no verdict. Otherwise this prints the seeds without a verdict, the conditions that never
-/// held, the warnings, and what was forgiven, if there are any.
+/// most have no verdict. Otherwise this prints what the runs have tested, and their caveats.
 fn check_seeds(
     protocol: &dyn Protocol,
     ambient: AmbientKind,
@@ -92,7 +91,7 @@ fn check_seeds(
             first_unknown_seed.get_or_insert(seed);
         }
         count_run(&mut tally, &scenario, &summary);
-        totals.add_conditions(summary.reached);
+        totals.add(&RunTotals::of_run(&scenario, &summary));
     }
 
     let mut warnings = Vec::from_iter(bytes_warning);
@@ -101,10 +100,11 @@ fn check_seeds(
         warnings.push(check_unknown_seeds(protocol, &scenario, &tally)?);
     }
 
-    let caveats = totals.describe_unseen() + &describe_caveats(&tally, "seed", &warnings);
-    if !caveats.is_empty() {
-        print_note(&format!("`{}` passed{caveats}", printable(&scenario.name)));
-    }
+    let mut note = format!("`{}` passed {}", printable(&scenario.name), format_count(tally.runs, "seed"));
+    note += &totals.describe_requests_and_faults();
+    note += &totals.describe_unseen();
+    note += &describe_caveats(&tally, "seed", &warnings);
+    print_note(&note);
     Ok(())
 }
 

@@ -28,7 +28,7 @@ use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::convergence::VIEW_LABEL;
 use crate::workload::problem_kind::{Fingerprint, ProblemKind};
-use crate::workload::problem_titles::problem_title;
+use crate::workload::problem_titles::to_file_title;
 use crate::workload::{Evidence, Metric, Verdict};
 
 /// Maximum length of the text of a problem, in characters.
@@ -103,17 +103,7 @@ pub(super) fn save_file(protocol: &dyn Protocol, scenario: &Scenario, text: &Sce
 
 /// Returns a few words that say what fails in a run, for the name of its file.
 pub(super) fn to_title(scenario: &Scenario, summary: &Summary) -> String {
-    match summary.fingerprint(scenario).as_deref().and_then(Fingerprint::parse) {
-        Some(Fingerprint::Bound { figure }) => format!("bound on {figure}"),
-        // The name of an invariant says more than the title of its kind.
-        Some(Fingerprint::Fail { kind, .. }) if summary.worst_kind() == Some(ProblemKind::Invariant) => {
-            kind.to_owned()
-        }
-        Some(Fingerprint::Fail { kind, .. } | Fingerprint::Unknown { kind, .. }) => {
-            problem_title(kind).to_owned()
-        }
-        None => "run".to_owned(),
-    }
+    to_file_title(&summary.fingerprint(scenario).unwrap_or_default())
 }
 
 pub(super) fn to_text(file: &ScenarioFile) -> ScenarioText {
