@@ -225,7 +225,7 @@ pub fn main(protocols: Protocols) -> ExitCode {
     ExitCode::from(code)
 }
 
-/// Returns clap's definition of the command line, for the test that compares it with earlier releases.
+/// Returns clap's definition of the command line, for the tests of the help and the manual.
 #[doc(hidden)]
 pub fn command() -> clap::Command {
     let command = help::list_main_options_first(help::hide_unsupported(Args::command()));

@@ -5,7 +5,6 @@ pub mod bit_set;
 pub mod byte_size;
 pub mod date;
 pub mod distribution;
-mod former_name;
 pub mod hash;
 pub mod id;
 mod identifiers;

@@ -55,7 +55,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", conflicts_with = "own_crate", value_parser = clap::value_parser!(u32).range(2..=20))]
     regions: Option<u32>,
     /// Number of nodes in the whole cluster. The default is 25, or 60 for each region.
-    #[arg(long, value_name = "N", alias = "node-count", conflicts_with_all = ["own_crate", "examples"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["own_crate", "examples"])]
     #[arg(value_parser = clap::value_parser!(u32).range(2..=i64::from(MAX_NODES)))]
     nodes: Option<u32>,
 }

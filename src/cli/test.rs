@@ -67,7 +67,7 @@ As in Maelstrom, a time without a unit is in seconds, and --latency is in
 milliseconds. docs/reference/maelstrom.md lists what differs from Maelstrom.";
 
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES, mut_arg("logs", |arg| arg.alias("out")))]
+#[command(after_help = EXAMPLES)]
 #[command(mut_arg("for", |arg| arg.conflicts_with_all(["trace", "edn"])))]
 #[command(mut_args(describe_seed), mut_args(ExternalProgramArgs::allow_real_time))]
 pub(super) struct Args {

@@ -243,7 +243,7 @@ mod tests {
         let view = RunView {
             run: &run,
             members: &members,
-            spread: &Spread::from_recording(&run, &members),
+            spread: &Spread::with_grace_period(&run, &members, None),
             stretch: TimeRange::new(Time::ZERO, run.ended),
             why: &[],
         };

@@ -57,7 +57,7 @@ fn spread_rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
 
     let mut sim = Sim::new(setup, Informed::default());
     sim.run();
-    *sim.witness()
+    *sim.collector()
 }
 
 /// Returns by how many standard deviations the chi-square of the counts lies above its mean.

@@ -85,7 +85,7 @@ fn held_messages_arrive_in_order_when_they_are_released() {
     cluster.release(0, 1);
     assert_eq!(cluster.node(1).received, [1, 2, 3]);
 
-    let text = cluster.scenario().concise().replacen('{', r#"{ "profile": "maelstrom","#, 1);
+    let text = cluster.scenario().to_concise_json().replacen('{', r#"{ "profile": "maelstrom","#, 1);
     let mut replay = Cluster::<Ticker>::from_scenario(&text).start();
     replay.run_for(ms(999));
     assert!(replay.node(1).received.is_empty());
@@ -127,7 +127,7 @@ fn a_broken_invariant_says_why_in_its_text_but_not_in_its_kind() {
 fn nodes_that_are_not_deterministic_fail_the_test() {
     let mut unchecked = tickers(3, true).once().start();
     unchecked.run_for(secs(1));
-    let text = unchecked.scenario().concise();
+    let text = unchecked.scenario().to_concise_json();
     let by_hand = panic_of(|| tickers(3, true).start().run_for(secs(1)));
     let in_storm = panic_of(|| _ = storms::<Ticker>(&text).new_tree(&mut TestRunner::deterministic()));
     for message in [by_hand, in_storm] {
@@ -136,8 +136,7 @@ fn nodes_that_are_not_deterministic_fail_the_test() {
 }
 
 #[test]
-#[expect(deprecated, reason = "older nodes use it for quorums and for tables")]
 fn a_majority_counts_only_nodes_that_are_present() {
     let members = Members::all(7).without(&NodeSet::from_nodes([1, 4, 5, 6].map(NodeId)));
-    assert_eq!((members.majority(), members.present(), members.count(), members.id_count()), (2, 3, 4, 7));
+    assert_eq!((members.majority(), members.present_count(), members.id_count()), (2, 3, 7));
 }

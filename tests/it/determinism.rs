@@ -73,9 +73,9 @@ fn setup() -> Setup<Gossip> {
 
 fn watch(setup: Setup<Gossip>) -> Watch {
     let mut lines = Lines::default();
-    let mut sim = Sim::new(setup, Deliveries::default()).watched_by(&mut lines);
+    let mut sim = Sim::new(setup, Deliveries::default()).with_observer(&mut lines);
     sim.run();
-    let deliveries = sim.witness().0.clone();
+    let deliveries = sim.collector().0.clone();
     let digest = sim.digest();
     drop(sim);
     Watch { deliveries, lines: lines.0, digest }
@@ -118,7 +118,7 @@ fn removing_a_node_keeps_deliveries_that_it_did_not_affect() {
 fn removing_a_fault_keeps_all_earlier_events() {
     let members = Members::all(25);
     let fault = |at, kind| {
-        Fault { at: millis(at), lasts: Some(Span::from_millis(800)), fault: kind }.drawn(29, &members, 0)
+        Fault { at: millis(at), lasts: Some(Span::from_millis(800)), fault: kind }.resolve(29, &members, 0)
     };
 
     let faults = vec![

@@ -187,7 +187,7 @@ fn disks_are_slow_or_fail_and_the_scenario_repeats_it() {
     cluster.end(&full);
     assert_eq!(millis_for(&mut cluster, add(3)), 5);
 
-    let mut replay = Cluster::<Store>::from_scenario(&cluster.scenario().concise()).start();
+    let mut replay = Cluster::<Store>::from_scenario(&cluster.scenario().to_concise_json()).start();
     replay.run_for(cluster.now().since(replay.now()));
     assert_eq!(replay.digest(), cluster.digest());
 }
@@ -207,7 +207,7 @@ fn explore_finds_an_early_reply_with_one_crash_and_the_story_says_why() {
     let explored = |order| explore(of::<Store>(), &scenario(order, ""), &Bounds::new(1, [Kind::Crash]));
     explored(Order::SyncFirst).assert_survived();
     let found = explored(Order::ReplyFirst);
-    let (crashes, failure) = found.fewest(Class::Broken).unwrap();
+    let (crashes, failure) = found.minimal_failure(Class::Broken).unwrap();
     assert_eq!(crashes, 1);
     let replay = read(of::<Store>(), "explored.json", failure.scenario.as_ref().unwrap()).unwrap();
     let stories = run_with_stories(of::<Store>(), &replay, None).stories;

@@ -324,9 +324,9 @@ fn every_search_order_makes_the_same_runs() {
 fn without_repair_the_fewest_losses_equal_the_minimum_cut() {
     let fewest = |protocol: &'static dyn Protocol, scenario: &Scenario| {
         let found = explore(protocol, scenario, &Bounds::new(5, [Kind::Lose]));
-        let (fewest, sort) = found.fewest(Class::Broken).unwrap();
+        let (fewest, sort) = found.minimal_failure(Class::Broken).unwrap();
         assert_eq!(
-            (found.closed(), sort.fingerprint.as_str()),
+            (found.survived_depth(), sort.fingerprint.as_str()),
             (Some(fewest - 1), "broadcast: never arrived")
         );
         fewest

@@ -40,7 +40,7 @@ impl Node for Slow {
     type Durable = ();
 
     fn start(_: &Config, (): (), ctx: &mut Context<'_, Slow>) -> Slow {
-        Slow { calls: BTreeMap::new(), asked: ctx.rng().word() >> 20 }
+        Slow { calls: BTreeMap::new(), asked: ctx.rng().next_word() >> 20 }
     }
 
     fn on_request(&mut self, _: Request, call: Call, ctx: &mut Context<'_, Slow>) {
@@ -255,7 +255,7 @@ fn clients_of_lin_kv_wait_as_long_as_in_maelstrom() {
 
         let protocol = support::built_in("caspaxos");
         let scenario = read(protocol, "x", &text).unwrap();
-        assert_eq!(read(protocol, "x", &scenario.concise()).unwrap().timeout, scenario.timeout);
+        assert_eq!(read(protocol, "x", &scenario.to_concise_json()).unwrap().timeout, scenario.timeout);
         scenario.timeout.to_string()
     };
 

@@ -241,7 +241,7 @@ impl Case {
 
     fn run(self) -> Finished {
         let mut transcript = Transcript::default();
-        let mut sim = Sim::new(self.0, ()).watched_by(&mut transcript);
+        let mut sim = Sim::new(self.0, ()).with_observer(&mut transcript);
         let stop = sim.run();
         let digest = sim.digest();
         let counters = sim.counters();
@@ -400,7 +400,7 @@ fn reachability(nodes: u32, kind: Value) -> String {
 }
 
 fn draw_fault(kind: &str, nodes: u32, seed: u64) -> Fault {
-    fault("1s..9s", json!({ "partition": kind })).drawn(seed, &Members::all(nodes), 0)
+    fault("1s..9s", json!({ "partition": kind })).resolve(seed, &Members::all(nodes), 0)
 }
 
 // ---- latency, loss, duplicates and order
@@ -699,15 +699,15 @@ fn a_random_partition_depends_only_on_the_seed() {
         let it = json!({ "partition": kind });
         let longer = fault("1s..", json!({ "partition": kind }));
         let it = fault("1s..9s", it);
-        let drawn = |seed| it.drawn(seed, &whole, 0).fault;
+        let drawn = |seed| it.resolve(seed, &whole, 0).fault;
         assert_eq!(drawn(3), drawn(3), "{kind}");
-        assert_eq!(drawn(3), it.drawn(3, &fewer, 0).fault, "{kind}: taking nodes out moves nobody else");
-        assert_eq!(drawn(3), longer.drawn(3, &whole, 0).fault, "{kind}: its length is no part of the draw");
+        assert_eq!(drawn(3), it.resolve(3, &fewer, 0).fault, "{kind}: taking nodes out moves nobody else");
+        assert_eq!(drawn(3), longer.resolve(3, &whole, 0).fault, "{kind}: its length is no part of the draw");
 
         let kinds: Vec<FaultKind> = (0..20).map(drawn).collect();
         assert!(kinds.iter().any(|other| *other != kinds[0]), "{kind}: other seeds, other groups");
         assert!(
-            (0..20).any(|seed| drawn(seed) != it.drawn(seed, &whole, 1).fault),
+            (0..20).any(|seed| drawn(seed) != it.resolve(seed, &whole, 1).fault),
             "{kind}: a twin is drawn anew"
         );
     }
@@ -1278,7 +1278,7 @@ fn a_livelock_stops_the_run() {
 fn many_messages_at_the_same_time_are_no_livelock() {
     let crowd = || (0..40).fold(Case::new(40), |case, node| case.requests(&format!("1s n{node} shout")));
     let run = |case: Case| {
-        let mut sim = Sim::new(case.0, ()).most_at_one_instant(100);
+        let mut sim = Sim::new(case.0, ()).with_livelock_threshold(100);
         (sim.run(), sim.counters().delivered)
     };
     assert_eq!(run(crowd()), (RunOutcome::Done, 40 * 39), "all at one instant");

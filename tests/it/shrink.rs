@@ -55,7 +55,7 @@ fn the_result_is_minimal_with_any_number_of_threads() {
     assert_eq!((smallest.faults.len(), smallest.operations.as_ref().unwrap().len()), (1, 2));
 
     // Only the node of the wipe and the nodes of the two operations remain.
-    assert!((1..=3).contains(&smallest.members().present()), "{:?}", smallest.members());
+    assert!((1..=3).contains(&smallest.members().present_count()), "{:?}", smallest.members());
     assert!(smallest.operations.iter().flatten().all(|operation| operation.at.as_nanos() == 0));
     assert_eq!(smallest.network, rumormill::sim::network::NetworkConfig::default());
     for jobs in [2, 3, 8] {
@@ -142,7 +142,7 @@ fn all_candidates_are_valid_scenarios() {
         let mut shrinker = Shrinker::new(begun);
         let mut answers = Key::new(seed, "answers").stream();
         while let Some(candidate) = shrinker.candidate() {
-            let text = candidate.concise();
+            let text = candidate.to_concise_json();
             let written =
                 read(gossip, "a candidate", &text).unwrap_or_else(|misfit| panic!("{misfit}\n{text}"));
 
@@ -176,7 +176,7 @@ fn the_fingerprint_keeps_the_reason_of_the_failure() {
             gossip.run(smallest, None, None).fingerprint(smallest).unwrap()
         };
 
-        assert_eq!(end(&|candidate| reason.holds(gossip, candidate)), reason.fingerprint());
+        assert_eq!(end(&|candidate| reason.is_reproduced_by(gossip, candidate)), reason.fingerprint());
         let any = |candidate: &Scenario| gossip.run(candidate, None, None).fingerprint(candidate).is_some();
         slipped += u64::from(end(&any) != reason.fingerprint());
     }
@@ -193,9 +193,9 @@ fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
     });
     let (reason, failing) = failing.unwrap();
     let mut shrinker = Shrinker::new(failing);
-    shrink(&mut shrinker, 2, |candidate| reason.holds(flood, candidate), |_| true);
+    shrink(&mut shrinker, 2, |candidate| reason.is_reproduced_by(flood, candidate), |_| true);
 
-    let calm = rumormill::shrink::calm(shrinker.smallest());
+    let calm = rumormill::shrink::without_faults(shrinker.smallest());
     assert_eq!(flood.run(&calm, None, None).verdict, Verdict::Pass, "{calm:?}");
 }
 

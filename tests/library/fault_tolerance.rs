@@ -9,7 +9,7 @@ use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
 use rumormill::sim::fault::{Fault, FaultKind};
 use rumormill::sim::{Observer, TraceEvent};
-use rumormill::sweep::{SeedOutcome, Tally, sweep};
+use rumormill::sweep::{SeedOutcome, SeedStats, sweep};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{FaultClass, Verdict};
 use support::{BuiltIn, built_ins, fault_tolerant_settings, few_or_many};
@@ -97,7 +97,7 @@ impl Effects {
 
 /// Result of a case over many seeds.
 struct SweepResult {
-    tally: Tally,
+    tally: SeedStats,
     /// Number of seeds in which the faults had an effect.
     acted: u64,
     /// Number of messages between nodes.
@@ -119,7 +119,7 @@ impl Case<'_> {
             Ok::<_, Infallible>(SeedOutcome::new(seed, &summary, &[], &[]))
         };
 
-        let mut tally = Tally::default();
+        let mut tally = SeedStats::default();
         let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let each = |outcome: SeedOutcome| {
             tally.add(&outcome);
@@ -141,7 +141,7 @@ fn every_protocol_survives_the_faults_that_its_workload_requires() {
                 let case = Case { named, class, nodes, latency: Span::from_millis(millis) };
                 let result = case.sweep_seeds();
                 if let Some((seed, reason)) = &result.tally.first {
-                    let Tally { failures, runs, .. } = result.tally;
+                    let SeedStats { failures, runs, .. } = result.tally;
                     panic!("{failures} of {runs} seeds failed; {reason}\n{}", case.replay(*seed));
                 }
 

@@ -1,6 +1,5 @@
 //! Graphs in the forms that other programs write: each is read alike, or refused with its cause.
 
-use rumormill::scenario::links::parse_csv;
 use serde_json::{Value, json};
 use support::{CommandOutput, Workspace};
 
@@ -84,7 +83,6 @@ fn numbered_nodes_keep_their_numbers() {
     ] {
         let edges = json!([["n0", "n1"], ["n1", "n2"]]);
         assert_eq!(read(text), json!([3, null, edges]), "{text:?}");
-        assert_eq!(json!(parse_csv(text, 4).unwrap()), edges, "{text:?}");
     }
 
     assert_eq!(read("a b\n10.0.0.1 10.0.0.2\n10.0.0.2 db\n")[1], json!(["10.0.0.1", "10.0.0.2", "db"]));

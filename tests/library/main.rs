@@ -26,7 +26,5 @@ mod manual;
 mod misspelt;
 mod nulls;
 mod registry;
-#[cfg(target_os = "linux")]
-mod released_surface;
 mod scenarios;
 mod stored_sweeps;

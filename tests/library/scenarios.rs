@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use rumormill::report::{Overridden, Paint, Report};
+use rumormill::report::{ColourMode, Overridden, Report};
 use rumormill::scenario::Scenario;
 use rumormill::scenario::document::Document;
 use rumormill::scenario::expect::Expect;
@@ -50,7 +50,7 @@ fn every_scenario_gives_the_expected_result() {
 
         assert!(!scenario.expect.storm.is_empty(), "{name} proves that its storm acted");
         let report = Report::new(&scenario, &summary, Overridden::No, "");
-        assert_eq!(report.exit_code(), 0, "{}", report.text(Paint::Plain));
+        assert_eq!(report.exit_code(), 0, "{}", report.text(ColourMode::Plain));
     }
 }
 

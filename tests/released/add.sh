@@ -6,7 +6,7 @@ trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed; $name is 
 [[ $# = 1 && $1 =~ ^[0-9A-Za-z_]+$ ]] || { echo "usage: tests/released/add.sh NAME, such as the commit" >&2; exit 64; }
 cd "$(dirname "$0")/../.."
 release=tests/released/$1
-for part in files shared.tsv opened.tsv surface.txt; do
+for part in files shared.tsv opened.tsv; do
   [ ! -e "$release/$part" ] || { echo "$release/$part exists: a release is registered once" >&2; exit 1; }
 done
 staged=$(mktemp -d) scratch=$(mktemp -d)
@@ -17,7 +17,6 @@ test_tokio() (cd tokio && cargo test --locked --target-dir "$target/tokio" --pac
 cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
-RELEASE=$staged cargo test --locked --test library released_surface
 RELEASE=$staged cargo test --locked --test it -- released_files::rust_nodes released_files::replicas
 RELEASE=$staged test_tokio
 
@@ -26,5 +25,5 @@ cp -r "$staged/." "$release"
 chmod 755 "$release"
 python3 tests/released/deduplicate.py "$release"
 test_tokio
-cargo test --locked --test it --test library released_
+cargo test --locked --test it released_
 du -sh "$release"

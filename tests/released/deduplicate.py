@@ -9,12 +9,9 @@ import stat
 import sys
 from pathlib import Path
 
-# Tests copy these folders before they use them. The compiler reads the other parts in place.
-PARTS = ["files", "surface"]
-
 
 def list_files(release: Path) -> list[Path]:
-    return sorted(path for part in PARTS for path in (release / part).rglob("*") if path.is_file())
+    return sorted(path for path in (release / "files").rglob("*") if path.is_file())
 
 
 def identify(file: Path) -> tuple[bytes, bool]:

@@ -5,7 +5,7 @@
 
 use std::any::Any;
 use std::cell::{OnceCell, RefCell};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::ops::Deref;
 use std::rc::Rc;
@@ -34,8 +34,6 @@ const MAX_SYNCS: u64 = 2;
 
 const EARLY_NEIGHBOURS: &str = "warning: `neighbours()` has returned all peers, because the topology has arrived \
     only now. If the node keeps that list, call `wait_for_topology().await` first";
-const OUTDATED_STREAMS: &str =
-    "has the byte streams of rumormill-tokio 0.1.8, which cannot reach this version. Upgrade that node";
 
 /// The [`Node`] that runs the [`AsyncNode`] `A`. It dereferences to `A`, for invariants and tests.
 pub struct Async<A: AsyncNode> {
@@ -49,8 +47,6 @@ pub struct Async<A: AsyncNode> {
     syncs: Syncs,
     questions: BTreeMap<u64, oneshot::Sender<Result<Answer, Rejection>>>,
     question_count: u64,
-    /// The peers whose streams have been reported as outdated.
-    outdated_peers: BTreeSet<NodeId>,
     /// Two buffers that are empty between handlers, and are reused to avoid allocations.
     effects: Vec<Effect<A>>,
     woken: Vec<Waker>,
@@ -325,7 +321,6 @@ impl<A: AsyncNode> Node for Async<A> {
             syncs: Syncs::default(),
             questions: BTreeMap::new(),
             question_count: 0,
-            outdated_peers: BTreeSet::new(),
             effects: Vec::new(),
             woken: Vec::new(),
         };
@@ -357,11 +352,6 @@ impl<A: AsyncNode> Node for Async<A> {
             Content::Stream(segment) => {
                 self.host.streams().stack.note_dead_stream(from, &segment, ctx);
                 self.run_streams(ctx, |stack, now| stack.receive(from, *segment, now));
-            }
-            Content::OutdatedStream => {
-                if self.outdated_peers.insert(from) {
-                    ctx.note(format_args!("{from} {OUTDATED_STREAMS}"));
-                }
             }
         }
     }

@@ -136,23 +136,6 @@ impl Served {
 }
 
 #[test]
-fn a_served_node_says_once_that_a_peer_has_older_streams() {
-    let [mut host, _] = Served::start().hosts;
-    let connect = json!({ "connect": { "port": 1, "stream": 1 } });
-    let frame =
-        json!({ "data": { "ends": { "sender": 1, "receiver": null }, "number": 0, "content": connect } });
-    let body = json!({ "type": "stream:connect", "async": "send", "content": frame, "msg_id": 1 });
-    for _ in 0..2 {
-        host.line(
-            json!({ "src": "n1", "dest": "n0", "body": body }).to_string().as_bytes(),
-            Time::ZERO + Span::from_secs(1),
-        );
-    }
-    let output = format!("{:?}", host.take_output());
-    assert_eq!(output.matches("n1 has the byte streams of rumormill-tokio 0.1.8").count(), 1, "{output}");
-}
-
-#[test]
 fn a_served_node_has_the_expected_responses_and_the_real_clock() {
     let mut served = Served::start();
     for (node, text) in EXPECTED {

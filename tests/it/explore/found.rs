@@ -24,7 +24,7 @@ fn min_deviations<N: Node<Workload: Workload>>(lie: u8, request: &str, most: u32
     let scenario = read(of::<N>(), "liar", &text).unwrap();
     let kinds = [Kind::Lose, Kind::Crash];
     let found = explore(of::<N>(), &scenario, &Bounds::new(most, kinds));
-    found.fewest(Class::Broken).map(|(fewest, sort)| (fewest, sort.fingerprint.clone()))
+    found.minimal_failure(Class::Broken).map(|(fewest, sort)| (fewest, sort.fingerprint.clone()))
 }
 
 /// No counter can keep an acknowledged add whose only disk was lost at the very instant at which it arrived.
@@ -37,7 +37,7 @@ fn a_value_lost_with_its_only_disk_is_no_failure() {
     let scenario = read(of::<GCounter>(), "counter", text).unwrap();
     let found = explore(of::<GCounter>(), &scenario, &Bounds::new(3, [Kind::Lose, Kind::Wipe]));
     found.assert_survived();
-    assert_eq!(found.fewest(Class::NoDiskLeft).map(|(fewest, _)| fewest), Some(3));
+    assert_eq!(found.minimal_failure(Class::NoDiskLeft).map(|(fewest, _)| fewest), Some(3));
 }
 
 /// Without a safeguard fewer deviations are enough.
@@ -51,7 +51,7 @@ fn flood_without_refill_breaks_with_one_lost_disk() {
         );
         let scenario = read(of::<Flood>(), "flood", &text).unwrap();
         let bounds = Bounds { lasting: Span::from_millis(300), ..Bounds::new(1, [Kind::Wipe]) };
-        explore(of::<Flood>(), &scenario, &bounds).fewest(Class::Broken).map(|(fewest, _)| fewest)
+        explore(of::<Flood>(), &scenario, &bounds).minimal_failure(Class::Broken).map(|(fewest, _)| fewest)
     };
     assert_eq!([fewest("{}"), fewest(r#"{ "without": "refill" }"#)], [None, Some(1)]);
 }

@@ -81,7 +81,7 @@ impl Node for FaultyIds {
     type Durable = ();
 
     fn start(config: &Lie, (): (), ctx: &mut Context<'_, Self>) -> Self {
-        let nonce = ctx.rng().word() >> 11;
+        let nonce = ctx.rng().next_word() >> 11;
         FaultyIds {
             lie: config.lie,
             nonce: if matches!(config.lie, HAS_NO_NONCE | HAS_NO_NODE_ID) { 0 } else { nonce },

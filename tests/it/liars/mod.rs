@@ -179,7 +179,8 @@ fn check_shrinking<N: Liar>() {
         let operations = smallest.operations.as_ref().unwrap().len();
 
         // A lost update takes four requests: a write, the two updates that race, and a read.
-        let is_small = smallest.members().present() <= 3 && operations <= 4 && smallest.faults.len() <= 2;
+        let is_small =
+            smallest.members().present_count() <= 3 && operations <= 4 && smallest.faults.len() <= 2;
         assert!(is_small, "{}", shown());
         let run = |scenario: &Scenario| protocol.run(scenario, None, None);
         let summary = run(smallest);

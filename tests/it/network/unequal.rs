@@ -364,7 +364,7 @@ fn a_saved_scenario_names_the_nodes_of_its_groups_and_repeats_the_run() {
     let (protocol, scenario) = parse(&unequal_cluster());
     let saved = explicit(protocol, &scenario);
     assert!(saved.groups.iter().all(|group| group.share.is_none()) && saved.groups.len() == 2);
-    let reread = read(protocol, "saved", &saved.concise()).unwrap();
+    let reread = read(protocol, "saved", &saved.to_concise_json()).unwrap();
     assert_eq!(protocol.run(&reread, None, None).digest, protocol.run(&scenario, None, None).digest);
 }
 

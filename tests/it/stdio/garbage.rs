@@ -557,7 +557,7 @@ fn check(host: &mut Stdio, model: &mut Model, line: &[u8], now: Time) -> Affects
         .collect();
 
     assert_eq!(answers, model.answers[first..], "{shown}");
-    assert_eq!(host.skipped(), model.skipped, "{shown}");
+    assert_eq!(host.skipped_lines(), model.skipped, "{shown}");
     assert_eq!(sends.iter().filter(|sent| sent.tag == "rumor").count(), model.rumors - rumors, "{shown}");
     for sent in sends {
         assert!(["rumor", "digest", "differ", "repair"].contains(&&*sent.tag), "{}", sent.line);

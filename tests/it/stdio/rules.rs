@@ -130,14 +130,14 @@ fn invalid_messages_are_skipped_and_counted() {
         let out = host.take_output();
         let line = String::from_utf8_lossy(&line[..line.len().min(80)]);
         assert_eq!(String::from_utf8_lossy(&out.lines).lines().next(), None, "{line}");
-        assert_eq!((out.log.len(), host.skipped()), (1, at as u64 + 1), "{line}");
+        assert_eq!((out.log.len(), host.skipped_lines()), (1, at as u64 + 1), "{line}");
     }
 
     for blank in ["", " ", "\r\n", "\t \n"] {
         assert_eq!(send_line(&mut host, blank, Time::ZERO), []);
     }
 
-    assert_eq!(host.skipped(), garbage.len() as u64, "an empty line is nothing at all");
+    assert_eq!(host.skipped_lines(), garbage.len() as u64, "an empty line is nothing at all");
     let read = from_c1(r#"{"type": "read", "msg_id": 2}"#) + "\r\n";
     assert_eq!(
         send_line(&mut host, read, Time::ZERO)[0].content,
@@ -265,9 +265,9 @@ fn errors_and_answers_are_never_answered() {
             r#"{"type": "no such type", "msg_id": 1, "in_reply_to": []}"#,
             r#"{"msg_id": 1, "in_reply_to": 0}"#,
         ] {
-            let counted = host.skipped();
+            let counted = host.skipped_lines();
             assert_eq!(send_line(&mut host, line(src, body), Time::ZERO), [], "{src}: {body}");
-            assert_eq!(host.skipped(), counted + 1, "{src}: {body}");
+            assert_eq!(host.skipped_lines(), counted + 1, "{src}: {body}");
         }
     }
 
@@ -394,7 +394,7 @@ fn the_number_of_lines_that_wait_for_init_is_limited() {
         host.line(rumor(&value.to_string()).as_bytes(), Time::ZERO);
     }
 
-    assert_eq!(host.skipped(), 5_000 - MAX_QUEUED_LINES as u64);
+    assert_eq!(host.skipped_lines(), 5_000 - MAX_QUEUED_LINES as u64);
     assert_eq!(known(&mut host), MAX_QUEUED_LINES);
 
     let mut host = gossip_without_repair();
@@ -409,7 +409,7 @@ fn the_number_of_lines_that_wait_for_init_is_limited() {
     let mut host = gossip_without_repair();
     host.line(rumor("1").as_bytes(), Time::ZERO);
     host.line(rumor(&format!("\"{}\"", "x".repeat(MAX_QUEUED_BYTES))).as_bytes(), Time::ZERO);
-    assert_eq!((host.skipped(), known(&mut host)), (1, 1));
+    assert_eq!((host.skipped_lines(), known(&mut host)), (1, 1));
 }
 
 #[test]

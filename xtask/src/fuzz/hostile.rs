@@ -69,7 +69,7 @@ pub(crate) fn value(stream: &mut Stream, depth: u32) -> String {
     let parts = |stream: &mut Stream| stream.below(4);
     match stream.below(if depth == 0 { 6 } else { 9 }) {
         0..=3 => (*one(stream, &TOKENS)).to_owned(),
-        4 => (stream.word() as i64).to_string(),
+        4 => (stream.next_word() as i64).to_string(),
         5 => {
             let letters =
                 (0..stream.below(8)).map(|_| char::from_u32(stream.below(0x3000) as u32).unwrap_or('x'));

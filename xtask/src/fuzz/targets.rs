@@ -4,7 +4,7 @@
 use rumormill::picture::run::{RunDescription, page};
 use rumormill::picture::{RunView, TimeRange};
 use rumormill::protocol::{Protocols, all, gossip::Gossip};
-use rumormill::report::{Overridden, Paint, Report};
+use rumormill::report::{ColourMode, Overridden, Report};
 use rumormill::rng::{Key, Stream};
 use rumormill::run::{Protocol, Summary, explicit, read, run_with_stories};
 use rumormill::scenario::Scenario;
@@ -191,8 +191,8 @@ fn printers(seed: u64) -> Input {
 /// Draws a run as a page. What is shown in it ends no script.
 fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
     let members = scenario.members();
-    let told = Report::new(scenario, summary, Overridden::Yes, "").told();
-    let spread = Spread::from_recording(recording, &members);
+    let told = Report::new(scenario, summary, Overridden::Yes, "").to_summary();
+    let spread = Spread::with_grace_period(recording, &members, None);
     let stretch = TimeRange::new(Time::ZERO, recording.ended);
     let about = RunDescription {
         topology_seed: None,
@@ -238,7 +238,7 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
     assert!(again.finish().expect("memory takes all") == trace, "a trace that is told again is the same");
 
     let report = Report::new(scenario, &summary, Overridden::Yes, "replay");
-    for text in [report.text(Paint::Plain), report.map(), lanes(protocol, scenario, &summary)] {
+    for text in [report.text(ColourMode::Plain), report.map(), lanes(protocol, scenario, &summary)] {
         let steers = text.chars().find(|c| c.is_control() && *c != '\n');
         assert_eq!(steers, None, "nothing steers a terminal: {text:?}");
     }
@@ -256,5 +256,5 @@ fn lanes(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Str
     let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
     let mut lanes = SequenceDiagram::new(&values);
     protocol.run(scenario, None, Some(&mut lanes));
-    lanes.tell(&scenario.members())
+    lanes.render(&scenario.members())
 }

@@ -2,7 +2,7 @@
 
 use rayon::prelude::*;
 use rumormill::explore::{Bounds, Class, ExploreResults, Kind, SearchOrder};
-use rumormill::text::grouped;
+use rumormill::text::format_thousands;
 
 mod search;
 mod subjects;
@@ -41,17 +41,17 @@ fn of_protocols(scale: Scale) -> String {
 
 /// Returns a table cell that summarizes an exploration.
 fn cell(found: &ExploreResults) -> String {
-    let closed = found.closed();
+    let closed = found.survived_depth();
     let runs: u64 = found.0.range(..=closed.unwrap_or(0)).map(|(_, level)| level.runs).sum();
-    let gone = found.fewest(Class::NoDiskLeft).filter(|(fewest, _)| closed >= Some(*fewest));
+    let gone = found.minimal_failure(Class::NoDiskLeft).filter(|(fewest, _)| closed >= Some(*fewest));
     let gone = gone.map_or(String::new(), |(fewest, _)| format!("; {fewest} can wipe every copy"));
 
-    match (found.fewest(Class::Broken), closed) {
+    match (found.minimal_failure(Class::Broken), closed) {
         (Some((0, _)), _) => "**it fails by itself**".to_owned(),
         (Some((1, _)), _) => "**fails with 1**".to_owned(),
         (Some((fewest, _)), _) => format!("**fails with {fewest}**{gone}"),
-        (None, _) if found.is_over() => format!("survives all ({} runs){gone}", grouped(runs)),
-        (None, Some(closed)) => format!("survives {closed} ({} runs){gone}", grouped(runs)),
+        (None, _) if found.is_finished() => format!("survives all ({} runs){gone}", format_thousands(runs)),
+        (None, Some(closed)) => format!("survives {closed} ({} runs){gone}", format_thousands(runs)),
         (None, None) => "not known".to_owned(),
     }
 }
@@ -64,11 +64,12 @@ fn against_random(subjects: &[Subject], scale: Scale) -> (String, Vec<String>) {
         let text = subject.scope(3);
         let found = [SearchOrder::Lineage, SearchOrder::Earliest]
             .map(|order| explored(*protocol, &text, Bounds { first: order, ..bounds.clone() }, scale));
-        let runs =
-            found.each_ref().map(|found| first(found).map_or("-".to_owned(), |(_, runs)| grouped(runs)));
+        let runs = found
+            .each_ref()
+            .map(|found| first(found).map_or("-".to_owned(), |(_, runs)| format_thousands(runs)));
         let not_found =
             first(&found[0]).is_none().then(|| format!("- *{name}*: {}.", why_not(subject, &found[0])));
-        let fewest = match (first(&found[0]), found[0].vacuous_reason(), found[0].closed()) {
+        let fewest = match (first(&found[0]), found[0].vacuous_reason(), found[0].survived_depth()) {
             (Some((fewest, _)), ..) => fewest.to_string(),
             (None, None, Some(closed)) => format!("more than {closed}"),
             (None, ..) => "-".to_owned(),
@@ -90,7 +91,7 @@ fn why_not(subject: &Subject, found: &ExploreResults) -> String {
     if !subject.why_not.is_empty() {
         subject.why_not.to_owned()
     } else {
-        let next = found.closed().map_or(0, |closed| closed + 1);
+        let next = found.survived_depth().map_or(0, |closed| closed + 1);
         format!(
             "`explore` was stopped after 10,000 runs, before it had tried all combinations of {next} faults"
         )

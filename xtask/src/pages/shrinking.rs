@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use rumormill::protocol::all;
 use rumormill::run::{Protocol as _, QuietPanics};
 use rumormill::scenario::Scenario;
-use rumormill::text::grouped;
+use rumormill::text::format_thousands;
 use rumormill_engine::internal::{ExplicitRecorder, Search};
 
 mod counted;
@@ -43,16 +43,16 @@ pub(super) fn generate(scale: Scale) -> Generated {
     let mut table = HEADER.to_owned();
     for (failure, Row { before, after, runs, events }) in failures.iter().zip(&rows) {
         let sizes = format_sizes(*before, *after);
-        _ = writeln!(table, "| {} | {sizes} | {runs} | {} |", failure.name, grouped(*events));
+        _ = writeln!(table, "| {} | {sizes} | {runs} | {} |", failure.name, format_thousands(*events));
     }
 
     let medians = |size: fn(&Row) -> Size| [0, 1, 2, 3].map(|column| median(&rows, |row| size(row)[column]));
     let sizes = format_sizes(medians(|row| row.before), medians(|row| row.after));
     let runs = median(&rows, |row| row.runs);
-    let events = grouped(median(&rows, |row| row.events));
+    let events = format_thousands(median(&rows, |row| row.events));
     _ = writeln!(table, "| **median** | {sizes} | {runs} | {events} |");
 
-    let total = |count: fn(&Row) -> u64| grouped(rows.iter().map(count).sum());
+    let total = |count: fn(&Row) -> u64| format_thousands(rows.iter().map(count).sum());
     _ = writeln!(table, "| **total** | | | | | {} | {} |", total(|row| row.runs), total(|row| row.events));
     Generated::from_section("xtask/results/shrinking.md", "shrinking", &table)
 }
@@ -91,8 +91,10 @@ fn size(scenario: &Scenario, events: u64) -> Size {
 
 /// Returns the cells of a row, such as "311 → 1".
 fn format_sizes(before: Size, after: Size) -> String {
-    let cells =
-        before.iter().zip(after).map(|(before, after)| format!("{} → {}", grouped(*before), grouped(after)));
+    let cells = before
+        .iter()
+        .zip(after)
+        .map(|(before, after)| format!("{} → {}", format_thousands(*before), format_thousands(after)));
     cells.collect::<Vec<_>>().join(" | ")
 }
 

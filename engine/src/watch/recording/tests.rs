@@ -32,7 +32,7 @@ fn record_run(protocol: &dyn Protocol, text: &str) -> (Recording, Spread, Metric
     let mut recorder = Recorder::new(Window::ALL);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));
     let run = recorder.finish();
-    let spread = Spread::from_recording(&run, &scenario.members());
+    let spread = Spread::with_grace_period(&run, &scenario.members(), None);
     (run, spread, summary.metric("time_to_all_max").unwrap())
 }
 

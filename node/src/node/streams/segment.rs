@@ -47,7 +47,7 @@ pub struct Segment {
 pub struct SegmentBody {
     text: Option<String>,
     base64: Option<String>,
-    /// One string, so that reports do not mistake its numbers for values. Version 0.1.8 has none.
+    /// One string, so that reports do not mistake its numbers for values. Traces of 0.1.8 lack it.
     packet_header: Option<String>,
 }
 
@@ -60,9 +60,9 @@ impl SegmentBody {
         Some(u64::from(TCP_HEADER_BYTES) + body.into_data()?.len() as u64)
     }
 
-    /// Returns whether it comes from a version whose streams had another protocol.
-    pub fn is_outdated(&self) -> bool {
-        self.packet_header.is_none()
+    /// Returns whether it has the header of a packet. Any JSON object parses as a body without one.
+    pub fn has_header(&self) -> bool {
+        self.packet_header.is_some()
     }
 
     /// Returns `None` if the type or a field is invalid.

@@ -1,7 +1,7 @@
 //! Lists what users of `rumormill`, `rumormill-hosts` and `rumormill-tokio` can reach, and compares it with
 //! `tests/public-interface.txt`.
 //!
-//! The list has names, not signatures: `tests/released/` checks that those stay.
+//! The list has names, not signatures: `tests/released/87641aff/check/` compiles programs that use those.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -171,28 +171,6 @@ fn render(library: &Library) -> String {
     lines.into_iter().collect()
 }
 
-/// Returns the items that the code in `tests/released/` names.
-fn released_items(library: &Library) -> BTreeSet<ItemId> {
-    let mut paths = BTreeSet::new();
-    for release in std::fs::read_dir(root().join("tests/released")).unwrap() {
-        for file in std::fs::read_dir(release.unwrap().path()).into_iter().flatten() {
-            let file = file.unwrap().path();
-            if file.extension().is_some_and(|extension| extension == "rs") {
-                let text = std::fs::read_to_string(file).unwrap();
-                let words = text.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
-                paths.extend(words.filter(|word| word.starts_with("rumormill")).map(str::to_owned));
-            }
-        }
-    }
-
-    let mut ids = BTreeSet::new();
-    for path in paths {
-        let segments: Vec<String> = path.split_terminator("::").map(str::to_owned).collect();
-        ids.extend(library.items_at("main", &segments));
-    }
-    ids
-}
-
 #[test]
 fn the_list_of_the_public_interface_is_up_to_date() {
     let now = render(&LIBRARY);
@@ -204,8 +182,8 @@ fn the_list_of_the_public_interface_is_up_to_date() {
     let [old, new] = [&committed, &now].map(|text| text.lines().collect::<BTreeSet<_>>());
     assert!(
         old == new,
-        "added: {:#?}\nremoved: {:#?}\nA released item stays forever, unless it is hidden and newer than 944dcee0. If users need the change, run this test with UPDATE_EXPECT=1 to \
-         rewrite {LIST}. Otherwise use pub(crate), rumormill_engine::internal or a hidden method.",
+        "added: {:#?}\nremoved: {:#?}\nWhat the manual of a release shows must keep working. If users need the change, run this test \
+         with UPDATE_EXPECT=1 to rewrite {LIST}. Otherwise use pub(crate), rumormill_engine::internal or a hidden method.",
         new.difference(&old).collect::<Vec<_>>(),
         old.difference(&new).collect::<Vec<_>>()
     );
@@ -218,36 +196,6 @@ fn every_re_export_names_its_items() {
         let has_glob = bindings.iter().any(|binding| binding.is_public && binding.name == "*");
         assert!(!has_glob, "{module} has a `pub use` with `*`: list the items instead");
     }
-}
-
-#[test]
-fn new_structs_and_enums_are_non_exhaustive() {
-    let released = released_items(&LIBRARY);
-    let mut exhaustive = Vec::new();
-    for (id, route) in find_interface(&LIBRARY).items {
-        let item = &LIBRARY.items[id];
-        // Without a path, users can write neither a literal nor a pattern.
-        let is_new = !route.is_unnamed && !released.contains(&id);
-        if is_new && ["struct", "enum"].contains(&item.keyword) && !item.is_non_exhaustive {
-            exhaustive.push(route.path);
-        }
-    }
-
-    // A node must answer every request, so it matches all of them. These types get no new variants.
-    for workload in ["channel", "convergence", "replicated_log"] {
-        let closed = ["Request", "Response"].map(|name| format!("rumormill::workload::{workload}::{name}"));
-        exhaustive.retain(|path| !closed.contains(path));
-    }
-
-    // Likewise, an event loop must perform every action.
-    exhaustive.retain(|path| path != "rumormill::driver::Action");
-    // Users build and match the wrappers of their own types, which have nothing else.
-    exhaustive
-        .retain(|path| !["rumormill::library::Opaque", "rumormill::library::Portable"].contains(&&**path));
-    assert!(
-        exhaustive.is_empty(),
-        "no release has these types, so they need #[non_exhaustive]: {exhaustive:#?}"
-    );
 }
 
 #[test]
@@ -277,7 +225,7 @@ fn the_types_in_the_signatures_of_shown_items_are_shown() {
 }
 
 #[test]
-fn the_docs_show_no_former_name_and_no_module_twice() {
+fn the_docs_show_no_item_under_two_names_and_no_module_twice() {
     let interface = find_interface(&LIBRARY);
     let mut twins = Vec::new();
     for (route, target) in interface.aliases.iter().filter(|(route, _)| !route.is_hidden) {
@@ -302,7 +250,7 @@ fn the_three_preludes_agree() {
 fn the_list_has_all_that_users_can_reach_and_nothing_else() {
     let shapes = "
         #[derive(Clone)] pub struct Square { pub side: u8, area: u8 }
-        impl Square { pub fn kind(&self) -> kinds::Kind {} pub(crate) fn check() {} crate::former_name!(sort => kind()); }
+        impl Square { pub fn kind(&self) -> kinds::Kind {} pub(crate) fn check() {} }
         #[doc(hidden)] pub use Square as Quad;
         pub trait Draw { fn draw(); #[doc(hidden)] fn erase() {} }
         mod kinds { #[non_exhaustive] pub enum Kind { Round { radius: u8 } } pub struct Unused; }";
@@ -331,7 +279,6 @@ shapes::Quad  = rumormill::shapes::Square  (hidden)
 shapes::Square  struct: Clone
 shapes::Square::kind  fn
 shapes::Square::side  field
-shapes::Square::sort  fn  (hidden)
 ";
 
     assert_eq!(render(&library), expected);

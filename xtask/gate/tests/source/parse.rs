@@ -279,10 +279,6 @@ impl Parser<'_> {
                 ImplItem::Const(it) if is_public(&it.vis) => {
                     place.member("const", &it.ident, &it.attrs, &it.ty)
                 }
-                ImplItem::Macro(it) if is_call_of(&it.mac, "former_name") => {
-                    let name = it.mac.tokens.clone().into_iter().next().unwrap();
-                    Member { is_hidden: true, ..place.member("fn", name, &[], quote!()) }
-                }
                 _ => continue,
             };
 
@@ -296,9 +292,7 @@ impl Parser<'_> {
     fn add_macro(&mut self, place: &Place, item: &syn::ItemMacro) {
         if let Some(name) = &item.ident {
             // The items of `real_function!` are visible only within their own module.
-            let is_known = ["former_name", "config_with_load", "identifiers", "real_function"]
-                .iter()
-                .any(|it| name == it);
+            let is_known = ["config_with_load", "identifiers", "real_function"].iter().any(|it| name == it);
             let words = place.mentions(&item.mac.tokens);
             assert!(
                 is_known || words.iter().all(|word| word.path != ["pub"]),

@@ -8,7 +8,7 @@ use rayon::prelude::*;
 use rumormill::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, base};
 use rumormill::run::{Protocol, no_disk_left, read};
 use rumormill::scenario::Scenario;
-use rumormill::text::grouped;
+use rumormill::text::format_thousands;
 use rumormill::workload::Verdict;
 
 use crate::pages::Scale;
@@ -37,11 +37,11 @@ pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds, scal
     for deviations in 0..=most {
         for part in 0..PARTS {
             found.add(deviations, explorer.part(deviations, part, &goes_on));
-            if found.has_answer() || !found.is_whole() {
+            if found.has_answer() || !found.is_complete() {
                 return found;
             }
         }
-        if found.is_over() {
+        if found.is_finished() {
             break;
         }
     }
@@ -51,7 +51,7 @@ pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds, scal
 /// Returns the minimum number of deviations that break the protocol, and the number of runs until the first
 /// such failure.
 pub(crate) fn first(found: &ExploreResults) -> Option<(u32, u64)> {
-    let (fewest, sort) = found.fewest(Class::Broken)?;
+    let (fewest, sort) = found.minimal_failure(Class::Broken)?;
     let before: u64 = found.0.range(..fewest).map(|(_, level)| level.runs).sum();
     Some((fewest, before + sort.place))
 }
@@ -82,8 +82,8 @@ pub(crate) fn at_random(protocol: &dyn Protocol, text: &str, scale: Scale) -> St
     lengths.sort_unstable();
 
     match lengths.len() {
-        0 => format!("none of {}", grouped(MOST_STORMS)),
-        SEARCHES => grouped(lengths[SEARCHES / 2]),
-        few => format!("{few} of {}", grouped(MOST_STORMS)),
+        0 => format!("none of {}", format_thousands(MOST_STORMS)),
+        SEARCHES => format_thousands(lengths[SEARCHES / 2]),
+        few => format!("{few} of {}", format_thousands(MOST_STORMS)),
     }
 }

@@ -40,7 +40,7 @@ fn y(messages: f64) -> u32 {
 /// The lines of a panel, and what they stand for.
 fn axes(drawing: &mut Drawing, top: u32) {
     let mut grid = String::new();
-    for messages in Scale::log(FEWEST, MOST).marks() {
+    for messages in Scale::log(FEWEST, MOST).ticks() {
         _ = write!(grid, "M{LEFT} {}H{RIGHT}", y(messages));
         drawing.text(LEFT - 80, top + y(messages) + 4, Anchor::End, "quiet", &messages.to_string());
     }
@@ -151,7 +151,7 @@ pub fn svg(records: &[Record]) -> String {
     drawing.paragraph("quiet", &about, 130);
 
     for size in SIZES {
-        drawing.leave(22);
+        drawing.add_space(22);
         drawing.text(0, drawing.height(), Anchor::Start, "strong", &format!("{} nodes", size.nodes));
         let top = drawing.height() + 4;
         axes(&mut drawing, top);

@@ -41,12 +41,12 @@ impl StreamBytes {
 }
 
 impl Observer for StreamBytes {
-    /// Keeps the data of each segment that is delivered and is not outdated, up to `MAX_BYTES` in all.
+    /// Keeps the data of each segment that is delivered, up to `MAX_BYTES` in all.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Deliver(envelope, payload) = *event
             && self.byte_count < MAX_BYTES
             && let Ok(body) = serde_json::from_str::<SegmentBody>(&payload.body())
-            && !body.is_outdated()
+            && body.has_header()
             && let Some(bytes) = body.into_data()
             && !bytes.is_empty()
         {
