@@ -203,6 +203,11 @@ fn the_key_is_checked_and_written_back_at_the_root() {
 
     let serialized = serde_json::to_string(&scenario).unwrap();
     assert_eq!(read(of::<Confirmer>(), "x", &serialized).unwrap().tolerates(), Some(1));
+
+    // Up to engine 13, serde has written the key among the settings.
+    let nested = json!({ "protocol": { "confirmer": [{ "@tolerates": 1 }, "All"] } });
+    let stored = read(of::<Confirmer>(), "x", &to_text(Needs::All, &nested)).unwrap();
+    assert_eq!(stored.to_concise_json(), scenario.to_concise_json());
 }
 
 #[test]

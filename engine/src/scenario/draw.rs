@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::document::{Document, Raw};
-use super::{Choice, ExplicitOperation, Scenario, groups, order_dependence};
+use super::{Choice, ExplicitOperation, Scenario, groups};
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, NodeSet};
 use crate::base::rng::Key;
@@ -94,7 +94,7 @@ impl Scenario {
 
     /// Returns the settings of the workload.
     pub fn workload_config<W: Workload>(&self) -> W::Config {
-        parse_config(&order_dependence::strip_workload(&self.drawn_workload()))
+        parse_config(&self.drawn_workload())
     }
 
     /// Returns what protocol `N` says about its settings.

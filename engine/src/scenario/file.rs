@@ -1,16 +1,13 @@
-//! All that a scenario file says: its [`Scenario`], and the keys that are no fields of it.
-//!
-//! Users can build a `Scenario` with a literal, so it gets no new field. New keys belong here instead.
+//! All that a scenario file says: its [`Scenario`], and the keys that change no run.
 
 use std::borrow::Cow;
 
-use schemars::{JsonSchema, Schema};
+use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use super::document::{Document, Item, ScenarioError};
-use super::{DEFAULT_SETTLE, Scenario, default_max_events, names, order_dependence, rest, tolerance};
+use super::{DEFAULT_SETTLE, Scenario, default_max_events, names, nested_claims, rest};
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::sim::script::AnchoredFault;
@@ -20,7 +17,6 @@ const FOUND_KEY: &str = "found";
 
 /// The contents of a scenario file.
 #[derive(Clone, Debug, JsonSchema)]
-#[schemars(transform = add_claims)]
 #[schemars(rename = "Scenario", description = "A seeded run and its expected results.", deny_unknown_fields)]
 pub struct ScenarioFile {
     /// What decides the run.
@@ -63,15 +59,14 @@ impl FoundRun {
 impl ScenarioFile {
     /// Parses a document, and checks everything that does not depend on the protocol or the workload.
     pub fn read(document: &Document) -> Result<ScenarioFile, ScenarioError> {
-        let with_ids = names::expand_names(document);
+        let document = nested_claims::lift_claims(document);
+        let with_ids = names::expand_names(&document);
         let expanded = rest::expand_rest(&with_ids);
 
         // Serde's `flatten` would lose the positions of errors, so the parts are read separately.
         let mut document = Cow::Borrowed(&*expanded);
         let anchors = take_key(&mut document, ANCHORS_KEY)?;
         let found = take_key(&mut document, FOUND_KEY)?;
-        let tolerates = take_key(&mut document, tolerance::KEY)?;
-        let dependence = take_key(&mut document, order_dependence::KEY)?;
 
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
@@ -84,14 +79,6 @@ impl ScenarioFile {
         let has_settle = document.root().child("settle").is_some_and(|settle| !settle.is_null());
         scenario.has_written_default_settle =
             has_settle && scenario.settle == DEFAULT_SETTLE && !lists_every_default(&document, &scenario);
-
-        if let Some(count) = tolerates {
-            scenario.read_tolerates(count).map_err(|error| expanded.locate_error(error))?;
-        }
-
-        if let Some(choice) = dependence {
-            scenario.read_order_dependence(choice).map_err(|error| expanded.locate_error(error))?;
-        }
 
         match scenario.find_error() {
             Some(error) => Err(document.locate_error(error)),
@@ -132,19 +119,7 @@ impl ScenarioFile {
 impl Scenario {
     /// Returns the scenario as a document with all its keys, apart from a `settle` that is no deadline.
     pub(super) fn to_document(&self) -> Document {
-        // These keys are kept among the settings of the protocol and of the workload.
-        let mut plain = Cow::Borrowed(self);
-        let mut claims = Vec::new();
-        if let Some(count) = self.tolerates() {
-            plain.to_mut().set_tolerates(None);
-            claims.push((tolerance::KEY.to_owned(), count.to_string()));
-        }
-        if let Some(choice) = self.written_order_dependence() {
-            plain.to_mut().set_order_dependence(None);
-            claims.push((order_dependence::KEY.to_owned(), choice.to_json()));
-        }
-
-        let json = serde_json::to_string(&plain).expect("a scenario can be written as JSON");
+        let json = serde_json::to_string(self).expect("a scenario can be written as JSON");
         let mut document =
             Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON");
 
@@ -157,7 +132,7 @@ impl Scenario {
                 document.remove_key("max_events");
             }
         }
-        if claims.is_empty() { document } else { document.with_values(&claims) }
+        document
     }
 }
 
@@ -166,25 +141,6 @@ impl Scenario {
 fn lists_every_default(document: &Document, scenario: &Scenario) -> bool {
     let keys = ["format", "about", "topology", "profile", "timeout", "max_events"];
     scenario.max_events == default_max_events() && keys.iter().all(|key| document.root().child(key).is_some())
-}
-
-/// Adds the keys `tolerates` and `order_dependence`, which are no fields of [`Scenario`], to the schema of a
-/// file.
-fn add_claims(schema: &mut Schema) {
-    let properties = schema.get_mut("properties").expect("a scenario is an object");
-    properties[tolerance::KEY] = json!({
-        "description": "How many nodes may be down or cut off forever, while the others must still serve. \
-                        Hunts and property tests then take up to so many away.",
-        "type": "integer",
-        "minimum": 0
-    });
-    properties[order_dependence::KEY] = json!({
-        "description": "What follows in the workload `convergence` if the final state depends on the order of \
-                        messages: \"fail\", \"ignore\" for a system with a sequencer, or \"warn\".",
-        "type": "string",
-        "enum": ["fail", "warn", "ignore"],
-        "default": "fail"
-    });
 }
 
 /// Reads an optional key of the root object, and removes it from the document.
@@ -203,12 +159,8 @@ fn take_key<T: DeserializeOwned>(
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     // Only the root object has the key `$schema`.
     if error.allowed.iter().any(|key| key == "$schema") {
-        let allowed: Vec<_> = error
-            .allowed
-            .iter()
-            .map(String::as_str)
-            .chain([ANCHORS_KEY, FOUND_KEY, tolerance::KEY, order_dependence::KEY])
-            .collect();
+        let allowed: Vec<_> =
+            error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY, FOUND_KEY]).collect();
         let complete = ScenarioError::unknown_name("key", &error.path, &allowed);
         error.text = complete.text;
         error.allowed = complete.allowed;

@@ -6,11 +6,13 @@ use crate::base::id::Members;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::LinkOverride;
+use crate::workload::convergence;
 
 impl Scenario {
     /// Returns the first invalid value, without its position in the file.
     pub(super) fn find_error(&self) -> Option<ScenarioError> {
         self.find_error_in_basics()
+            .or_else(|| self.find_error_in_claims())
             .or_else(|| self.find_error_in_cluster())
             .or_else(|| self.find_error_in_clients())
             .or_else(|| self.find_error_in_latencies())
@@ -72,6 +74,18 @@ impl Scenario {
         if self.regions.is_none() && region_limit.is_some() {
             let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
             return error("network.bandwidth.between_regions", text);
+        }
+        None
+    }
+
+    fn find_error_in_claims(&self) -> Option<ScenarioError> {
+        if self.tolerates.is_some_and(|count| count >= self.nodes) {
+            let text = format!("no node would be left; write less than the {} of `nodes`", self.nodes);
+            return error("tolerates", text);
+        }
+        if self.order_dependence.is_some() && self.workload.name != convergence::NAME {
+            let text = "only the workload `convergence` compares the states of replicas; remove this key";
+            return error("order_dependence", text.into());
         }
         None
     }

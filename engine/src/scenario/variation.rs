@@ -10,7 +10,7 @@ use rumormill_node::internal::{RarePathChances, RarePathSwitch, RarePathUse};
 
 use super::document::{Document, Item, Raw, ScenarioError};
 use super::types::SettingsReader;
-use super::{Choice, Scenario, tolerance};
+use super::{Choice, Scenario};
 use crate::base::hash::stable_hash;
 use crate::base::ratio::Chance;
 use crate::base::rng::Key;
@@ -49,7 +49,6 @@ impl VariedSetting {
 /// depend on the drawn values. Otherwise they are returned with all defaults.
 pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<Raw, ScenarioError> {
     let mut settings = written.clone();
-    tolerance::take_claim(&mut settings);
     let rare_paths = settings.take_field(RARE_PATHS);
     if let Some(item) = &rare_paths {
         read_chances(item).map_err(|error| error.under_key(RARE_PATHS))?;
@@ -154,7 +153,7 @@ fn read_chances(item: &Item) -> Result<RarePathChances, ScenarioError> {
     }
 }
 
-pub(super) fn parse(settings: &Raw) -> Item {
+fn parse(settings: &Raw) -> Item {
     Document::parse("the settings", &settings.0).expect("settings are valid JSON").root().clone()
 }
 
@@ -183,7 +182,7 @@ impl Choice {
     /// Parses the settings, or returns `None` if their text does not contain `key`.
     /// The substring test is only a fast filter: searches call this for each run, and most scenarios have no
     /// `@` key.
-    pub(super) fn parse_if_has(&self, key: &str) -> Option<Item> {
+    fn parse_if_has(&self, key: &str) -> Option<Item> {
         if self.config.0.contains(key) { Some(parse(&self.config)) } else { None }
     }
 
@@ -192,7 +191,6 @@ impl Choice {
     pub(crate) fn to_drawn(&self, seed: u64) -> Cow<'_, Choice> {
         let Some(mut settings) = self.parse_if_has("@") else { return Cow::Borrowed(self) };
         settings.take_field(RARE_PATHS);
-        tolerance::take_claim(&mut settings);
         for (path, object) in settings.find_objects_with(VARY) {
             *object = draw_value(object, &path, seed).clone();
         }
@@ -203,7 +201,6 @@ impl Choice {
     pub(crate) fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
         let Some(mut settings) = self.parse_if_has(VARY) else { return Vec::new() };
         settings.take_field(RARE_PATHS);
-        tolerance::take_claim(&mut settings);
 
         let mut varied = Vec::new();
         for (path, object) in settings.find_objects_with(VARY) {

@@ -111,6 +111,12 @@ fn the_key_is_checked_and_survives_both_ways_of_writing_a_scenario() {
     assert!(concise.contains(r#""order_dependence": "fail""#) && !concise.contains('@'), "{concise}");
     assert_eq!(read_text(&serde_json::to_string(&scenario).unwrap()).unwrap().to_concise_json(), concise);
 
+    // Up to engine 13, serde has written the key among the settings.
+    let mut stored = json!(scenario);
+    let choice = stored.as_object_mut().unwrap().remove("order_dependence").unwrap();
+    stored["workload"]["convergence"]["@order_dependence"] = choice;
+    assert_eq!(read_text(&stored.to_string()).unwrap().order_dependence, scenario.order_dependence);
+
     let echo = json!({ "order_dependence": "fail", "workload": { "echo": {} } });
     for (keys, advice) in [
         (json!({ "order_dependence": "fails" }), "did you mean `fail`"),

@@ -124,7 +124,7 @@ impl LastingOutage {
     /// gone. So such problems count only if they also arise when the nodes return at the end of the load.
     fn find_unsafe_run(&self, protocol: &dyn Protocol) -> Option<Scenario> {
         let mut lasting = self.scenario.clone();
-        lasting.set_tolerates(None);
+        lasting.tolerates = None;
         let kind = protocol.run_for(&lasting, &[]).find_unsafe_problem().and_then(ProblemKind::of);
         if kind.is_some_and(|kind| !kind.is_missing_data()) {
             return Some(lasting);
@@ -145,7 +145,7 @@ impl LastingOutage {
         let candidates = Candidates::find(protocol, scenario)?;
         let stream = &mut Key::new(scenario.seed, "lasting").stream();
         let mut base = scenario.clone();
-        base.set_tolerates(scenario.tolerates().or(Some(1)));
+        base.tolerates = scenario.tolerates().or(Some(1));
 
         // No protocol survives if the last copy of a value is wiped. And programs do not say where a value
         // is, so their judges could not tell that other faults have kept it on the node that goes.
@@ -173,7 +173,7 @@ impl LastingOutage {
     /// the end of the load if that comes first.
     pub(super) fn to_temporary(&self, longest: Span) -> Scenario {
         let mut scenario = self.scenario.clone();
-        scenario.set_tolerates(None);
+        scenario.tolerates = None;
         for fault in scenario.faults.iter_mut().rev().take(self.nodes.len()) {
             let ends_early = storm_end(&self.scenario).is_some_and(|end| longest < end.since(fault.at));
             fault.lasts = ends_early.then_some(longest);

@@ -146,7 +146,7 @@ fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
 
     // A smaller cluster has fewer nodes to spare.
     let removed_count = removed.iter().count() as u32;
-    smaller.set_tolerates(scenario.tolerates().map(|count| count.saturating_sub(removed_count)));
+    smaller.tolerates = scenario.tolerates().map(|count| count.saturating_sub(removed_count));
     smaller
 }
 

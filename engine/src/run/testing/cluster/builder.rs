@@ -158,12 +158,10 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Sets the protocol's configuration.
     pub fn config(mut self, config: &N::Config) -> Self {
-        // The rare paths and `tolerates` are stored in the configuration, so carry them over to the new one.
+        // The rare paths are stored in the configuration, so carry them over to the new one.
         let rare_paths = self.scenario.protocol.list_rare_paths();
-        let tolerates = self.scenario.tolerates();
         self.scenario.protocol.config = Raw::of_config(config);
         self.scenario.protocol.set_rare_paths(&rare_paths);
-        self.scenario.set_tolerates(tolerates);
         self
     }
 
