@@ -6,7 +6,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use rumormill_hosts::internal::{check, digest_runs};
 use rumormill_hosts::{Budget, Fault, Files, Result, Sim, Test};
@@ -225,22 +225,21 @@ fn a_closure_can_wait_for_the_clock() {
 }
 
 #[test]
-fn a_closure_that_waits_at_a_crash_meets_no_error() {
-    let test = Test::new("late-closure", |sim| {
-        sim.share(Arc::new(AtomicBool::new(false)));
-        sim.host("db", async || Ok(()));
-    });
+fn a_closure_that_waits_at_a_crash_goes_on_after_the_run_and_meets_no_error() {
+    static HAS_SAVED: AtomicBool = AtomicBool::new(false);
+    let test = Test::new("late-closure", |sim| _ = sim.host("db", async || Ok(())));
     test.assert_script(async |script| {
-        let has_saved = Arc::clone(&*script.shared::<Arc<AtomicBool>>());
+        HAS_SAVED.store(false, Ordering::Relaxed);
         let call = script.on("db", async move |(): &mut ()| {
             spawn_blocking(|| save(".".as_ref(), 1)).await??;
-            spawn_blocking(move || has_saved.store(save(".".as_ref(), 2).is_ok(), Ordering::Relaxed));
+            spawn_blocking(|| HAS_SAVED.store(save(".".as_ref(), 2).is_ok(), Ordering::Relaxed));
             Ok(())
         });
         call.await?;
         script.crash("db");
         tokio::time::sleep(SECOND).await;
-        assert!(script.shared::<Arc<AtomicBool>>().load(Ordering::Relaxed));
+        assert!(!HAS_SAVED.load(Ordering::Relaxed));
         Ok(())
     });
+    assert!(HAS_SAVED.load(Ordering::Relaxed));
 }
