@@ -1,6 +1,6 @@
 //! The rules of our judges that Maelstrom's checkers lack, for the reports of runs and of recorded histories.
 
-use rumormill_engine::internal::{ProblemKind, Remark};
+use rumormill_engine::internal::ProblemKind;
 
 use crate::run::Summary;
 use crate::workload::Verdict;
@@ -13,7 +13,7 @@ pub(crate) fn missing_rule(workload: &str, summary: &Summary) -> &'static str {
         WrongAnswer,
     };
 
-    if summary.rows.iter().any(|(label, _)| *label == Remark::FoundAfterRun.id()) {
+    if summary.has_failed_recovery {
         return "it does not read and write once more after the run";
     }
     let Some(problem) = summary.problems.first() else {

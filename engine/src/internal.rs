@@ -54,7 +54,7 @@ pub use crate::run::judging::summary::{
 };
 pub use crate::run::judging::summary::{find_unmasked, has_judged, identify_failure, mask_summary};
 pub use crate::run::judging::warnings::{
-    DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_differing_runs,
+    DATE_WITHOUT_EFFECT, WarningCause, WarningKind, WarningTopic, add_warnings, is_about_differing_runs,
     warn_of_differing_runs,
 };
 pub use crate::run::search::advice::list_advice;
@@ -137,7 +137,6 @@ pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 #[cfg(feature = "full")]
 pub use crate::workload::problem_titles::list_problem_kinds;
 pub use crate::workload::recovery::RecoveryPlan;
-pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;
 pub use rumormill_node::internal::tcp::Peer as TcpHost;
 

@@ -1,8 +1,6 @@
 //! Judges a history with the judge of a workload. The files in `judging/` have what a recorded history needs
 //! besides: a run knows its initial state and has final reads, but a file may begin and end anywhere.
 
-use rumormill_engine::internal::Remark;
-
 use super::requests::{Fit, Recorded, Translation, assess, translate};
 use super::{History, HistoryError, quote_keys};
 use crate::base::hash::IndexSet;
@@ -232,8 +230,7 @@ impl History<'_> {
             RunContext { wipes, storm_end: self.ended, ended: self.ended, ..RunContext::new(members) };
         let mut summary =
             summarize::<W>(config, entries, &witness, &context, Counters::default(), Some(figures));
-        let omissions = summary.rows.iter().filter(|(label, _)| *label == Remark::NotChecked.id());
-        summary.warnings.extend(omissions.map(|(_, text)| format!("not checked: {text}")));
+        summary.warnings.extend(summary.omissions.drain(..).map(|text| format!("not checked: {text}")));
         summary
     }
 

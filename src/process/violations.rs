@@ -1,9 +1,7 @@
 //! Violations of the process protocol by nodes.
 //! Each kind is reported once, with the number of occurrences, the nodes, and what Maelstrom would do.
 
-use std::mem::discriminant;
-
-use rumormill_engine::internal::{IgnoredOutput, WarningKind};
+use rumormill_engine::internal::{IgnoredOutput, WarningCause, WarningKind};
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -13,6 +11,7 @@ use crate::workload::{Evidence, Problem, Verdict};
 
 rumormill_engine::identifiers! {
     /// A kind of violation. Its identifier becomes [`Problem::kind`], and so a part of stored fingerprints.
+    #[derive(Hash)]
     pub(crate) enum ViolationKind {
         MoreOnALine = "more on a line",
         OtherNodeAsSrc = "another's name",
@@ -126,6 +125,10 @@ enum MaelstromBehaviour {
     Undetected,
     /// Maelstrom has no such rule, because the cause is outside the node, such as an overloaded machine.
     NotApplicable,
+}
+
+impl WarningCause for ViolationKind {
+    const ID: &'static str = "core::mem::Discriminant<rumormill::process::violations::ViolationKind>";
 }
 
 impl ViolationKind {
@@ -341,7 +344,7 @@ impl ViolationLog {
     /// Returns each of the [`warnings`](ViolationLog::warnings) with its kind.
     pub(super) fn warning_kinds(&self) -> Vec<(String, WarningKind)> {
         let groups = self.groups.iter().filter(|group| group.is_warning());
-        groups.map(|group| (group.describe(), WarningKind::of(&discriminant(&group.kind)))).collect()
+        groups.map(|group| (group.describe(), WarningKind::of(&group.kind))).collect()
     }
 }
 

@@ -4,8 +4,6 @@
 //! checker. If it gives a pass, the reason is the strict rule that it lacks, which follows from the kind of
 //! the worst problem.
 
-use rumormill_engine::internal::Remark;
-
 use super::map;
 use crate::maelstrom_rules::missing_rule;
 use crate::run::Summary;
@@ -35,9 +33,10 @@ pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> 
     }
 
     if summary.maelstrom == maelstrom {
-        let row = summary.rows.iter().find(|(label, _)| *label == Remark::MaelstromReason.id());
-        let reason =
-            row.map_or("its checker of the workload does; `--json` has its results", |(_, text)| text);
+        let reason = summary
+            .maelstrom_reason
+            .as_deref()
+            .unwrap_or("its checker of the workload does; `--json` has its results");
         reasons.push(reason.to_owned());
     }
     Some(reasons.join("; also, "))

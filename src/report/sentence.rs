@@ -1,7 +1,7 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
 use rumormill_engine::internal::{
-    FaultCoverage, FaultEffect, FaultTiming, ProblemKind, Remark, fault_coverage, fault_effects, synopsis,
+    FaultCoverage, FaultEffect, FaultTiming, ProblemKind, fault_coverage, fault_effects, synopsis,
 };
 
 use super::Report;
@@ -67,7 +67,7 @@ impl Report<'_> {
 
     /// Says what a run that passes has shown. Every report, page and drawing takes it from here.
     pub(super) fn describe_pass(&self) -> String {
-        let has_recovered = self.summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
+        let has_recovered = self.summary.has_recovered;
         let recovery =
             if has_recovered && !self.has_only_idle_faults() { " The cluster recovered." } else { "" };
         format!("{}.{recovery}", synopsis(self.summary).sentence)

@@ -394,5 +394,6 @@ fn each_warning_of_a_summary_has_its_topic() {
     let scenario = r#"{ "name": "late", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": { "time_limit": "2s" } },
         "nemesis": { "kinds": ["pause"], "interval": "1h" } }"#;
     let summary = run_for(support::built_in("gossip"), scenario);
-    assert_eq!(format!("{:?}", summary.warning_topics), "[Faults]", "{:?}", summary.warnings);
+    let topics: Vec<_> = summary.warnings.iter().map(|text| summary.warning_kinds[text].topic).collect();
+    assert_eq!(format!("{topics:?}"), "[Faults]", "{:?}", summary.warnings);
 }

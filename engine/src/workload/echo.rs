@@ -146,8 +146,9 @@ impl Workload for Echo {
                 errors: [wrong, rejected].concat(),
                 strict: StrictEchoFigures { attempt_count: attempts, acknowledged_count: acknowledged },
             },
+            omissions: Vec::new(),
+            maelstrom_reason,
         }
-        .with_maelstrom_reason(maelstrom_reason)
     }
 }
 

@@ -117,8 +117,9 @@ impl Workload for UniqueIds {
             ],
             times: Vec::new(),
             rows: vec![("ids", summary), ("range", range_text)],
+            omissions: Vec::new(),
+            maelstrom_reason,
         }
-        .with_maelstrom_reason(maelstrom_reason)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Why requests of client programs had no success.
 //! A client may fail while a fault lasts, so this is reported only if it explains a result.
 
-use rumormill_engine::internal::WarningKind;
+use rumormill_engine::internal::{WarningCause, WarningKind};
 
 use super::clients::Clients;
 use super::readiness::describe_listeners;
@@ -44,6 +44,10 @@ enum Concern {
     ClientExits,
     ErrorInSuccess,
     NoNetwork,
+}
+
+impl WarningCause for Concern {
+    const ID: &'static str = "rumormill::process::servers::outcomes::Concern";
 }
 
 /// How the requests of a run have ended.

@@ -5,7 +5,7 @@
 //! has ended, unless it has had it. So the signal reaches a server below a script once, and the server stops
 //! its workers in its own order.
 
-use rumormill_engine::internal::{ProcessEnd, Stop, WarningKind};
+use rumormill_engine::internal::{ProcessEnd, Stop, WarningCause, WarningKind};
 
 use super::{Event, Servers};
 use crate::base::id::NodeId;
@@ -41,6 +41,10 @@ struct FaultPeriod {
 enum BadStop {
     Failed,
     Overdue,
+}
+
+impl WarningCause for BadStop {
+    const ID: &'static str = "rumormill::process::servers::stops::BadStop";
 }
 
 impl Servers {

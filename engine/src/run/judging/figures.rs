@@ -3,13 +3,13 @@
 
 use super::Summary;
 use super::stats::Stats;
+use super::summary::BYTES_LABEL;
 use crate::base::figure::{Figure, Metric};
 use crate::base::ratio::Quotient;
 use crate::base::text::format_bytes;
 use crate::base::time::Time;
 use crate::sim::Counters;
 use crate::watch::traffic::ByteTotals;
-use crate::workload::remarks::Remark;
 #[cfg(all(unix, feature = "cli"))]
 use crate::{
     scenario::{Scenario, regions::Regions},
@@ -216,7 +216,7 @@ impl Summary {
             }
         }
 
-        self.rows.push((Remark::Bytes.id(), describe_traffic(&rates, &bytes, regions, seconds)));
+        self.rows.push((BYTES_LABEL, describe_traffic(&rates, &bytes, regions, seconds)));
         self
     }
 }

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use super::Summary;
 use super::summary::Finding;
-use super::warnings::{WarningKind, WarningTopic, add_warnings};
+use super::warnings::{WarningCause, WarningKind, WarningTopic, add_warnings};
 use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
 use crate::base::time::{Span, Time};
 use crate::run::execution::panics::QuietThread;
@@ -85,6 +85,10 @@ pub(crate) enum Obstacle {
     NoAgreement,
     LateUpdate,
     NotDeterministic,
+}
+
+impl WarningCause for Obstacle {
+    const ID: &'static str = "rumormill_core::run::order::Obstacle";
 }
 
 impl Obstacle {

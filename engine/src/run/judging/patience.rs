@@ -45,10 +45,10 @@ pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
 
 /// Returns whether more time may remove the failure of a run. That is so if all its problems are eventual.
 pub fn is_only_late(summary: &Summary) -> bool {
-    let Summary { verdict, problems, evidence_table, .. } = summary;
+    let Summary { verdict, problems, eventual, .. } = summary;
     *verdict == Verdict::Fail
         && !problems.is_empty()
-        && problems.iter().all(|problem| evidence_table.eventual.contains(problem))
+        && problems.iter().all(|problem| eventual.contains(problem))
 }
 
 /// Says how long something has taken that was still wrong at `wrong_at`, and right at `right_at`.
@@ -61,7 +61,7 @@ pub fn describe_delay(storm_end: Time, wrong_at: Time, right_at: Time) -> String
 
 /// What was still going on when the final requests of a run had been sent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Backlog {
+pub enum Backlog {
     /// The final answers show the nodes as they were at the end of the run.
     #[default]
     None,
@@ -145,13 +145,13 @@ impl Summary {
             return self;
         }
 
-        judged.evidence_table.eventual.extend(judged.problems.iter().cloned());
+        judged.eventual.extend(judged.problems.iter().cloned());
         judged
     }
 
     /// Returns the problems without those that a wait has removed.
     pub(crate) fn lasting_problems(&self) -> &[Problem] {
-        self.evidence_table.after_wait.as_ref().unwrap_or(&self.problems)
+        self.after_wait.as_ref().unwrap_or(&self.problems)
     }
 
     /// Returns the values that the lasting problems are about.
@@ -161,8 +161,8 @@ impl Summary {
 
     /// Remembers the problems of the last summary of a wait that has expired.
     fn record_lasting_problems(&mut self, late: &Summary) {
-        self.evidence_table.eventual.extend(late.problems.iter().cloned());
-        self.evidence_table.after_wait = Some(late.problems.clone());
+        self.eventual.extend(late.problems.iter().cloned());
+        self.after_wait = Some(late.problems.clone());
     }
 
     /// Returns whether a later summary has another kind of problem than this one, or says something else
@@ -197,8 +197,8 @@ impl Summary {
         let Some(mut first) = self.list_findings().next() else { return };
         first.problem.text += &format!(". {sentence}");
         // Evidence and marks are looked up by the content of a problem, so the new text needs them again.
-        if self.evidence_table.eventual.contains(&self.problems.remove(0)) {
-            self.evidence_table.eventual.insert(first.problem.clone());
+        if self.eventual.contains(&self.problems.remove(0)) {
+            self.eventual.insert(first.problem.clone());
         }
         self.insert_finding(0, first);
     }

@@ -167,7 +167,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     check_order(cluster, scenario, &mut summary);
     name_unclaimed_outage(&mut summary, scenario);
     if summary.may_have_stuck_node() {
-        summary.evidence_table.waits = cluster.list_waits();
+        summary.waits = cluster.list_waits();
     }
 
     add_warnings(&mut summary, recovery.warning.take());

@@ -105,7 +105,7 @@ impl Summary {
         use ProblemKind::{Interrupted, MaxEvents};
         let is_standstill = |problem: &Problem| {
             let kind = ProblemKind::of(problem);
-            self.evidence_table.eventual.contains(problem)
+            self.eventual.contains(problem)
                 || kind
                     .is_some_and(|kind| kind.is_missing_answer() || matches!(kind, MaxEvents | Interrupted))
         };

@@ -10,12 +10,12 @@ use crate::scenario::document::nearest;
 
 /// Returns the rare paths about which the nodes of a run have asked.
 pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
-    &summary.evidence_table.rare_paths
+    &summary.rare_paths
 }
 
 impl Summary {
     pub(crate) fn set_rare_paths(&mut self, switch: Option<&RarePathSwitch>) {
-        self.evidence_table.rare_paths = switch.map(RarePathSwitch::list_uses).unwrap_or_default();
+        self.rare_paths = switch.map(RarePathSwitch::list_uses).unwrap_or_default();
     }
 }
 

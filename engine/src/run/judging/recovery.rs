@@ -6,12 +6,13 @@
 //! engine and no particular workload.
 
 use std::borrow::Cow;
-use std::mem::discriminant;
+use std::mem::{Discriminant, discriminant};
 
 use super::Summary;
 use super::progress::Progress;
 use super::summary::Finding;
-use super::warnings::WarningKind;
+use super::summary::{FINDER_LABEL, RECOVERY_LABEL};
+use super::warnings::{WarningCause, WarningKind};
 use crate::base::id::{Members, NodeId};
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
@@ -23,7 +24,6 @@ use crate::sim::outcomes::LateAnswers;
 use crate::sim::{Digest, Observer, Setup};
 use crate::workload::forgiven::{Forgivable, Forgiven};
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::remarks::Remark;
 use crate::workload::{Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
 mod control;
@@ -331,15 +331,16 @@ impl Recovery {
     /// A pass becomes unknown if the check is undecided.
     pub fn list_findings(&self, summary: &mut Summary) {
         if self.has_failed() {
-            summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
+            summary.has_failed_recovery = true;
+            summary.rows.push((FINDER_LABEL, "the check of recovery".to_owned()));
             for (position, finding) in self.findings.iter().enumerate() {
                 summary.insert_finding(position, finding.clone());
             }
-            summary.evidence_table.eventual.extend(self.eventual.iter().cloned());
+            summary.eventual.extend(self.eventual.iter().cloned());
             return;
         }
 
-        summary.evidence_table.forgiven.merge(self.forgiven);
+        summary.forgiven.merge(self.forgiven);
         if let Some(problem) = self.undecided.clone()
             && summary.verdict == Verdict::Pass
         {
@@ -349,7 +350,8 @@ impl Recovery {
         }
         if self.has_succeeded {
             let text = "the cluster served again after the faults";
-            summary.rows.push((Remark::Recovered.id(), text.to_owned()));
+            summary.has_recovered = true;
+            summary.rows.push((RECOVERY_LABEL, text.to_owned()));
         }
     }
 
@@ -491,6 +493,11 @@ fn describe_backlog(rounds: &Rounds<'_>) -> Option<String> {
     Some(format!(
         "{opening} {node} still answers requests after their timeout. Lower the rate, or raise `settle`"
     ))
+}
+
+impl WarningCause for Option<Discriminant<CheckError>> {
+    const ID: &'static str =
+        "core::option::Option<core::mem::Discriminant<rumormill_core::run::recovery::rounds::CheckError>>";
 }
 
 /// Waits for the nodes, requires the cluster to serve, and then each node to answer.

@@ -20,7 +20,7 @@ const MAX_CLAUSE_CHARS: usize = 160;
 
 /// What one node waits for.
 #[derive(Clone, Debug)]
-pub(crate) struct NodeWaits {
+pub struct NodeWaits {
     pub(crate) node: NodeId,
     pub(crate) observed_at: Time,
     pub(crate) clauses: Vec<String>,
@@ -50,7 +50,7 @@ impl Summary {
 
     /// Returns whether a node that is stuck could explain the verdict.
     pub(super) fn may_have_stuck_node(&self) -> bool {
-        let is_late = self.problems.first().is_some_and(|first| self.evidence_table.eventual.contains(first));
+        let is_late = self.problems.first().is_some_and(|first| self.eventual.contains(first));
         self.verdict != Verdict::Pass && (is_late || self.is_about_absence())
     }
 }
@@ -61,7 +61,7 @@ impl Summary {
 /// to say.
 pub fn list_waiting_rows(summary: &Summary) -> Vec<(&'static str, String)> {
     let offender = summary.evidence().and_then(|evidence| evidence.nodes.first());
-    let mut all: Vec<&NodeWaits> = summary.evidence_table.waits.iter().collect();
+    let mut all: Vec<&NodeWaits> = summary.waits.iter().collect();
     all.sort_by_key(|waits| (Some(&waits.node) != offender, Reverse(waits.clauses.len())));
 
     let mut texts: Vec<String> = all.iter().take(MAX_NODES).map(|waits| waits.describe()).collect();

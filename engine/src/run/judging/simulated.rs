@@ -192,7 +192,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             figures,
         );
         summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
-        summary.evidence_table.roles = scenario.members_by_role::<N>();
+        summary.roles = scenario.members_by_role::<N>();
 
         if N::Workload::final_request().is_none() {
             // No final answer can be missing then. The final phase has only other requests, such as those of
@@ -255,14 +255,14 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         let RunPlan { fault_count, storm_end, settled, .. } = self.plan;
         summary.set_disk_counters(sim.disk_counters());
         summary.set_rare_paths(sim.rare_paths());
-        summary.evidence_table.forgiven.add(Forgivable::Exit, sim.count_exits());
+        summary.forgiven.add(Forgivable::Exit, sim.count_exits());
         if let Some(problem) = problem {
             let evidence = stop_evidence(sim, &problem);
             summary.fail_by_stop(problem, evidence);
         }
 
         if summary.verdict == Verdict::Fail && N::Workload::final_request().is_some() {
-            summary.evidence_table.backlog = Backlog::from_history::<N::Workload>(sim.history());
+            summary.backlog = Backlog::from_history::<N::Workload>(sim.history());
         }
 
         let ListedFaults { faults, cut_by, untouched } = list_faults(sim, fault_count);

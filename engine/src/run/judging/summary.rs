@@ -3,18 +3,24 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rumormill_node::internal::RarePathUse;
 
 use super::figures::push_common_metrics;
+use super::patience::Backlog;
+use super::silence::NodeWaits;
 use super::stats::Stats;
 use super::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::base::figure::{Figure, Metric, Unit, key};
-use crate::base::hash::IndexMap;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::text::format_count;
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::expect::valid_bounds;
+use crate::scenario::roles::RoleMembers;
 use crate::sim::aimed_faults::AimedHit;
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
@@ -22,7 +28,6 @@ use crate::watch::descriptions::payload_type;
 use crate::workload::citation::{CitationLog, Citations, WithCitations};
 use crate::workload::forgiven::{Forgivable, Forgiven, forgive};
 use crate::workload::problem_kind::{Fingerprint, ProblemKind};
-use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
     Citation, Entry, EntryOf, EventCollector as _, Evidence, HistoryIndex, Judged, Outcome, Phase, Problem,
@@ -40,7 +45,15 @@ pub use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(crate) use final_answers::FinalAnswers;
 pub use final_answers::{describes_state, excuse_refusals, require_final_answers};
+use masking::Unmasked;
 pub use masking::{find_unmasked, mask_summary};
+
+/// The label of the row that says that the check of recovery has succeeded.
+pub(super) const RECOVERY_LABEL: &str = "recovery";
+/// The label of the row that says that the check of recovery has failed the run.
+pub(super) const FINDER_LABEL: &str = "found by";
+/// The label of the row that counts the bytes of messages.
+pub(super) const BYTES_LABEL: &str = "bytes";
 
 /// The judged result of a run.
 #[derive(Clone, Debug)]
@@ -62,6 +75,42 @@ pub struct Summary {
     /// The evidence for the problems. [`evidence_of`](Summary::evidence_of) looks it up.
     #[doc(hidden)]
     pub evidence_table: EvidenceTable,
+    /// The problems that more time may remove.
+    #[doc(hidden)]
+    pub eventual: IndexSet<Problem>,
+    /// The problems that were left when a wait expired. The summary shows those from before the wait.
+    #[doc(hidden)]
+    pub after_wait: Option<Vec<Problem>>,
+    /// What has overlapped the final requests. It is known only if Rust nodes have failed.
+    #[doc(hidden)]
+    pub backlog: Backlog,
+    /// What the judge has forgiven.
+    #[doc(hidden)]
+    pub forgiven: Forgiven,
+    /// How many of the things that the judge awaits have happened, if it counts them.
+    #[doc(hidden)]
+    pub progress: usize,
+    /// The rare paths about which the nodes have asked.
+    #[doc(hidden)]
+    pub rare_paths: Vec<RarePathUse>,
+    /// The members of each role. A node may need them to answer its final request.
+    #[doc(hidden)]
+    pub roles: RoleMembers,
+    /// What the nodes wait for in the end, if that may explain the verdict.
+    #[doc(hidden)]
+    pub waits: Vec<NodeWaits>,
+    /// The original, if the summary is masked.
+    #[doc(hidden)]
+    pub unmasked: Option<Arc<Unmasked>>,
+    /// What the judge did not check. [`warnings`](Summary::warnings) reports it.
+    #[doc(hidden)]
+    pub omissions: Vec<String>,
+    /// Why Maelstrom's checker gives no pass, if the judge says so.
+    pub maelstrom_reason: Option<String>,
+    /// Whether the check of recovery has succeeded.
+    pub has_recovered: bool,
+    /// Whether only the check of recovery has failed the run.
+    pub has_failed_recovery: bool,
     /// For each of the first few lost values, a text that tells what happened to it.
     pub stories: Vec<String>,
     /// The failures and errors of external programs.
@@ -74,10 +123,6 @@ pub struct Summary {
     /// A warning that has none is about the nodes, and is like no other.
     #[doc(hidden)]
     pub warning_kinds: IndexMap<String, WarningKind>,
-    /// What each of the `warnings` is about, in their order.
-    /// Version 0.1.3 had it in place of `warning_kinds`.
-    #[doc(hidden)]
-    pub warning_topics: Vec<WarningTopic>,
     /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(Figure, Metric)>,
     /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
@@ -208,7 +253,7 @@ impl Summary {
 
         // A judge may leave out different things in different seeds, so only equal omissions are of one kind.
         let mut warnings = Vec::new();
-        for (_, text) in self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id()) {
+        for text in std::mem::take(&mut self.omissions) {
             warnings.push((format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text)));
         }
         add_warnings(self, warnings);
@@ -318,7 +363,9 @@ impl Summary {
 /// Returns what the workload says about a run.
 pub fn synopsis(summary: &Summary) -> Synopsis {
     let [succeeded, fail, info] = summary.stats.outcomes();
-    let rows = summary.rows.iter().filter(|(label, _)| Remark::from_id(label).is_none());
+    // Short reports say this in their own words.
+    let rows =
+        summary.rows.iter().filter(|(label, _)| ![RECOVERY_LABEL, FINDER_LABEL, BYTES_LABEL].contains(label));
     (summary.synopsis_of)(&RunFigures {
         succeeded,
         unsuccessful: fail + info,
@@ -393,10 +440,11 @@ pub fn summarize_excusing<W: Workload>(
     let fault_log =
         &WithCitations { faults: run_context.fault_log, citations: &citations, excused: &excused };
     let run_context = &RunContext { fault_log, ..run_context.clone() };
-    let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match requested {
-        None => W::judge_by(config, &masked_history, collector, run_context),
-        Some(requested) => W::judge_for(config, &masked_history, collector, run_context, requested),
-    };
+    let Judged { strict, maelstrom, problems, figures, metrics, times, rows, omissions, maelstrom_reason } =
+        match requested {
+            None => W::judge_by(config, &masked_history, collector, run_context),
+            Some(requested) => W::judge_for(config, &masked_history, collector, run_context, requested),
+        };
 
     let figures = match requested {
         None => serde_json::to_string(&figures).expect("figures can be written as JSON"),
@@ -409,7 +457,17 @@ pub fn summarize_excusing<W: Workload>(
         synopsis_of: W::synopsis,
         is_in_maelstrom: W::IS_IN_MAELSTROM,
         greetings_per_node: W::GREETINGS,
-        judged: Judged { strict, maelstrom, problems, figures, metrics, times, rows },
+        judged: Judged {
+            strict,
+            maelstrom,
+            problems,
+            figures,
+            metrics,
+            times,
+            rows,
+            omissions,
+            maelstrom_reason,
+        },
         wrong_answers: describe_wrong_answers(wrong_answers, run_context),
         stats: Stats::from_history::<W>(&masked_history),
         last_update: collector.last_news(),
@@ -428,9 +486,9 @@ pub fn summarize_excusing<W: Workload>(
     }
 
     let Citations { by_problem: citations, eventual, forgiven, progress, .. } = citations.into_citations();
-    summary.evidence_table.eventual = eventual;
-    summary.evidence_table.forgiven = forgiven;
-    summary.evidence_table.progress = progress;
+    summary.eventual = eventual;
+    summary.forgiven = forgiven;
+    summary.progress = progress;
     if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
         let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
         summary.resolve_citations(citations, CitationResolver::new(history, &entry_at, ended));
@@ -455,7 +513,7 @@ fn count_missing_answers<Q, A>(history: &[Entry<Q, A>], run_context: &RunContext
 
 /// Returns what the judge has forgiven, if the run passes.
 pub fn count_forgiven(summary: &Summary) -> Forgiven {
-    if summary.verdict == Verdict::Pass { summary.evidence_table.forgiven } else { Forgiven::default() }
+    if summary.verdict == Verdict::Pass { summary.forgiven } else { Forgiven::default() }
 }
 
 /// A response of the wrong type, with the names of the two types.
@@ -487,7 +545,17 @@ impl WorkloadResult {
     /// Builds a summary with the workload's figures and the common ones. A wrong answer fails the run.
     /// The fields that describe the run itself, such as `faults` and `ended`, are left empty.
     fn into_summary(self, node_count: u32, counters: Counters) -> Summary {
-        let Judged { strict, maelstrom, problems, figures, metrics: measured, times, mut rows } = self.judged;
+        let Judged {
+            strict,
+            maelstrom,
+            problems,
+            figures,
+            metrics: measured,
+            times,
+            mut rows,
+            omissions,
+            maelstrom_reason,
+        } = self.judged;
         // A judge without rows of its own gets one for each figure.
         if rows.is_empty() {
             rows = measured.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect();
@@ -530,11 +598,23 @@ impl WorkloadResult {
             mutes: false,
             problems,
             evidence_table: EvidenceTable::default(),
+            eventual: IndexSet::default(),
+            after_wait: None,
+            backlog: Backlog::default(),
+            forgiven: Forgiven::default(),
+            progress: 0,
+            rare_paths: Vec::new(),
+            roles: RoleMembers::default(),
+            waits: Vec::new(),
+            unmasked: None,
+            omissions,
+            maelstrom_reason,
+            has_recovered: false,
+            has_failed_recovery: false,
             stories: Vec::new(),
             programs: programs::ProgramIncidents::default(),
             warnings,
             warning_kinds: IndexMap::default(),
-            warning_topics: Vec::new(),
             metrics,
             times,
             reached: Vec::new(),

@@ -6,8 +6,7 @@
 //! few results. The figure `all_warnings` counts every warning.
 
 use std::fmt;
-use std::hash::Hash;
-use std::mem::discriminant;
+use std::mem::{Discriminant, discriminant};
 
 use rumormill_node::internal::AmbientKind;
 
@@ -33,7 +32,10 @@ use crate::workload::problem_kind::ProblemKind;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 use crate::workload::{Evidence, Problem, Verdict};
 
+mod cause;
 pub(crate) mod groups;
+
+pub use cause::WarningCause;
 
 /// What follows the name of the key or the option that gives a date to a node which cannot see it.
 pub const DATE_WITHOUT_EFFECT: &str = "has no effect, because the node does not set `AMBIENT`, and so has no \
@@ -66,7 +68,7 @@ pub struct WarningKind {
 
 impl WarningKind {
     /// Returns the kind of all warnings about the nodes that have this cause, such as the variant of an enum.
-    pub fn of<T: Hash>(cause: &T) -> WarningKind {
+    pub fn of<T: WarningCause>(cause: &T) -> WarningKind {
         WarningKind::about(WarningTopic::Nodes, cause)
     }
 
@@ -76,13 +78,8 @@ impl WarningKind {
     }
 
     /// Returns the kind of all warnings with this topic and this cause.
-    pub fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
-        // Stored hunts have a hash of the kind, by which `merge` groups their warnings. The names in that
-        // hash have the crate `rumormill_core`, and no folder `judging`.
-        let type_name = std::any::type_name::<T>()
-            .replace("rumormill_engine::", "rumormill_core::")
-            .replace("::run::judging::", "::run::");
-        WarningKind { topic, is_about_drawn_kind: false, cause: hash_of(&(type_name, cause)) }
+    pub fn about<T: WarningCause>(topic: WarningTopic, cause: &T) -> WarningKind {
+        WarningKind { topic, is_about_drawn_kind: false, cause: hash_of(&(T::ID, cause)) }
     }
 }
 
@@ -97,9 +94,6 @@ pub fn add_warnings(summary: &mut Summary, warnings: impl IntoIterator<Item = (S
         summary.warnings.push(text.clone());
         summary.warning_kinds.insert(text, kind);
     }
-    // Rebuild the whole list of topics, because other code adds warnings without a kind.
-    let topic_of = |text| summary.warning_kinds.get(text).map_or(WarningTopic::Nodes, |kind| kind.topic);
-    summary.warning_topics = summary.warnings.iter().map(topic_of).collect();
 }
 
 const DIFFERING_RUNS: &str = "differing runs";
@@ -163,6 +157,18 @@ enum Warning<'a> {
     FewResults { invoked: u64, answered: u64, noun: &'static str, dropped: u64 },
     NoRegion(NodeId),
     EndlessMessages(Idle),
+}
+
+impl WarningCause for Discriminant<Warning<'_>> {
+    const ID: &'static str = "core::mem::Discriminant<rumormill_core::run::warnings::Warning<'_>>";
+}
+
+impl WarningCause for (Discriminant<Warning<'_>>, NemesisKind) {
+    const ID: &'static str = "(core::mem::Discriminant<rumormill_core::run::warnings::Warning<'_>>, rumormill_core::sim::fault::nemesis::NemesisKind)";
+}
+
+impl WarningCause for (&str, NoEffectCause) {
+    const ID: &'static str = "(&str, rumormill_core::run::fault_effects::NoEffectCause)";
 }
 
 impl Warning<'_> {
@@ -547,8 +553,8 @@ mod tests {
 
     #[test]
     fn a_kind_has_the_hash_with_which_released_versions_have_stored_it() {
-        let cause = NoEffectCause::NotBegun;
-        let stored = hash_of(&("rumormill_core::run::fault_effects::NoEffectCause", cause));
-        assert_eq!(WarningKind::of(&cause).cause, stored);
+        let cause = ("kill", NoEffectCause::NotBegun);
+        let stored = hash_of(&("(&str, rumormill_core::run::fault_effects::NoEffectCause)", cause));
+        assert_eq!(WarningKind::of_idle_fault(cause.0, cause.1).cause, stored);
     }
 }

@@ -304,8 +304,18 @@ pub(super) fn judge(
         },
     };
 
-    let judged = Judged { strict, maelstrom, problems, metrics, rows, times: propagation.times(), figures };
-    judged.with_omission(omission).with_maelstrom_reason(maelstrom_reason)
+    let omissions = omission.into_iter().collect();
+    Judged {
+        strict,
+        maelstrom,
+        problems,
+        metrics,
+        rows,
+        times: propagation.times(),
+        figures,
+        omissions,
+        maelstrom_reason,
+    }
 }
 
 /// Returns the sums of all subsets of the adds that were not rejected.

@@ -245,8 +245,9 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
         rows: rows(&counts, &findings, &lag_times, run_context),
         times: vec![lag_times],
         figures: Figures::new(&all_findings, &logs, &lags, history, counts),
+        omissions: Vec::new(),
+        maelstrom_reason: reason,
     }
-    .with_maelstrom_reason(reason)
 }
 
 /// Returns the values of the figures in `METRICS`, by name.

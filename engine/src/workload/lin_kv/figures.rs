@@ -306,9 +306,9 @@ fn judge_within(
         rows: strict.rows(keys.len(), &latencies),
         figures: Figures { valid: maelstrom.into(), results, failures: maelstrom_failures, strict },
         times: vec![latencies],
+        omissions: describe_unchecked_refusals(&with_unchecked_refusals).into_iter().collect(),
+        maelstrom_reason: reason,
     }
-    .with_omission(describe_unchecked_refusals(&with_unchecked_refusals))
-    .with_maelstrom_reason(reason)
 }
 
 /// Returns the time from request to response of each acknowledged operation.

@@ -6,7 +6,6 @@ use super::*;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Span;
 use crate::workload::fault_period::CutLinks;
-use crate::workload::remarks::Remark;
 use crate::workload::{Entry, EventCollector as _, FaultLog, HistoryIndex, Reason};
 
 /// The end of the load, in seconds. The final reads follow 10 s later.
@@ -72,7 +71,7 @@ fn judge(history: &[EntryOf<Membership>], faults: &[FaultPeriod], suspicions: &[
         ..RunContext::new(&members)
     };
     let judged = Membership::judge(history, &log, &context);
-    let has_omission = judged.rows.iter().any(|(label, _)| *label == Remark::NotChecked.id());
+    let has_omission = !judged.omissions.is_empty();
     match judged.problems.first() {
         Some(problem) => problem.kind.to_string(),
         None if has_omission => format!("{} with a warning", judged.strict),

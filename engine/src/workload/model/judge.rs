@@ -66,8 +66,9 @@ pub(super) fn judge(history: &[ModelEntry<'_>], start: Start, context: &RunConte
         metrics,
         times: vec![latencies],
         rows,
+        omissions: describe_omission(history).into_iter().collect(),
+        maelstrom_reason: None,
     }
-    .with_omission(describe_omission(history))
 }
 
 fn is_undecided(problem: &Problem) -> bool {

@@ -132,8 +132,8 @@ pub(super) fn judge(
     let to_all = propagation_times(&set, &strict, log);
     let set_full = set.set_full();
     let reason = if skips_set_full { None } else { maelstrom_reason(&set_full, &strict) };
-    build_report(&set_full, &strict, log, problems, to_all, run_context)
-        .with_maelstrom_reason(reason.map(str::to_owned))
+    let judged = build_report(&set_full, &strict, log, problems, to_all, run_context);
+    Judged { maelstrom_reason: reason.map(str::to_owned), ..judged }
 }
 
 /// Returns how long the acknowledged values took to reach all nodes, except the forgiven ones.
@@ -187,6 +187,8 @@ pub(in crate::workload) fn build_report(
         metrics,
         rows: findings.rows(&to_all),
         times: to_all.times(),
+        omissions: Vec::new(),
+        maelstrom_reason: None,
     }
 }
 

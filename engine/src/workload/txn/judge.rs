@@ -124,9 +124,9 @@ pub(super) fn judge_within<S: Store>(
         rows: rows(&history.txns, &violations, &latencies),
         times: vec![latencies],
         figures: Figures::new(&history, maelstrom, models, &elle, &violations),
+        omissions: omission.into_iter().collect(),
+        maelstrom_reason: maelstrom_reason(maelstrom, &violations).map(str::to_owned),
     }
-    .with_omission(omission)
-    .with_maelstrom_reason(maelstrom_reason(maelstrom, &violations).map(str::to_owned))
 }
 
 /// Returns why the verdict of Elle is unknown, or is fail although the strict verdict is not.

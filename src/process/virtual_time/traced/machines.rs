@@ -2,11 +2,12 @@
 //! caveats and gaps.
 
 use std::io;
+use std::mem::{Discriminant, discriminant};
 use std::sync::atomic::Ordering;
 
 use rumormill_engine::internal::{
-    DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningKind, add_warnings, lock_driver,
-    report_file_operation, report_stall,
+    DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningCause, WarningKind, add_warnings,
+    lock_driver, report_file_operation, report_stall,
 };
 use rumormill_linux::{
     Caveat, ChildExit, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps,
@@ -69,6 +70,18 @@ enum Concern {
     FullDisk,
     InheritedFile,
     KeptDisks,
+}
+
+impl WarningCause for Concern {
+    const ID: &'static str = "rumormill::process::virtual_time::traced::machines::Concern";
+}
+
+/// The variant of a caveat, without its fields.
+#[derive(Hash)]
+struct CaveatKind(Discriminant<Caveat>);
+
+impl WarningCause for CaveatKind {
+    const ID: &'static str = "core::mem::Discriminant<rumormill_linux::interface::caveat::Caveat>";
 }
 
 impl Concern {
@@ -386,7 +399,7 @@ impl Machines for TracedMachines {
         let is_restricted = self.caveats.iter().any(|(_, caveat)| caveat.is_system_restriction());
         self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
         let describe = |(node, caveat): &(NodeId, Caveat)| {
-            (format!("{node} {}", caveat.describe()), WarningKind::of(&std::mem::discriminant(caveat)))
+            (format!("{node} {}", caveat.describe()), WarningKind::of(&CaveatKind(discriminant(caveat))))
         };
         let outside = Concern::ChangeOutsideDisk.with(self.host.describe_change_outside_disk());
         self.caveats.iter().map(describe).chain(outside).collect()

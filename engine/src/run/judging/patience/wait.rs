@@ -69,8 +69,7 @@ impl Wait<'_> {
     /// judge of the user need not mark its problems for that.
     pub(crate) fn summarize(&self, entries: Entries, unmet: Option<&Violation>) -> Summary {
         let judged = self.cluster.summarize(entries, None, self.figures).with_missing_answers(self.scenario);
-        let is_final =
-            |problem| ProblemKind::of(problem).is_some() && !judged.evidence_table.eventual.contains(problem);
+        let is_final = |problem| ProblemKind::of(problem).is_some() && !judged.eventual.contains(problem);
         let is_wrong_for_good = judged.verdict == Verdict::Fail && judged.problems.iter().any(is_final);
         if is_wrong_for_good {
             return judged;
@@ -78,7 +77,7 @@ impl Wait<'_> {
 
         let Some(problem) = unmet.map(to_problem) else { return judged };
         let mut summary = self.cluster.summarize(entries, Some(problem.clone()), self.figures);
-        summary.evidence_table.eventual.insert(problem);
+        summary.eventual.insert(problem);
         summary
     }
 
@@ -90,7 +89,7 @@ impl Wait<'_> {
     /// problem names that limit. The result has findings only if the wait has revealed another failure than
     /// the original one.
     pub(crate) fn extend_settling(&mut self, summary: &mut Summary, unmet: Option<Violation>) -> Recovery {
-        let backlog = summary.evidence_table.backlog;
+        let backlog = summary.backlog;
         let is_at_rest = self.cluster.is_at_rest();
         let has_deadline = find_chosen_settle(self.scenario).is_some();
         let may_wait = match backlog {
@@ -196,7 +195,7 @@ impl Wait<'_> {
 
         // The state and the highest progress of the earlier assessments.
         let mut earlier_state = None;
-        let mut progress = latest.summary.evidence_table.progress;
+        let mut progress = latest.summary.progress;
 
         // When the nodes were first asked, and when they last gave a wrong answer.
         let first_asked_at = latest.asked_at;
@@ -207,8 +206,8 @@ impl Wait<'_> {
 
             // The retries end early if the state stays the same, and go on for longer after progress.
             let state = self.hash_state(&latest);
-            let has_progressed = latest.summary.evidence_table.progress > progress;
-            progress = progress.max(latest.summary.evidence_table.progress);
+            let has_progressed = latest.summary.progress > progress;
+            progress = progress.max(latest.summary.progress);
             match earlier_state.replace(state) {
                 None => {}
                 Some(_) if has_progressed => retries.note_progress(self.cluster.end()),
@@ -320,6 +319,6 @@ fn to_failure_at(late: &Summary, ended: Time) -> Recovery {
 
     let mut recovery = Recovery::default();
     recovery.add_certain(problems, ended, Some(late.digest));
-    recovery.eventual.extend(late.evidence_table.eventual.iter().cloned());
+    recovery.eventual.extend(late.eventual.iter().cloned());
     recovery
 }

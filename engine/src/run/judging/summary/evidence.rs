@@ -1,13 +1,8 @@
 //! Turns the citations of a judge into evidence, and keeps the evidence of a run's problems.
 
-use std::sync::Arc;
-
-use rumormill_node::internal::RarePathUse;
-
 use serde_json::json;
 
 use super::Summary;
-use super::masking::Unmasked;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
@@ -15,13 +10,9 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
-use crate::run::judging::patience::Backlog;
-use crate::run::judging::silence::NodeWaits;
-use crate::scenario::roles::RoleMembers;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::citation::{Reference, Role};
 use crate::workload::evidence::{CitedOperation, OutcomeKind};
-use crate::workload::forgiven::Forgiven;
 use crate::workload::{
     Citation, Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, Reason, Workload,
 };
@@ -38,30 +29,11 @@ const MAX_OTHER_NODES: usize = 100;
 #[derive(Clone, Debug, Default)]
 pub struct EvidenceTable {
     pub(super) by_problem: IndexMap<Problem, Evidence>,
-    /// The problems that more time may remove.
-    pub(crate) eventual: IndexSet<Problem>,
-    /// The problems that were left when a wait expired. The summary shows those from before the wait.
-    pub(crate) after_wait: Option<Vec<Problem>>,
-    /// What has overlapped the final requests. It is known only if Rust nodes have failed.
-    pub(crate) backlog: Backlog,
     /// The unanswered final requests. Whether they are problems is decided when the history is gone.
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
-    /// What the judge has forgiven.
-    pub(crate) forgiven: Forgiven,
-    /// How many of the things that the judge awaits have happened, if it counts them.
-    pub(crate) progress: usize,
-    /// The rare paths about which the nodes have asked.
-    pub(crate) rare_paths: Vec<RarePathUse>,
-    /// The members of each role. A node may need them to answer its final request.
-    pub(crate) roles: RoleMembers,
-    /// What the nodes wait for in the end, if that may explain the verdict.
-    pub(crate) waits: Vec<NodeWaits>,
-    /// The original, if the summary is masked.
-    pub(super) unmasked: Option<Arc<Unmasked>>,
 }
 
 /// A problem that owns its evidence. The stages of the pipeline pass problems on in this form.
-/// [`Problem`] and [`Summary`] cannot get further fields, so a summary keeps the two apart.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
     pub(crate) problem: Problem,
@@ -124,7 +96,7 @@ impl Summary {
     /// history.
     #[doc(hidden)]
     pub fn number_operations(&mut self, operations: impl FnOnce() -> Vec<usize>) {
-        let EvidenceTable { by_problem, unanswered, .. } = &mut self.evidence_table;
+        let EvidenceTable { by_problem, unanswered } = &mut self.evidence_table;
         if by_problem.is_empty() && unanswered.is_empty() {
             return;
         }

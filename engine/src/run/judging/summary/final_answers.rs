@@ -8,7 +8,7 @@ use super::Summary;
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::run::judging::progress::Progress;
-use crate::run::judging::warnings::{WarningKind, WarningTopic};
+use crate::run::judging::warnings::{WarningCause, WarningKind, WarningTopic};
 use crate::scenario::Scenario;
 pub use crate::sim::outcomes::describes_state;
 use crate::workload::problem_kind::ProblemKind;
@@ -101,6 +101,10 @@ enum Excuse {
     Refusal,
 }
 
+impl WarningCause for Excuse {
+    const ID: &'static str = "rumormill_core::run::summary::final_answers::Excuse";
+}
+
 impl Summary {
     /// Adds a problem whose evidence is the unanswered final request of `node`, or only the end of the run.
     fn add_missing_answer(&mut self, kind: ProblemKind, text: String, node: Option<NodeId>) {
@@ -130,7 +134,7 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
     }
 
     summary.stats.final_answers.is_judged = true;
-    let progress = Progress::new(scenario, &summary.evidence_table.roles);
+    let progress = Progress::new(scenario, &summary.roles);
     if answers.is_unasked && scenario.members().iter().all(|node| progress.is_gone(node)) {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes are down or paused forever, so none was asked for its final state";

@@ -14,7 +14,7 @@ pub(super) type Mask<'a> = &'a dyn Fn(&str) -> String;
 
 /// A summary as it was judged.
 #[derive(Debug)]
-pub(super) struct Unmasked {
+pub struct Unmasked {
     summary: Summary,
     /// What its problems have become, in their order.
     masked_problems: Vec<Problem>,
@@ -28,7 +28,8 @@ pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
     summary.problems = original.problems.iter().map(mask_problem).collect();
 
     let rows = summary.rows.iter_mut().map(|(_, text)| text);
-    for text in summary.stories.iter_mut().chain(&mut summary.warnings).chain(rows) {
+    let remarks = summary.omissions.iter_mut().chain(&mut summary.maelstrom_reason);
+    for text in summary.stories.iter_mut().chain(&mut summary.warnings).chain(rows).chain(remarks) {
         *text = mask(text);
     }
 
@@ -46,13 +47,13 @@ pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
     }
 
     let masked_problems = summary.problems.clone();
-    table.unmasked = Some(Arc::new(Unmasked { summary: original, masked_problems }));
+    summary.unmasked = Some(Arc::new(Unmasked { summary: original, masked_problems }));
 }
 
 /// Returns the originals of a masked summary and of one of its problems. Nothing of them may be shown.
 /// Returns `None` if the summary is not masked, or did not have this problem when it was masked.
 pub fn find_unmasked<'a>(summary: &'a Summary, problem: &Problem) -> Option<(&'a Summary, &'a Problem)> {
-    let Unmasked { summary, masked_problems } = summary.evidence_table.unmasked.as_deref()?;
+    let Unmasked { summary, masked_problems } = summary.unmasked.as_deref()?;
     let position = masked_problems.iter().position(|masked| masked == problem)?;
     Some((summary, &summary.problems[position]))
 }

@@ -177,7 +177,7 @@ fn is_missing_write(problem: &Problem, summary: &Summary) -> bool {
     match ProblemKind::of(problem) {
         Some(ProblemKind::NeverArrived | ProblemKind::NeverShown | ProblemKind::Vanished) => true,
         // A wrong sum is eventual if it only lacks adds.
-        Some(ProblemKind::Unacceptable) => summary.evidence_table.eventual.contains(problem),
+        Some(ProblemKind::Unacceptable) => summary.eventual.contains(problem),
         Some(_) | None => false,
     }
 }

@@ -12,7 +12,6 @@ use crate::run::search::shrink::without_faults;
 use crate::scenario::Scenario;
 use crate::sim::{MultiObserver, Observer, TraceEvent};
 use crate::workload::Verdict;
-use crate::workload::remarks::Remark;
 
 /// Maximum number of runs for each kind of guess about which failed requests have had an effect.
 const MAX_CONTROLS: usize = 8;
@@ -143,7 +142,7 @@ impl Trial {
         };
 
         // Observers do not see the requests of a check of recovery that succeeds.
-        let has_recovered = summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
+        let has_recovered = summary.has_recovered;
         let verdict = match (summary.verdict, fault_coverage(&summary, &scenario)) {
             (Verdict::Unknown, _) => TrialVerdict::NoVerdict,
             (Verdict::Fail, _) if has_lost_all_copies() => TrialVerdict::NoVerdict,

@@ -182,7 +182,7 @@ fn a_pass_says_if_there_were_too_many_sums_to_check() {
     let story = adds.collect::<String>() + "21s add 0 n0 ok 22s\n 30s read n0 ok 30s [3] final";
     let judged = judge_story(&Members::all(1), &story);
     assert_eq!(judged.strict, Verdict::Pass);
-    assert_eq!(judged.rows.last().unwrap().0, crate::workload::remarks::Remark::NotChecked.id());
+    assert_eq!(judged.omissions.len(), 1);
 }
 
 #[test]

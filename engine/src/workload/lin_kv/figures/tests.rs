@@ -160,8 +160,7 @@ fn a_pass_says_which_refusals_took_too_long_to_check() {
     let text = "1ms 2ms n0 write 1".to_owned() + &refusals.collect::<String>();
     let judged = judge_within(&history(&text), 10, &RunContext::new(&Members::all(3)));
     assert_eq!((judged.maelstrom, judged.strict), PASS);
-    let (label, omission) = judged.rows.last().unwrap();
-    assert_eq!(*label, crate::workload::remarks::Remark::NotChecked.id());
+    let omission = &judged.omissions[0];
     assert!(omission.starts_with("the refused compare-and-sets of 1 key, such as key 7"), "{omission}");
 }
 
