@@ -120,6 +120,7 @@ pub use crate::sim::reactive::{ListedFaults, list_faults, with_driver, with_reac
 pub use crate::sim::script::AnchoredFault;
 pub use crate::sim::script::driver::{Driver, FiredFault, SharedDriver, lock_driver};
 pub use crate::watch::capture::{Capture, CaptureFile};
+pub use crate::watch::descriptions::describe_drop;
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
 pub use crate::watch::selection::events::MIN_HANG;

@@ -5,7 +5,6 @@ pub(crate) mod inspection;
 #[doc(hidden)]
 pub mod service;
 pub(crate) mod torn_writes;
-pub(crate) mod unsent;
 
 pub use rumormill_node::node::{
     Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Files,

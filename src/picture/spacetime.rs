@@ -154,14 +154,15 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
 
         match dropped {
             None => *path += &line,
-            Some(Cause::Loss) => _ = write!(lost, "M{sent_x} {src_y}h0"),
+            Some(Cause::Loss | Cause::QueueFull | Cause::TooLong) => _ = write!(lost, "M{sent_x} {src_y}h0"),
             // A short stub shows a message dropped by a cut link.
             Some(Cause::Cut(_)) => {
                 _ = write!(cut, "M{sent_x} {src_y}v{}", if dst_y > src_y { 7 } else { -7 })
             }
             // The run ended before the message arrived.
             Some(Cause::UnderWay) => faint += &line,
-            Some(Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread) => {
+            // The receiver did not take the message.
+            Some(_) => {
                 faint += &line;
                 _ = write!(undelivered, "M{arrival_x} {}v4", dst_y.saturating_sub(2));
             }

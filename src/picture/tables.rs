@@ -124,20 +124,21 @@ fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     columns.numbers("messages.dst", messages().map(|message| message.passage.dst.0));
     columns.numbers("messages.kind", messages().map(|message| message.kind));
 
-    let delivery_code = |(index, message): (u32, &Message)| match message.dropped {
+    let delivery_code = |message: &Message| match message.dropped {
         None => 0_u8,
-        Some(_) if run.too_long.contains(&index) => 9,
-        Some(_) if run.unsent.contains(&index) => 8,
-        Some(Cause::Loss) => 1,
         Some(Cause::Cut(_)) => 2,
         Some(Cause::Down) => 3,
         Some(Cause::CrashedWhilePaused) => 4,
         Some(Cause::Absent) => 5,
         Some(Cause::Unread) => 6,
         Some(Cause::UnderWay) => 7,
+        Some(Cause::QueueFull) => 8,
+        Some(Cause::TooLong) => 9,
+        // Any other cause counts as a loss.
+        Some(_) => 1,
     };
 
-    columns.numbers("messages.delivery", (0..).zip(messages()).map(delivery_code));
+    columns.numbers("messages.delivery", messages().map(delivery_code));
     // The page lists only faults that began, so convert the index in the schedule to an index in that list.
     let cutting_fault = |message: &Message| match message.dropped {
         Some(Cause::Cut(fault)) => Some(run.faults.range(..fault).count() as u64),

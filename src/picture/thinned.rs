@@ -103,8 +103,6 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         messages,
         firings,
         ended: run.ended,
-        unsent: Default::default(),
-        too_long: Default::default(),
         news: run.news.clone(),
         missed: run.missed.clone(),
         lives: run.lives.clone(),
@@ -132,10 +130,6 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
 
     for (message, _) in &mut thinned.missed {
         *message = renumber(*message);
-    }
-
-    for (all, kept) in [(&run.unsent, &mut thinned.unsent), (&run.too_long, &mut thinned.too_long)] {
-        kept.extend(all.iter().copied().filter(|message| is_kept[*message as usize]).map(renumber));
     }
 
     thinned.bodies.first = new_index.get(first).map_or(0, |index| *index as usize);
@@ -237,9 +231,8 @@ mod tests {
         let mut recorder = Recorder::new(Window::NONE);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
 
-        let mut run = recorder.finish();
+        let run = recorder.finish();
         let members = scenario.members();
-        run.unsent.extend(0..run.messages.len() as u32);
         let view = RunView {
             run: &run,
             members: &members,
@@ -254,7 +247,6 @@ mod tests {
         let kept = reduced.messages.len();
         let all = run.messages.len();
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");
-        assert!(reduced.unsent.iter().copied().eq(0..kept as u32));
 
         let near_crash = |run: &Recording| {
             let from = Time::from_nanos(9_000_000_000);

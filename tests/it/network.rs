@@ -183,13 +183,13 @@ fn line(record: &TraceEvent<'_>) -> String {
 
 fn cause(cause: Cause) -> String {
     match cause {
-        Cause::Loss => "lost".into(),
         Cause::Cut(fault) => format!("cut {fault}"),
         Cause::Down => "down".into(),
         Cause::CrashedWhilePaused => "crashed".into(),
         Cause::Absent => "absent".into(),
         Cause::Unread => "unread".into(),
         Cause::UnderWay => "under_way".into(),
+        _ => "lost".into(),
     }
 }
 

@@ -157,7 +157,7 @@ impl Observer for Lines {
             TraceEvent::RequestDropped(..) | TraceEvent::RequestUnread(..) => "drop_request",
             TraceEvent::Late(..) => "late",
             TraceEvent::Deliver(..) => "deliver",
-            TraceEvent::Drop(_, Cause::Loss, _) => "lost",
+            TraceEvent::Drop(_, Cause::Loss | Cause::QueueFull | Cause::TooLong, _) => "lost",
             TraceEvent::Drop(_, Cause::Cut(_), _) => "cut",
             TraceEvent::Drop(_, Cause::UnderWay, _) => "under_way",
             TraceEvent::Drop(..) => "down",

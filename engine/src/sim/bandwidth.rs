@@ -22,11 +22,20 @@ use crate::base::hash::BuildWordHasher;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::base::value::ValueSizes;
-use crate::node::wire::{Payload, SendFailure, line_length, value_bytes};
+use crate::node::wire::{Payload, line_length, value_bytes};
 
 mod link;
 
 use link::{LinkQueue, Transmission};
+
+/// Why a message could not be sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SendFailure {
+    /// It would have waited too long for bandwidth.
+    QueueFull,
+    /// It is longer than the network allows.
+    TooLong,
+}
 
 /// Limits of how much can be sent in a second.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -535,7 +544,7 @@ mod tests {
         fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
             let (envelope, arrives) = match event {
                 TraceEvent::Deliver(envelope, _) => (envelope, true),
-                TraceEvent::Drop(envelope, _, message) if !message.was_sent() => (envelope, false),
+                TraceEvent::Drop(envelope, cause, _) if !cause.was_sent() => (envelope, false),
                 _ => return,
             };
             self.0.push((envelope.src.0, (now - Time::ZERO).as_millis(), arrives));

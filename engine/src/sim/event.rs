@@ -170,9 +170,9 @@ pub struct Envelope {
 
 /// Reason why a message was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[non_exhaustive]
 pub enum Cause {
-    /// The message was lost at random. Also used for a message that was never [sent](Payload::was_sent),
-    /// because it was too long or would have waited too long for bandwidth.
+    /// The message was lost at random.
     Loss,
     /// The link was cut when the message was due. The number is the index of the fault in the schedule.
     Cut(usize),
@@ -186,4 +186,15 @@ pub enum Cause {
     Unread,
     /// The message was still in flight when the run ended.
     UnderWay,
+    /// The message would have waited too long for bandwidth.
+    QueueFull,
+    /// The message is longer than the network allows.
+    TooLong,
+}
+
+impl Cause {
+    /// Returns whether the message has left its sender, which a limit of bandwidth or size prevents.
+    pub const fn was_sent(self) -> bool {
+        !matches!(self, Cause::QueueFull | Cause::TooLong)
+    }
 }

@@ -10,6 +10,7 @@
 
 use std::borrow::Borrow;
 
+use super::bandwidth::SendFailure;
 use super::bandwidth::Transit;
 use super::deviations::InputSource;
 use super::host::{NodeState, QueuedInput};
@@ -22,8 +23,6 @@ use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;
 use crate::node::kernel::KernelEvent;
-use crate::node::unsent::Unsent;
-use crate::node::wire::SendFailure;
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
@@ -106,7 +105,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut delivery = match queued {
             None => planned,
             Some(Err(SendFailure::TooLong)) => {
-                self.drop_unsent(envelope, &message, SendFailure::TooLong);
+                self.drop_message(envelope, Cause::TooLong, &message);
                 return;
             }
             Some(Err(SendFailure::QueueFull)) => Delivery::Lost,
@@ -126,7 +125,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         // The message's slot and delivery, or `None` if it is dropped here.
         let stored = if delivery == Delivery::Lost {
             match queued {
-                Some(Err(failure)) => self.drop_unsent(envelope, &message, failure),
+                Some(Err(SendFailure::QueueFull)) => self.drop_message(envelope, Cause::QueueFull, &message),
+                Some(Err(SendFailure::TooLong)) => self.drop_message(envelope, Cause::TooLong, &message),
                 None | Some(Ok(_)) => self.drop_message(envelope, Cause::Loss, &message),
             }
             None
@@ -165,7 +165,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
         let Some(delivery) = delivery else {
             let (envelope, message) = self.in_flight.remove(slot);
-            self.drop_unsent(envelope, &message, SendFailure::QueueFull);
+            self.drop_message(envelope, Cause::QueueFull, &message);
             return;
         };
 
@@ -390,6 +390,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn drop_message(&mut self, envelope: Envelope, cause: Cause, message: &N::Message) {
         match cause {
             Cause::Loss => self.counters.lost += 1,
+            Cause::QueueFull => {
+                self.counters.lost += 1;
+                self.counters.overflows += 1;
+            }
+            Cause::TooLong => {
+                self.counters.lost += 1;
+                self.counters.too_long += 1;
+            }
             Cause::Cut(fault) => {
                 self.counters.cut += 1;
                 self.faults.drops_by_fault[fault] += 1;
@@ -402,27 +410,5 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         }
         self.record_rare(TraceEvent::Drop(envelope, cause, message), &(cause, message));
-    }
-
-    /// Drops a message that is too long, or that would wait too long for bandwidth.
-    #[cold]
-    #[inline(never)]
-    fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message, failure: SendFailure) {
-        // The digest hashes `code` in place of a `Cause`.
-        // The variants of `Cause` hash as 0 to 6, so these two continue with 7 and 8.
-        let code: u32 = match failure {
-            SendFailure::QueueFull => {
-                self.counters.overflows += 1;
-                7
-            }
-            SendFailure::TooLong => {
-                self.counters.too_long += 1;
-                8
-            }
-        };
-        self.counters.lost += 1;
-
-        let unsent = Unsent(message, failure);
-        self.record_rare(TraceEvent::Drop(envelope, Cause::Loss, &unsent), &(code, message));
     }
 }

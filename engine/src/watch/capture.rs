@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use rumormill_node::internal::tcp::{Packet, PacketType};
 
-use super::descriptions::describe_message_drop;
+use super::descriptions::describe_drop;
 use super::transcript::{Window, format_time};
 use crate::base::host_ip::to_host_ip;
 use crate::base::text::{printable, truncate_chars};
@@ -161,7 +161,7 @@ impl Observer for Capture {
 
         let Some(packet) = self.read_packet(body, src, dst) else { return };
         let loss = match *event {
-            TraceEvent::Drop(_, cause, _) => Some(describe_message_drop(body, cause)),
+            TraceEvent::Drop(_, cause, _) => Some(describe_drop(cause)),
             _ => None,
         };
         self.byte_count += PACKET_OVERHEAD_BYTES + packet.data.len();

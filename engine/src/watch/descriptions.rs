@@ -219,15 +219,8 @@ fn describe_link_change(change: &LinkOverride) -> String {
     without_braces.unwrap_or(&text).to_owned()
 }
 
-/// Describes why a message was dropped: by a size or bandwidth limit if it hit one, otherwise by `cause`.
-pub(super) fn describe_message_drop(message: &dyn Payload, cause: Cause) -> String {
-    match message.send_failure() {
-        Some(failure) => failure.describe().to_owned(),
-        None => describe_drop(cause),
-    }
-}
-
-pub(super) fn describe_drop(cause: Cause) -> String {
+/// Returns why a message was dropped. If it was not sent, the words can follow "it".
+pub fn describe_drop(cause: Cause) -> String {
     match cause {
         Cause::Loss => "lost".to_owned(),
         Cause::Cut(fault) => format!("cut by fault {fault}"),
@@ -236,6 +229,8 @@ pub(super) fn describe_drop(cause: Cause) -> String {
         Cause::Absent => "receiver absent".to_owned(),
         Cause::Unread => "receiver did not read it".to_owned(),
         Cause::UnderWay => "still in flight at the end of the run".to_owned(),
+        Cause::QueueFull => "waited too long for bandwidth".to_owned(),
+        Cause::TooLong => "exceeded network.longest".to_owned(),
     }
 }
 

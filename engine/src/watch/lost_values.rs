@@ -5,12 +5,13 @@
 //! [mentions](crate::node::wire::Payload::mentions) the value. Receiving a value does not prove that the node
 //! kept it. Only events that the node emits and responses to reads prove that.
 
+use super::descriptions::describe_drop;
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::base::value::Value;
-use crate::node::wire::{Payload, SendFailure};
+use crate::node::wire::Payload;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::format_seconds;
@@ -323,9 +324,8 @@ impl Observer for ValueHistory<'_> {
                 self.record_arrival(envelope.dst, time, Evidence::Sent);
             }
             TraceEvent::Drop(envelope, cause, message) if message.mentions(self.value) => {
-                let failure = message.send_failure();
                 self.nodes[envelope.dst.index()].last_drop =
-                    Some(DroppedMessage { envelope: *envelope, cause: *cause, time, failure });
+                    Some(DroppedMessage { envelope: *envelope, cause: *cause, time });
             }
             TraceEvent::Deliver(_, message) | TraceEvent::Drop(_, _, message)
                 if message.may_hide_values() =>
@@ -347,15 +347,10 @@ struct DroppedMessage {
     envelope: Envelope,
     cause: Cause,
     time: Time,
-    /// Set if the message was dropped because it was too long, or its send queue was full.
-    failure: Option<SendFailure>,
 }
 
 impl DroppedMessage {
     fn explain(&self, faults: &[Fault]) -> String {
-        if let Some(failure) = self.failure {
-            return format!("it {}", failure.describe());
-        }
         match self.cause {
             Cause::Loss => "the network lost it".to_owned(),
             Cause::Cut(fault) => {
@@ -366,6 +361,7 @@ impl DroppedMessage {
             Cause::Absent => "the receiver is absent".to_owned(),
             Cause::Unread => "the receiver did not read it".to_owned(),
             Cause::UnderWay => "the run ended before it arrived".to_owned(),
+            Cause::QueueFull | Cause::TooLong => format!("it {}", describe_drop(self.cause)),
         }
     }
 }

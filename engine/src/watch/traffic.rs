@@ -119,7 +119,7 @@ impl Observer for Traffic<'_> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match event {
             TraceEvent::Deliver(envelope, message) => self.count_message(*envelope, *message, true),
-            TraceEvent::Drop(envelope, _, message) if message.was_sent() => {
+            TraceEvent::Drop(envelope, cause, message) if cause.was_sent() => {
                 self.count_message(*envelope, *message, false)
             }
             _ => {}

@@ -17,8 +17,7 @@ use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::capture::bodies::read_packet;
 use crate::watch::descriptions::{
-    describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
-    payload_type, split_losses,
+    describe_drop, describe_payload, describe_stall, describe_wait, fault, payload_type, split_losses,
 };
 use crate::watch::event_fields::{Endpoint, EventFields};
 use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
@@ -248,8 +247,8 @@ fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>, body: Stri
         }
         TraceEvent::Deliver(envelope, _) => format!("{body} (sent {})", format_time(envelope.sent)),
         TraceEvent::Packet { sent, .. } => format!("{body} (sent {})", format_time(sent)),
-        TraceEvent::Drop(envelope, cause, message) => {
-            format!("{}: {body} (sent {})", describe_message_drop(message, cause), format_time(envelope.sent))
+        TraceEvent::Drop(envelope, cause, _) => {
+            format!("{}: {body} (sent {})", describe_drop(cause), format_time(envelope.sent))
         }
         TraceEvent::Sync { blocks: false, .. } => "in the background".to_owned(),
         TraceEvent::Stall { thread, call, lasts, .. } => describe_stall(thread, call, lasts),

@@ -189,12 +189,12 @@ impl Runner<'_> {
         };
 
         match cause {
-            Cause::Loss => self.counters.lost += 1,
             Cause::Cut(_) => self.counters.cut += 1,
             Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
                 self.counters.down += 1
             }
             Cause::UnderWay => {}
+            _ => self.counters.lost += 1,
         }
 
         self.record(TraceEvent::Drop(message.envelope, cause, &message.body));

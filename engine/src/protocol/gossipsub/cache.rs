@@ -4,7 +4,6 @@
 use super::Arrival;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::value::Value;
 
 /// Maximum number of times that a node sends one value to one peer on request.
 const MAX_ANSWERS: usize = 3;
@@ -35,8 +34,8 @@ pub(super) enum State {
     Missing,
     /// The value has arrived, and is being validated.
     Validating(Arrival),
-    /// The node has delivered and forwarded the value, which took `hops` hops from its origin.
-    Delivered { value: Value, hops: u32 },
+    /// The node has delivered and forwarded the value.
+    Delivered(Arrival),
 }
 
 impl Cache {
@@ -53,26 +52,26 @@ impl Cache {
     pub(super) fn recent_ids(&self, windows: u32) -> Vec<u64> {
         let mut ids = Vec::new();
         for (id, entry) in &self.entries {
-            if matches!(entry.state, State::Delivered { .. }) && entry.age < windows {
+            if matches!(entry.state, State::Delivered(_)) && entry.age < windows {
                 ids.push(*id);
             }
         }
         ids
     }
 
-    /// Returns a requested value with its hop count, and records the answer.
+    /// Returns a requested value as it has arrived, and records the answer.
     ///
     /// Returns `None` if the value has expired, if the peer has the value, or if the peer has requested it
     /// too often.
-    pub(super) fn serve_request(&mut self, id: u64, peer: NodeId) -> Option<(Value, u32)> {
+    pub(super) fn serve_request(&mut self, id: u64, peer: NodeId) -> Option<Arrival> {
         let entry = self.entries.get_mut(&id)?;
-        let State::Delivered { value, hops } = &entry.state else { return None };
+        let State::Delivered(arrival) = &entry.state else { return None };
         let earlier_answers = entry.answered.iter().filter(|other| **other == peer).count();
         if entry.is_held_by(peer) || earlier_answers >= MAX_ANSWERS {
             return None;
         }
         entry.answered.push(peer);
-        Some((value.clone(), *hops))
+        Some(arrival.clone())
     }
 
     /// Ages all entries by one heartbeat, and drops those that reach the age `windows`.

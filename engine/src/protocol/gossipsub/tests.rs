@@ -40,7 +40,7 @@ fn is_copy(message: &Message) -> bool {
 }
 
 fn publish(value: &Value) -> Message {
-    Message::Publish { message: value.clone(), hops: 1 }
+    Message::Publish { message: value.clone(), hops: 1, author: None }
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::sim::{Cause, TraceEvent};
 use crate::watch::descriptions::{describe_wait, fault};
 use crate::watch::event_fields::EventFields;
 use crate::watch::recording::body_type;
-use crate::watch::trace::{cause_name, drop_cause_name};
+use crate::watch::trace::cause_name;
 
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 
@@ -25,7 +25,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
     };
 
     let drop_cause = match *event {
-        TraceEvent::Drop(_, cause, message) => drop_cause_name(message, cause),
+        TraceEvent::Drop(_, cause, _) => cause_name(cause),
         // This event has the kind "resume". The column `why` tells it from a resume of a node that is up.
         TraceEvent::PauseEnds(_) => cause_name(Cause::Down),
         // The kind "drop_request" without a cause means that the node is down. Only "unread" is written.

@@ -11,8 +11,8 @@ use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{
-    describe_message_drop, describe_payload, describe_stall, describe_wait, fault, format_seconds,
-    split_losses, summarize_losses,
+    describe_drop, describe_payload, describe_stall, describe_wait, fault, format_seconds, split_losses,
+    summarize_losses,
 };
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
@@ -132,7 +132,7 @@ impl Diagram {
                 self.add_message(envelope, "->>", &describe_payload(*message, MAX_LABEL_CHARS))
             }
             TraceEvent::Drop(envelope, cause, message) => {
-                let reason = describe_message_drop(*message, *cause);
+                let reason = describe_drop(*cause);
                 let text = format!("{} ({reason})", describe_payload(*message, MAX_LABEL_CHARS));
                 self.add_message(envelope, "-x", &text);
             }

@@ -16,8 +16,7 @@ use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
 use crate::watch::descriptions::{
-    describe_drop, describe_message_drop, describe_stall, describe_wait, fault, split_losses,
-    summarize_losses,
+    describe_drop, describe_stall, describe_wait, fault, split_losses, summarize_losses,
 };
 use crate::watch::recording::body_type;
 
@@ -125,7 +124,7 @@ impl PerfettoEncoder {
             TraceEvent::TimedOut(index, ..) => self.end_operation(now, index, "no answer in time", ""),
             TraceEvent::Deliver(envelope, message) => self.add_message(now, envelope, &message.body()),
             TraceEvent::Drop(Envelope { src, dst, sent }, cause, message) => {
-                let cause = describe_message_drop(message, cause);
+                let cause = describe_drop(cause);
                 self.add_body(sent, src, message, &|tag| format!("{tag} to {dst}: {cause}"));
             }
             TraceEvent::Asks(node, service, request) => {

@@ -103,8 +103,7 @@ impl ValueHistory<'_> {
         for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &recording.messages[*index as usize];
             if let Some(cause) = message.dropped {
-                let failure = recording.send_failure(*index);
-                let dropped = DroppedMessage { envelope: message.passage, cause, time: message.at, failure };
+                let dropped = DroppedMessage { envelope: message.passage, cause, time: message.at };
                 self.nodes[message.passage.dst.index()].last_drop = Some(dropped);
             }
         }

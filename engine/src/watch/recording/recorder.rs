@@ -16,7 +16,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
-use crate::node::wire::{Payload, SendFailure};
+use crate::node::wire::Payload;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::{
@@ -215,11 +215,6 @@ impl Recorder {
         let index = index as u32;
         if dropped.is_none() {
             self.current_input = (envelope.dst, CurrentInput::Message(index));
-        } else if let Some(failure) = message.send_failure() {
-            self.recording.unsent.insert(index);
-            if failure == SendFailure::TooLong {
-                self.recording.too_long.insert(index);
-            }
         }
 
         // Nodes that report their values do not report drops, so dropped messages are scanned in any case.

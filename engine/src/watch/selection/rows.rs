@@ -24,6 +24,7 @@ use crate::base::text::{format_count, format_thousands, printable, truncate_char
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Activity, FaultKind};
 use crate::sim::{Cause, Envelope};
+use crate::watch::descriptions::describe_drop;
 use crate::watch::descriptions::summarize_losses;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::problem_title;
@@ -1018,7 +1019,7 @@ fn is_fault(life: Life) -> bool {
 pub fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
     Some(match fate {
         Fate::Delivered => return None,
-        Fate::Unsent(failure) => failure.describe().to_owned(),
+        Fate::Dropped(cause @ (Cause::QueueFull | Cause::TooLong)) => describe_drop(cause),
         Fate::Discarded => format!("dropped: the connection is dead at {dst}"),
         Fate::Dropped(Cause::Loss) => "lost".to_owned(),
         Fate::Dropped(Cause::Cut(_)) => "dropped".to_owned(),

@@ -17,7 +17,7 @@ use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::node::inspection::{InspectedState, Output};
 use crate::node::service::Service;
-use crate::node::wire::{JsonBody, Payload, SendFailure};
+use crate::node::wire::{JsonBody, Payload};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
@@ -247,7 +247,6 @@ pub(crate) enum Outcome {
 pub enum Fate {
     Delivered,
     Dropped(Cause),
-    Unsent(SendFailure),
     /// It has reached its node, but belongs to a connection from which no task can read.
     Discarded,
 }
@@ -806,7 +805,7 @@ impl Observer for Timeline {
             }
             TraceEvent::Packet { src, dst, sent, body } => self.keep_packet(now, src, dst, sent, body),
             TraceEvent::Drop(envelope, cause, message) => {
-                let fate = message.send_failure().map_or(Fate::Dropped(cause), Fate::Unsent);
+                let fate = Fate::Dropped(cause);
                 self.push_message(now, envelope, fate, message);
             }
             TraceEvent::Log(_, DROPPED_CALL_NOTE) => self.mark_ignored_reply(),

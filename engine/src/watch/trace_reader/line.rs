@@ -13,15 +13,12 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::node::service::Service;
-use crate::node::unsent::Unsent;
-use crate::node::wire::{Payload, SendFailure};
+use crate::node::wire::Payload;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::Fields;
-use crate::watch::trace::{
-    BANDWIDTH, CHANGE_LOST, CHECKS, DROP_ANSWER, FILE, LOG, PACKET, SIZE, SPLIT, WAIT, cause_name,
-};
+use crate::watch::trace::{CHANGE_LOST, CHECKS, DROP_ANSWER, FILE, LOG, PACKET, SPLIT, WAIT, cause_name};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
@@ -167,7 +164,7 @@ impl TraceLine<'_> {
         let body = payload.as_ref().map(|payload| payload as &dyn Payload);
 
         // Declared here because the event borrows from them.
-        let (rejection, unsent, timer, log_text, file_operation, waiter, awaited);
+        let (rejection, timer, log_text, file_operation, waiter, awaited);
         let event = match &*self.kind {
             "deviation" => TraceEvent::Deviates(self.deviation_index?, self.deviation.as_ref()?),
             "fault_begins" => TraceEvent::FaultBegins(self.fault_index?, self.fault.as_ref()?),
@@ -213,12 +210,6 @@ impl TraceLine<'_> {
                 TraceEvent::Late(operation, client, node)
             }
             "deliver" => TraceEvent::Deliver(self.envelope()?, body?),
-            "drop" if matches!(drop_cause, Some(BANDWIDTH | SIZE)) => {
-                let failure =
-                    if drop_cause == Some(SIZE) { SendFailure::TooLong } else { SendFailure::QueueFull };
-                unsent = Unsent(body?, failure);
-                TraceEvent::Drop(self.envelope()?, Cause::Loss, &unsent)
-            }
             "drop" => TraceEvent::Drop(self.envelope()?, parse_cause(drop_cause?, self.fault_index)?, body?),
             "ask" => TraceEvent::Asks(parse_node(src?)?, Service::from_name(dst?)?, body?),
             "answer" => TraceEvent::Told(parse_node(dst?)?, Service::from_name(src?)?, body?),
@@ -292,8 +283,8 @@ fn parse_host(name: &str) -> Option<PacketHost> {
 /// Parses the `why` field of a drop.
 /// The cause "cut" also needs `fault`, the index of the fault that cut the link.
 fn parse_cause(why: &str, fault: Option<usize>) -> Option<Cause> {
-    use Cause::{Absent, CrashedWhilePaused, Down, Loss, UnderWay, Unread};
-    let causes = [Loss, Down, CrashedWhilePaused, Absent, Unread, UnderWay];
+    use Cause::{Absent, CrashedWhilePaused, Down, Loss, QueueFull, TooLong, UnderWay, Unread};
+    let causes = [Loss, Down, CrashedWhilePaused, Absent, Unread, UnderWay, QueueFull, TooLong];
     causes.into_iter().chain(fault.map(Cause::Cut)).find(|cause| cause_name(*cause) == why)
 }
 

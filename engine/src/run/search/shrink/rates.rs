@@ -160,7 +160,7 @@ impl Observer for HitRecorder {
         }
 
         let hit = match *event {
-            TraceEvent::Drop(_, _, message) if message.send_failure().is_some() => None,
+            TraceEvent::Drop(_, cause, _) if !cause.was_sent() => None,
             TraceEvent::Drop(envelope, Cause::Loss, _) => self.note_loss(envelope),
             TraceEvent::Drop(envelope, _, message) | TraceEvent::Deliver(envelope, message) => {
                 self.note_arrival(now, envelope, &message.body())
