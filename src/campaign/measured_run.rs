@@ -27,7 +27,7 @@ use crate::failure::Failure;
 use crate::report::outcome::to_outcome;
 use crate::results::reach::{Reach, ReachCounter};
 use crate::results::tally::{RunOutcome, WarningGroup};
-use crate::run::Summary;
+use crate::run::{RunOptions, Summary};
 use crate::scenario::Scenario;
 use crate::sim::{MultiObserver, Observer};
 use crate::subject::{Subject, require_start};
@@ -276,7 +276,9 @@ fn measure_rust_nodes(
 
     let mut counter = new_counter(scenario);
     let steering = Steering { driver: to_driver(), ..Steering::default() };
-    let first = subject.protocol.run_steered_for_verdict(scenario, &steering, &mut counter);
+    let first = subject
+        .protocol
+        .run_with(scenario, RunOptions::steered(&steering, &mut counter).for_verdict_of(scenario));
     if first.fingerprint(scenario).is_none() {
         let run = MeasuredRun::new(planned, &steering, &first, counter);
         if run.outcome.verdict == Verdict::Pass && !run.reach.has_few_successes() {
@@ -322,7 +324,7 @@ fn measure(
     let mut observers = MultiObserver(vec![&mut recorder, &mut counter]);
     observers.0.extend(log.map(|log| log as &mut dyn Observer));
 
-    let mut summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
+    let mut summary = subject.protocol.run_with(scenario, RunOptions::steered(&steering, &mut observers));
     let is_out_of_events = sorter.has_event_budget && subject.program.is_some() && is_used_up(&summary);
     if is_out_of_events {
         summary.verdict = Verdict::Unknown;

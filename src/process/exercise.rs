@@ -15,7 +15,7 @@ use crate::base::id::ClientId;
 use crate::base::time::Span;
 use crate::exercise::{Attempt, ConductLog, RunProblem, Trial};
 use crate::node::wire::DecodeError;
-use crate::run::{Protocol, Summary};
+use crate::run::{Protocol, RunOptions, Summary};
 use crate::scenario::Scenario;
 use crate::sim::{Setup, WhenBusy};
 use crate::workload::broadcast::Broadcast;
@@ -32,7 +32,8 @@ pub(crate) fn run_in_virtual_time(
     let sink: Arc<dyn LogSink> = log.clone();
     // A protocol needs a `'static` workload, and a command has about ten trials.
     let workload = Box::leak(Box::new(trial));
-    let summary = pool.as_protocol(protocol, workload).run_with_log(scenario, None, None, &sink);
+    let summary =
+        pool.as_protocol(protocol, workload).run_with(scenario, RunOptions::logged(Arc::clone(&sink)));
     to_attempt(&log, summary.problems, summary.programs.failures, None)
 }
 

@@ -9,8 +9,8 @@ use rumormill::explore::{Bounds, Class, Explorer, Kind, PARTS, Part, SearchOrder
 use rumormill::node::Node;
 use rumormill::protocol::flood::Flood;
 use rumormill::protocol::gossip::Gossip;
-use rumormill::rng::{Key, Reseed};
-use rumormill::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, Summary, of, read};
+use rumormill::rng::Key;
+use rumormill::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, RunOptions, Summary, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::scenario::document::{Document, ScenarioError};
 use rumormill::sim::deviations::{Deviation, Sent};
@@ -47,14 +47,10 @@ impl Protocol for Recorder {
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         self.inner.drawn(scenario)
     }
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        onlooker: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.inner.run(scenario, reseed, onlooker)
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        self.inner.run_with(scenario, options)
     }
+
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
         Box::new(RecordedRuns(self.inner.trials(scenario), self))
     }

@@ -332,13 +332,11 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use super::*;
-    use crate::base::rng::Reseed;
     use crate::failure::Exit;
     use crate::protocol::gossip::Gossip;
     use crate::results::progress::ProgressOutput;
-    use crate::run::{DrawnSchedule, RepeatedRuns, Summary, of, read};
+    use crate::run::{DrawnSchedule, RepeatedRuns, RunOptions, Summary, of, read};
     use crate::scenario::document::{Document, ScenarioError};
-    use crate::sim::Observer;
     use crate::subject::Subject;
 
     /// Gossip, with a simulated signal during the tenth run.
@@ -354,17 +352,13 @@ mod tests {
         fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
             of::<Gossip>().drawn(scenario)
         }
-        fn run(
-            &self,
-            scenario: &Scenario,
-            reseed: Option<Reseed>,
-            observer: Option<&mut dyn Observer>,
-        ) -> Summary {
+        fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
             if self.runs.fetch_add(1, Ordering::Relaxed) == 9 {
                 self.signal.flag().store(true, Ordering::Relaxed);
             }
-            of::<Gossip>().run(scenario, reseed, observer)
+            of::<Gossip>().run_with(scenario, options)
         }
+
         fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
             of::<Gossip>().trials(scenario)
         }

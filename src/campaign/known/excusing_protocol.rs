@@ -5,7 +5,6 @@ use rumormill_engine::internal::RoleLayout;
 use rumormill_engine::internal::script::Clients;
 
 use super::Sorter;
-use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::campaign::needs::CrashSubstitute;
 use crate::campaign::scenario_run::ScenarioRun;
@@ -13,7 +12,6 @@ use crate::report::failures::find_failure;
 use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
-use crate::sim::Observer;
 use crate::subject::Subject;
 use crate::workload::Verdict;
 
@@ -94,15 +92,6 @@ impl ExcusingProtocol {
 }
 
 impl Protocol for ExcusingProtocol {
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.run_with(scenario, RunOptions::new(reseed, observer))
-    }
-
     fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
         self.excuse(scenario, self.protocol.run_with(scenario, options))
     }

@@ -127,15 +127,6 @@ impl Protocol for ExternalProtocol {
         &self.pool.arguments
     }
 
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.run_with(scenario, RunOptions::new(reseed, observer))
-    }
-
     fn run_with(&self, scenario: &Scenario, mut options: RunOptions<'_>) -> Summary {
         let additions = additions_of(&mut options).clone();
         let extras =
@@ -392,7 +383,10 @@ struct ExternalTrials<'a> {
 impl RepeatedRuns for ExternalTrials<'_> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
         self.scenario.deviations = deviations.to_vec();
-        Judgement::from_summary(&self.protocol.run(&self.scenario, None, None), &self.scenario)
+        Judgement::from_summary(
+            &self.protocol.run_with(&self.scenario, RunOptions::default()),
+            &self.scenario,
+        )
     }
 
     fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint> {

@@ -8,12 +8,10 @@ use rumormill_engine::internal::{LogSink, RoleLayout, additions_of};
 
 use super::LogSettings;
 use crate::base::hash::{IndexSet, hash_of};
-use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::run::{DrawnSchedule, MissingDurable, Protocol, RepeatedRuns, RunOptions, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
-use crate::sim::Observer;
 
 /// Which runs of a command are logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +42,7 @@ impl LogSettings {
     /// Repeats a run to log it, if anything is logged.
     pub(crate) fn log_run(&self, protocol: &dyn Protocol, scenario: &Scenario) {
         if let Some(log) = self.open(&scenario.members()) {
-            protocol.run_with_log(scenario, None, None, &log);
+            protocol.run_with(scenario, RunOptions::logged(log));
         }
     }
 }
@@ -83,15 +81,6 @@ impl LoggedProtocol {
 }
 
 impl Protocol for LoggedProtocol {
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.run_with(scenario, RunOptions::new(reseed, observer))
-    }
-
     fn run_with(&self, scenario: &Scenario, mut options: RunOptions<'_>) -> Summary {
         let additions = additions_of(&mut options);
         // A steered run is left out, because it has faults that its scenario lacks.

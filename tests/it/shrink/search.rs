@@ -6,12 +6,11 @@ use std::sync::Mutex;
 use rumormill::Value;
 use rumormill::protocol::flood::Flood;
 use rumormill::protocol::swim::Swim;
-use rumormill::rng::Reseed;
-use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary, of, read};
+use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary, of, read};
 use rumormill::scenario::document::{Document, ScenarioError};
 use rumormill::scenario::{ExplicitOperation, Scenario};
 use rumormill::shrink::{End, Reference, without_faults};
-use rumormill::sim::Observer;
+use rumormill::sim::Digest;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
 use rumormill_engine::internal::{ExplicitRecorder, Search, Shrunk};
@@ -46,18 +45,14 @@ impl Protocol for Watched {
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
         self.protocol.keys_of(operation)
     }
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.protocol.run(scenario, reseed, observer)
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        let summary = self.protocol.run_with(scenario, options);
+        if summary.digest == Digest::NONE {
+            self.runs.lock().unwrap().push(scenario.clone());
+        }
+        summary
     }
-    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        self.runs.lock().unwrap().push(scenario.clone());
-        self.protocol.run_without_digest(scenario)
-    }
+
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
         self.protocol.trials(scenario)
     }
@@ -92,12 +87,12 @@ fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
     const INVENTS: u8 = 4;
     let protocol = Watched::new(of::<FaultyKv>());
     let failing = first_failure::<FaultyKv>(INVENTS);
-    let summary = protocol.run(&failing, None, None);
+    let summary = protocol.protocol.run(&failing, None, None);
     let evidence = summary.evidence().unwrap();
     let shrunk = shrink(Search::new(&protocol), &failing, 1);
     let first = protocol.runs.lock().unwrap()[0].clone();
     assert_eq!(request_count(&first), evidence.operations.len());
-    assert!(protocol.run(&first, None, None).settled <= evidence.certain_at + Span::from_millis(1));
+    assert!(protocol.protocol.run(&first, None, None).settled <= evidence.certain_at + Span::from_millis(1));
 
     // Only candidates end early.
     assert_eq!((shrunk.end, shrunk.scenario.settle), (End::Stopped, failing.settle));
@@ -113,7 +108,7 @@ fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_
     ) {
         // A real flood would take too long, so a short run pretends to be one.
         let protocol = Watched::new(of::<Flood>());
-        let mut summary = protocol.run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
+        let mut summary = protocol.protocol.run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
         summary.counters.events = scenario.max_events;
         let evidence = Evidence::at(Time::ZERO + Span::from_secs(seconds), Vec::new());
         summary.set_evidence(summary.problems[0].clone(), evidence);

@@ -9,6 +9,7 @@ use super::shrink::times::storm_end;
 use crate::base::time::Time;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
+use crate::run::search::protocol::options::RunOptions;
 use crate::scenario::Scenario;
 use crate::scenario::system::to_driver;
 use crate::sim::Observer;
@@ -54,7 +55,10 @@ pub fn find_anchors(
     let limited = Scenario { max_events: scenario.max_events.min(MAX_RECORDED_EVENTS), ..scenario.clone() };
     let driver = to_driver(&limited, Vec::new(), protocol.locate_clients(), None).with_log().into_shared();
     let steering = Steering { driver: Some(driver.clone()), ..Steering::default() };
-    let summary = protocol.run_steered_for_verdict(&limited, &steering, &mut None::<&mut dyn Observer>);
+    let summary = protocol.run_with(
+        &limited,
+        RunOptions::steered(&steering, &mut None::<&mut dyn Observer>).for_verdict_of(&limited),
+    );
 
     let mut anchors = lock_driver(&driver).to_log().list_anchors(&scenario.faults);
     anchors.retain(|anchor| anchor.fault <= summary.ended);
@@ -90,7 +94,7 @@ pub(crate) fn run_anchored(
 
     let driver = to_driver(&plain, scripts, protocol.locate_clients(), None).with_log().into_shared();
     let steering = Steering { driver: Some(driver.clone()), ..Steering::default() };
-    let summary = protocol.run_steered(&plain, &steering, observer);
+    let summary = protocol.run_with(&plain, RunOptions::steered(&steering, observer));
 
     let mut positions = vec![None; aims.len()];
     for fired in lock_driver(&driver).fired() {

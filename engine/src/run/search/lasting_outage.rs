@@ -17,6 +17,7 @@ use crate::base::topology::Topology;
 use crate::run::judging::progress::OUTAGE_OPT_OUT;
 use crate::run::judging::warnings::WarningKind;
 use crate::run::judging::warnings::groups::WarningGroup;
+use crate::run::search::protocol::options::RunOptions;
 use crate::scenario::Scenario;
 use crate::scenario::groups::nodes_without_clients;
 use crate::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
@@ -232,7 +233,7 @@ impl Candidates {
         stream: &mut Stream,
     ) -> Option<LastingOutage> {
         let mut finder = StepFinder::draw(base, stream)?;
-        protocol.run_steered_for_verdict(base, &Steering::default(), &mut finder);
+        protocol.run_with(base, RunOptions::steered(&Steering::default(), &mut finder).for_verdict_of(base));
         let Step { at, receiver, leader } = finder.step;
 
         let takes_leader = choice == OutageChoice::LeaderAlone || stream.below(2) == 0;

@@ -13,6 +13,7 @@ use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
 use crate::run::judging::warnings::groups::Addition;
+use crate::run::search::protocol::options::RunOptions;
 use crate::scenario::Scenario;
 use crate::scenario::system::to_driver;
 use crate::scenario::variation::with_random_rare_paths;
@@ -272,7 +273,10 @@ pub fn run_scripts(protocol: &dyn Protocol, scenario: &mut Scenario, scripts: Ve
 
     let driver = to_driver(scenario, scripts, Clients::Simulated, None).into_shared();
     let steering = Steering { driver: Some(driver), ..Steering::default() };
-    let summary = protocol.run_steered_for_verdict(scenario, &steering, &mut MultiObserver(Vec::new()));
+    let summary = protocol.run_with(
+        scenario,
+        RunOptions::steered(&steering, &mut MultiObserver(Vec::new())).for_verdict_of(scenario),
+    );
     scenario.faults.clone_from(&summary.faults);
     summary
 }

@@ -1,8 +1,6 @@
 //! The interface through which commands run a node type.
 //! It has no type parameters, so commands are compiled only once.
 
-use std::sync::Arc;
-
 use rumormill_node::internal::RoleLayout;
 
 use super::explicit::with_fired_faults;
@@ -13,10 +11,8 @@ use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::file::ScenarioFile;
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
-use crate::sim::reactive::steering::Steering;
 use crate::sim::step::Clients;
 use crate::sim::{Observer, WhenBusy};
-use crate::watch::log_sink::{LogObserver, LogSink};
 use crate::watch::lost_values::LostValueTraces;
 
 pub(crate) mod missing_durable;
@@ -47,7 +43,7 @@ pub trait Protocol: Sync {
     /// Returns the operations and faults that are generated from the scenario's seed.
     ///
     /// # Panics
-    /// As [`run`](Protocol::run) does.
+    /// As [`run_with`](Protocol::run_with) does.
     #[doc(hidden)]
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
 
@@ -72,97 +68,16 @@ pub trait Protocol: Sync {
         Vec::new()
     }
 
-    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed.
-    /// All events of the run are reported to the observer.
+    /// Runs and judges the scenario. Every other way to run it calls this method.
     ///
     /// # Panics
     /// If the scenario was not checked for this protocol, as [`read`](crate::run::read) does.
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary;
-
-    /// Runs and judges the scenario with options. All other ways to run it call this method, so a protocol
-    /// that wraps another needs only this and [`run`](Protocol::run). By default it calls `run`.
-    ///
-    /// # Panics
-    /// As [`run`](Protocol::run) does.
-    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-        let RunOptions { reseed, observer, additions } = options;
-        match additions.log {
-            Some(log) => self.run(scenario, reseed, Some(&mut LogObserver::new(&*log, observer))),
-            None => self.run(scenario, reseed, observer),
-        }
-    }
-
-    /// Like [`run`](Protocol::run), and writes what the nodes log, send and receive to `log`.
-    #[doc(hidden)]
-    fn run_with_log(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-        log: &Arc<dyn LogSink>,
-    ) -> Summary {
-        let mut options = RunOptions::new(reseed, observer);
-        options.additions.log = Some(Arc::clone(log));
-        self.run_with(scenario, options)
-    }
-
-    /// Like [`run`](Protocol::run), with the additions of a search.
-    #[doc(hidden)]
-    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
-        let mut options = RunOptions::new(None, Some(observer));
-        options.additions.steering = Some(steering);
-        self.run_with(scenario, options)
-    }
-
-    /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then
-    /// `Digest::NONE`. That is faster, because no event is hashed.
-    ///
-    /// # Panics
-    /// As [`run`](Protocol::run) does.
-    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        let mut options = RunOptions::default();
-        options.additions.detail = Detail::NoDigest;
-        self.run_with(scenario, options)
-    }
-
-    /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the
-    /// counters and the named figures. The rest of the summary may be missing or wrong.
-    ///
-    /// # Panics
-    /// As [`run`](Protocol::run) does.
-    fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
-        let mut options = RunOptions::default();
-        options.additions.detail = Detail::Figures(figures);
-        self.run_with(scenario, options)
-    }
-
-    /// Runs the scenario with the additions of a search, and computes only as much as its verdict needs.
-    ///
-    /// The summary may lack the digest, and also the figures unless the scenario has bounds on any. The
-    /// observer may miss the events of a failed check of recovery.
-    #[doc(hidden)]
-    fn run_steered_for_verdict(
-        &self,
-        scenario: &Scenario,
-        steering: &Steering,
-        observer: &mut dyn Observer,
-    ) -> Summary {
-        let mut options = RunOptions::new(None, Some(observer));
-        options.additions.steering = Some(steering);
-        options.additions.detail =
-            if scenario.expect.bounds.is_empty() { Detail::Figures(&[]) } else { Detail::NoDigest };
-        self.run_with(scenario, options)
-    }
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary;
 
     /// Prepares the scenario for reruns with different deviations.
     ///
     /// # Panics
-    /// As [`run`](Protocol::run) does.
+    /// As [`run_with`](Protocol::run_with) does.
     #[doc(hidden)]
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a>;
 
@@ -170,7 +85,7 @@ pub trait Protocol: Sync {
     /// To find out, it starts one node of each role outside any run.
     ///
     /// # Panics
-    /// As [`run`](Protocol::run) does.
+    /// As [`run_with`](Protocol::run_with) does.
     fn find_missing_durable(&self, _scenario: &Scenario) -> Vec<MissingDurable> {
         Vec::new()
     }
@@ -214,10 +129,44 @@ pub trait Protocol: Sync {
         Clients::Simulated
     }
 
-    /// Returns whether [`run`](Protocol::run) itself reports the histories of lost values.
+    /// Returns whether [`run_with`](Protocol::run_with) itself reports the histories of lost values.
     #[doc(hidden)]
     fn tells_stories(&self) -> bool {
         false
+    }
+}
+
+impl dyn Protocol + '_ {
+    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed.
+    /// All events of the run are reported to the observer.
+    ///
+    /// # Panics
+    /// As [`run_with`](Protocol::run_with) does.
+    pub fn run(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+    ) -> Summary {
+        self.run_with(scenario, RunOptions::new(reseed, observer))
+    }
+
+    /// Runs and judges the scenario, but may omit the digest, which is then `Digest::NONE`. That is faster,
+    /// because no event is hashed.
+    ///
+    /// # Panics
+    /// As [`run_with`](Protocol::run_with) does.
+    pub fn run_without_digest(&self, scenario: &Scenario) -> Summary {
+        self.run_with(scenario, RunOptions::default().with_detail(Detail::NoDigest))
+    }
+
+    /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the
+    /// counters and the named figures. The rest of the summary may be missing or wrong.
+    ///
+    /// # Panics
+    /// As [`run_with`](Protocol::run_with) does.
+    pub fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
+        self.run_with(scenario, RunOptions::default().with_detail(Detail::Figures(figures)))
     }
 }
 

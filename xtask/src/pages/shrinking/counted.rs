@@ -4,11 +4,9 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rumormill::Value;
-use rumormill::rng::Reseed;
-use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
+use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
 use rumormill::scenario::document::{Document, ScenarioError};
 use rumormill::scenario::{ExplicitOperation, Scenario};
-use rumormill::sim::Observer;
 
 /// The work of some runs.
 #[derive(Default)]
@@ -44,17 +42,8 @@ impl Protocol for Counted<'_> {
         self.protocol.keys_of(operation)
     }
 
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.count(self.protocol.run(scenario, reseed, observer))
-    }
-
-    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
-        self.count(self.protocol.run_without_digest(scenario))
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        self.count(self.protocol.run_with(scenario, options))
     }
 
     fn trials<'a>(&'a self, _: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {

@@ -52,7 +52,7 @@ impl Explorer<'_> {
     /// this number of deviations.
     ///
     /// # Panics
-    /// Panics as [`Protocol::run`](crate::run::Protocol::run) does.
+    /// Panics as [`Protocol::run_with`](crate::run::Protocol::run_with) does.
     pub fn size(&self, deviations: u32, parent_runs: u64, keep_going: &dyn Fn() -> bool) -> Option<Size> {
         let Some(depth) = deviations.checked_sub(1) else { return Some(Size::Exactly(1)) };
         if depth == 0 || self.roots.is_empty() {

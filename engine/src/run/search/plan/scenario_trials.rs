@@ -8,6 +8,7 @@ use crate::base::time::Time;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::options::RunOptions;
 use crate::run::search::unknown_runs::is_too_small;
 use crate::run::search::walks::OpenSettings;
 use crate::run::search::walks::size::find_rate;
@@ -72,7 +73,8 @@ impl TrialRunner for ScenarioTrials<'_> {
         let mut messages = MessageObserver(&mut finder);
         let mut observers = MultiObserver(vec![&mut log, &mut messages]);
 
-        let summary = self.protocol.run_steered(&scenario, &Steering::default(), &mut observers);
+        let summary =
+            self.protocol.run_with(&scenario, RunOptions::steered(&Steering::default(), &mut observers));
         if has_abandoned_run() {
             return None;
         }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
+use crate::scenario::Scenario;
 use crate::sim::Observer;
 use crate::sim::reactive::steering::Steering;
 use crate::sim::script::driver::SharedDriver;
@@ -23,10 +24,45 @@ pub struct RunOptions<'a> {
 }
 
 impl<'a> RunOptions<'a> {
-    /// Returns the options that stand for the arguments of [`Protocol::run`](crate::run::Protocol::run).
+    /// Returns the options of a run with a whole summary.
     pub fn new(reseed: Option<Reseed>, observer: Option<&'a mut (dyn Observer + '_)>) -> RunOptions<'a> {
         let observer = observer.map(|observer| observer as &mut dyn Observer);
         RunOptions { reseed, observer, additions: Additions::default() }
+    }
+
+    /// Returns the options of a run that writes what the nodes log, send and receive to `log`.
+    #[doc(hidden)]
+    pub fn logged(log: Arc<dyn LogSink>) -> RunOptions<'a> {
+        RunOptions {
+            additions: Additions { log: Some(log), ..Additions::default() },
+            ..RunOptions::default()
+        }
+    }
+
+    /// Returns the options of a run with the additions of a search.
+    #[doc(hidden)]
+    pub fn steered(steering: &'a Steering, observer: &'a mut (dyn Observer + '_)) -> RunOptions<'a> {
+        let mut options = RunOptions::new(None, Some(observer));
+        options.additions.steering = Some(steering);
+        options
+    }
+
+    /// Computes only as much as the verdict of `scenario` needs.
+    ///
+    /// The summary may lack the digest, and also the figures unless the scenario has bounds on any. The
+    /// observer may miss the events of a failed check of recovery.
+    #[doc(hidden)]
+    pub fn for_verdict_of(self, scenario: &Scenario) -> RunOptions<'a> {
+        self.with_detail(if scenario.expect.bounds.is_empty() {
+            Detail::Figures(&[])
+        } else {
+            Detail::NoDigest
+        })
+    }
+
+    pub(super) fn with_detail(mut self, detail: Detail<'a>) -> RunOptions<'a> {
+        self.additions.detail = detail;
+        self
     }
 }
 

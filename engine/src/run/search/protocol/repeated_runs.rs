@@ -39,7 +39,7 @@ pub trait RepeatedRuns {
     ///
     /// # Errors
     /// If snapshots are not supported, which is the default.
-    /// Fall back to [`Protocol::run`], which gives the same result.
+    /// Fall back to [`Protocol::run_with`], which gives the same result.
     fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         Err(SnapshotUnsupported)
     }

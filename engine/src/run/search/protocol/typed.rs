@@ -94,15 +94,6 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         N::Workload::keys(&operation.to_operation::<N::Workload>().request)
     }
 
-    fn run(
-        &self,
-        scenario: &Scenario,
-        reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
-    ) -> Summary {
-        self.run_with(scenario, RunOptions::new(reseed, observer))
-    }
-
     fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
         match AmbientKind::of::<N>() {
             AmbientKind::Real => run_once::<N>(scenario, options),
