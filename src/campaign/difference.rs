@@ -11,8 +11,8 @@ use rumormill_engine::internal::is_annotation;
 use tempfile::TempDir;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::base::text::decode::utf8_reader;
 use crate::base::text::printable;
+use crate::encoding;
 use crate::failure::Failure;
 use crate::sim::ENGINE;
 use crate::watch::trace::RESULT;
@@ -157,7 +157,7 @@ impl TraceLines<'_> {
 
 /// Opens a text file, and decodes it to UTF-8.
 pub(crate) fn open_text(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
-    File::open(path).and_then(utf8_reader).map_err(|error| Failure::file(path, &error))
+    File::open(path).map(encoding::utf8_reader).map_err(|error| Failure::file(path, &error))
 }
 
 pub(crate) fn is_trace_file(path: &Path) -> Result<bool, Failure> {

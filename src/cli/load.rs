@@ -14,11 +14,11 @@ use rumormill_engine::internal::{
 
 use super::output_paths::ReservedFile;
 use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
-use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::truncate_chars;
 use crate::base::time::Span;
 use crate::campaign::save::has_key;
+use crate::encoding;
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
 use crate::report::commands::{format_run_command, program_path};
@@ -698,11 +698,6 @@ pub(super) fn read_scenario(name: &str) -> Result<String, Failure> {
         return Err(Failure { exit: Exit::Io, text });
     }
 
-    let bytes = to_utf8(read_bytes(name, path)?);
-    String::from_utf8(bytes).map_err(|error| {
-        let valid_prefix = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
-        let line = valid_prefix.matches('\n').count() + 1;
-        let column = valid_prefix.chars().rev().take_while(|c| *c != '\n').count() + 1;
-        Failure::bad_scenario(format!("{name}:{line}:{column}: not UTF-8; save the file as UTF-8"))
-    })
+    encoding::decode(read_bytes(name, path)?)
+        .map_err(|error| Failure::bad_scenario(format!("{name}:{}: {error}", error.line)))
 }

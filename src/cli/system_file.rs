@@ -14,12 +14,12 @@ use serde_json::{Value, json};
 
 use super::load::read_bytes;
 use super::{Exit, Failure, print_note, program_support, regress};
-use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Span;
 use crate::campaign::known;
 use crate::campaign::save::{has_key, sanitize_file_name};
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
+use crate::encoding;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, set_secret_options, to_public_option};
 use crate::scenario::document::{Document, ScenarioError};
@@ -101,7 +101,7 @@ fn is_broken_file(name: &str) -> bool {
 pub(super) fn read_document(name: &str) -> Option<Document> {
     // A pipe can be read only once.
     let path = Some(to_path(name)).filter(|path| path.is_file())?;
-    let text = String::from_utf8(to_utf8(read_bytes(name, &path).ok()?)).ok()?;
+    let text = encoding::decode(read_bytes(name, &path).ok()?).ok()?;
     Document::parse(name, &text).ok()
 }
 

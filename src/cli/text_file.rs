@@ -1,12 +1,11 @@
-//! Decodes a text file as other programs save it: UTF-8 or UTF-16, with or without a byte-order mark, or the
-//! Windows-1252 of old spreadsheets; with any line ends; plain or packed with gzip. It knows no format, and
-//! its errors quote nothing of the file.
+//! Reads a table or a history as other programs save it: with any line ends, and plain or packed with gzip.
+//! It knows no format, and its errors quote nothing of the file.
 
 use std::io::Read;
 
 use flate2::read::MultiGzDecoder;
 
-use crate::base::text::decode::to_utf8;
+use crate::encoding::{self, EncodingError};
 
 /// Why a file is not read as text. The message does not name the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -21,20 +20,11 @@ pub(super) enum NotText {
     DamagedGzip,
     #[error("this file is too large; unpacked, it has more than {} MiB", max_bytes >> 20)]
     TooLarge { max_bytes: u64 },
-    #[error("this file is UTF-32; save it as UTF-8")]
-    Utf32,
-    #[error("this is not a text file: line {line} has a zero byte")]
-    Binary { line: usize },
+    #[error("line {}: {}", .0.line, .0)]
+    Encoding(EncodingError),
 }
 
-/// The characters of Windows-1252 from 0x80 to 0x9F. All its other bytes are those of Latin-1.
-const WINDOWS_1252: [char; 32] = [
-    '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}', '\u{90}',
-    '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
-];
-
-/// Returns the text of a file, without a byte-order mark and with `\n` for each line end. Bytes that are not
-/// UTF-8 are read as Windows-1252. `max_bytes` limits what gzip unpacks to. Plain UTF-8 is not copied.
+/// Returns the text of a file, with `\n` for each line end. `max_bytes` limits what gzip unpacks to.
 pub(super) fn decode(bytes: Vec<u8>, max_bytes: u64) -> Result<String, NotText> {
     let bytes = if is_packed(&bytes) { gunzip(&bytes, max_bytes)? } else { bytes };
     match bytes[..] {
@@ -44,12 +34,10 @@ pub(super) fn decode(bytes: Vec<u8>, max_bytes: u64) -> Result<String, NotText> 
         [b'B', b'Z', b'h', _, b'1', b'A', b'Y', ..] => return Err(NotText::Compressed("bunzip2")),
         [0xFD, b'7', b'z', b'X', b'Z', ..] => return Err(NotText::Compressed("unxz")),
         [0x28, 0xB5, 0x2F, 0xFD, ..] => return Err(NotText::Compressed("unzstd")),
-        [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => return Err(NotText::Utf32),
         _ => {}
     }
 
-    let mut text =
-        String::from_utf8(to_utf8(bytes)).unwrap_or_else(|error| from_windows_1252(error.as_bytes()));
+    let mut text = encoding::decode(bytes).map_err(NotText::Encoding)?;
     if text.contains('\r') {
         // Python's csv module writes \r\r\n on Windows, unless the file is opened with newline="".
         text = text.replace("\r\r\n", "\n").replace("\r\n", "\n").replace('\r', "\n");
@@ -57,15 +45,7 @@ pub(super) fn decode(bytes: Vec<u8>, max_bytes: u64) -> Result<String, NotText> 
 
     // DOS programs end a file with Ctrl-Z.
     text.truncate(text.trim_end_matches('\u{1a}').len());
-    match text.find('\0') {
-        Some(offset) => Err(NotText::Binary { line: line_at(&text, offset) }),
-        None => Ok(text),
-    }
-}
-
-/// Returns the number of the line that has the byte at `offset`. The first line has the number 1.
-pub(super) fn line_at(text: &str, offset: usize) -> usize {
-    1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count()
+    Ok(text)
 }
 
 pub(super) fn is_packed(bytes: &[u8]) -> bool {
@@ -82,19 +62,6 @@ fn gunzip(packed: &[u8], max_bytes: u64) -> Result<Vec<u8>, NotText> {
     let mut reader = unpack(packed).take(max_bytes.saturating_add(1));
     reader.read_to_end(&mut bytes).map_err(|_| NotText::DamagedGzip)?;
     if bytes.len() as u64 > max_bytes { Err(NotText::TooLarge { max_bytes }) } else { Ok(bytes) }
-}
-
-/// Keeps what is valid UTF-8, because files that were joined or edited may have both encodings.
-fn from_windows_1252(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        text.extend(chunk.invalid().iter().map(|&byte| match byte {
-            0x80..=0x9F => WINDOWS_1252[usize::from(byte - 0x80)],
-            _ => char::from(byte),
-        }));
-    }
-    text
 }
 
 #[cfg(test)]
@@ -122,7 +89,7 @@ mod tests {
     fn other_files_are_refused_with_their_kind() {
         assert_eq!(decode(b"PK\x03\x04".to_vec(), 100), Err(NotText::Zip));
         assert_eq!(decode(b"\x1f\x8b\x08".to_vec(), 100), Err(NotText::DamagedGzip));
-        assert_eq!(decode(b"ab\ncd\0".to_vec(), 100), Err(NotText::Binary { line: 2 }));
+        assert!(decode(b"ab\ncd\0".to_vec(), 100).unwrap_err().to_string().starts_with("line 2: "));
         assert_eq!(decode(b"PK,IN\n".to_vec(), 100).unwrap(), "PK,IN\n");
     }
 }

@@ -19,13 +19,13 @@ use super::summary::{Exports, FinishedSweep};
 use super::tested_program::{load_to_run, note_unused, note_unused_program};
 use super::{CliResult, Failure, format_row, print};
 use crate::atomic_file::Draft;
-use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::campaign::difference::{is_trace_file, open_text, read_first_line};
 use crate::campaign::tracing::{self, RecordOptions};
+use crate::encoding;
 use crate::interrupt::{Interrupt, WorkerOutput};
 use crate::output_files::{self, choose_path, is_empty_or_own};
 use crate::packets::new_recorder;
@@ -312,8 +312,9 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         (None, loaded) => export_packets(args, loaded.as_ref(), filter.window, writer)?,
         (Some(format), Some(loaded)) => export_run(args, &loaded, format, filter, writer)?,
         (Some(format), None) => {
-            let trace =
-                File::open(file).and_then(utf8_reader).map_err(|error| Failure::io(&args.input, &error))?;
+            let trace = File::open(file)
+                .map(encoding::utf8_reader)
+                .map_err(|error| Failure::io(&args.input, &error))?;
             let mut exporter = Exporter::new(BufWriter::with_capacity(1 << 16, writer), format, filter);
             replay_trace(trace, &mut exporter)
                 .map_err(|error| Failure::bad_scenario(format!("{}: {error}", args.input)))?;

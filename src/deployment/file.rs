@@ -9,9 +9,9 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{Deployment, Role};
-use crate::base::text::decode::to_utf8;
 use crate::base::text::truncate_chars;
 use crate::descriptions::join_lines;
+use crate::encoding;
 use crate::scenario::document::{Document, ScenarioError};
 
 /// The system file of a folder.
@@ -83,16 +83,15 @@ fn to_json(bytes: Vec<u8>, lines: &mut BTreeMap<String, usize>) -> Result<String
         ));
     }
 
-    let bytes = to_utf8(bytes);
-    let text = String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let text = match encoding::decode(bytes) {
+        Ok(text) => text.trim_start_matches('\u{feff}').replace("\r\n", "\n"),
+        Err(error) => {
+            lines.insert(String::new(), error.line);
+            return Err(ScenarioError::at("", error.to_string()));
+        }
+    };
     let mut converter =
         Converter { line_ends: text.match_indices('\n').map(|(offset, _)| offset).collect(), lines };
-    if let Err(error) = std::str::from_utf8(&bytes) {
-        converter
-            .lines
-            .insert(String::new(), bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count());
-        return Err(ScenarioError::at("", "not UTF-8; save the file as UTF-8"));
-    }
 
     match DeTable::parse(&text) {
         Ok(table) => converter.convert_table(table.get_ref(), ""),

@@ -10,7 +10,7 @@ use super::checksum::verify_checksum;
 use super::folder::{FolderError, Line, RUNS, io_error};
 use super::format_1;
 use super::vary::Point;
-use crate::base::text::decode;
+use crate::encoding;
 use crate::report::RawFields;
 
 /// Reads the lines of a file in order, and checks that each belongs to the expected run.
@@ -28,7 +28,7 @@ pub(super) struct RunReader {
 
 impl RunReader {
     pub(super) fn open(path: &Path, format: u32) -> Result<RunReader, FolderError> {
-        let reader = File::open(path).and_then(decode::utf8_reader).map_err(io_error(path.display()))?;
+        let reader = File::open(path).map(encoding::utf8_reader).map_err(io_error(path.display()))?;
         let path = path.to_owned();
         Ok(RunReader { path, format, reader, buffer: Vec::new(), line_count: 0, valid_bytes: 0 })
     }

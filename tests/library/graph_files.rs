@@ -57,7 +57,8 @@ fn named_nodes_with_latencies_are_read_alike_from_every_format() {
     }
 
     assert_eq!(read(NAMED.chars().map(|c| c as u8).collect::<Vec<_>>()), expected, "Latin-1");
-    assert_eq!(read(NAMED.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()), expected, "UTF-16");
+    let utf16 = format!("\u{feff}{NAMED}").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+    assert_eq!(read(utf16), expected, "UTF-16");
 }
 
 #[test]

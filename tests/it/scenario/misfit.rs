@@ -350,7 +350,7 @@ fn invalid_json_is_reported_with_its_position() {
         (b"{\n  / no comment\n}", "2:3: ", &["not JSON"]),
         (b"{\n  \"name\": \"a\"\n", "3:", &["not JSON"]),
         (b"{} {}", "1:4: ", &["not JSON"]),
-        (b"{\"name\": \"a\xff\"}", "1:12: ", &["UTF-8"]),
+        (b"{\"name\": \"\xc3\xa4\xff\"}", "1: ", &["another encoding", "UTF-8"]),
         ("{\"about\": \"ä\", \"nmae\": 1}".as_bytes(), "1:16: nmae: ", &["did you mean `name`?"]),
         // A byte order mark does not count as a character.
         (b"\xef\xbb\xbf{\"nmae\": 1}", "1:2: nmae: ", &["did you mean `name`?"]),

@@ -35,7 +35,8 @@ fn all_licences_are_compatible() {
         };
 
         let words = || licence.split([' ', '/', '(', ')']);
-        let beside = licence.split(" AND ").skip(1).all(|other| other == "Unicode-3.0");
+        let beside =
+            licence.split(" AND ").skip(1).all(|other| other == "Unicode-3.0" || LICENCES.contains(&other));
         assert!(words().any(|word| LICENCES.contains(&word)) && beside, "{}: {licence}", package["name"]);
     }
 }
