@@ -20,6 +20,8 @@ use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, Runtime
 
 use super::Turn;
 
+#[cfg(unix)]
+mod aborts;
 mod budget;
 mod cleanup;
 mod order;
@@ -428,7 +430,6 @@ fn observe_tasks(builder: &mut Builder) {
         })
         .on_task_terminate(|task| {
             tasks::note_end(task.id());
-            shutdown::note_dropped_task();
             check_blocking_task(task.spawned_at());
         });
 }

@@ -191,7 +191,7 @@ fn the_destructors_of_a_crashed_node_run_only_after_its_run() {
     assert_eq!(token.strong_count(), 0);
 }
 
-/// Each such task leaves a thread within the hook of panics, so no test of this program may replace that.
+#[cfg(unix)]
 #[test]
 fn two_destructors_that_panic_abort_nothing() {
     struct Transaction;
@@ -216,6 +216,7 @@ fn two_destructors_that_panic_abort_nothing() {
     cluster.crash(0);
     cluster.restart(0);
     assert_eq!(begin(&mut cluster, 0, async |_| 7).wait(&mut cluster), 7);
+    drop(cluster);
 }
 
 #[test]

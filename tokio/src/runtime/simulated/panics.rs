@@ -34,8 +34,6 @@ thread_local! {
     static METHOD_PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
     /// Whether no further task may be polled, because one has panicked.
     static HAS_FAILED: Cell<bool> = const { Cell::new(false) };
-    /// What a cleaner calls at each of its panics.
-    pub(super) static ON_IGNORED_PANIC: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
 }
 
 /// Calls `poll`, which polls the tasks of a runtime. If that has failed meanwhile, this panics with the
@@ -97,10 +95,7 @@ pub(super) fn install_panic_filter() {
 fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
     let text = info.payload_as_str().unwrap_or(NO_MESSAGE);
     match (PHASE.get(), find_owner()) {
-        (Phase::Ignoring, _) => {
-            _ = ON_IGNORED_PANIC.try_with(|call| call.borrow().as_ref().map(|call| call()));
-            true
-        }
+        (Phase::Ignoring, _) => true,
         (Phase::Polling, _) => {
             let shared = POLLED.with_borrow(Clone::clone).expect("a runtime is being polled");
             if let Some(sockets) = &shared.sockets {

@@ -8,19 +8,19 @@ use std::sync::Mutex;
 use rumormill_node::internal::files::{Root, enter};
 use tokio::runtime::Handle;
 
-use super::panics::ON_IGNORED_PANIC;
-use super::{CleanupStep, Simulated, defer_cleanup, leave_cleaner_behind};
+use super::{CleanupStep, Simulated, defer_cleanup};
 use crate::lock;
 
-/// Maximum number of cleaners that one type of async node may cost. Further nodes of that type are leaked.
-const MAX_LOST_CLEANERS: u32 = 1_000;
+/// Maximum number of cleaners that one type of async node may cost. Further nodes of that type are leaked,
+/// because Rust prints a line for each abort.
+const MAX_LOST_CLEANERS: u32 = 20;
 
 /// The number of cleaners that were left behind, by the type of the node.
 static LOST_CLEANERS: Mutex<BTreeMap<&str, u32>> = Mutex::new(BTreeMap::new());
 
 thread_local! {
-    /// Whether the value or the task that this cleaner is dropping has panicked.
-    static HAS_PANICKED: Cell<bool> = const { Cell::new(false) };
+    /// The type of the async node that this cleaner is dropping.
+    static DROPPED_TYPE: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
 impl Simulated {
@@ -63,27 +63,25 @@ fn to_drop_step(runtime: &Handle, value: impl Sized + 'static) -> CleanupStep {
     })
 }
 
-/// Gives a step the files of the async node that is ending, and stops it at a second panic, after which Rust
-/// would abort. A host sees the call of `abort` instead.
+/// Gives a step the files of the async node that is ending, and keeps it from aborting the process.
+/// A host needs neither: it has its own disk, and sees the call of `abort`.
 fn guard_step(step: CleanupStep, node_type: &'static str) -> CleanupStep {
     let root = Root::current();
-    let stop_at_second_panic = move || {
-        if HAS_PANICKED.replace(true) {
-            *lock(&LOST_CLEANERS).entry(node_type).or_default() += 1;
-            leave_cleaner_behind();
-        }
-    };
-
     Box::new(move || {
+        #[cfg(unix)]
+        super::aborts::stop_aborting_cleaners();
+
         let _files = root.as_ref().map(enter);
-        HAS_PANICKED.set(false);
-        ON_IGNORED_PANIC.set(Some(Box::new(stop_at_second_panic)));
+        DROPPED_TYPE.set(Some(node_type));
         super::ignore_panic(step);
-        ON_IGNORED_PANIC.set(None);
+        DROPPED_TYPE.set(None);
     })
 }
 
-/// Notes that tokio has dropped a task, and has caught its panic if it had one.
-pub(super) fn note_dropped_task() {
-    HAS_PANICKED.set(false);
+/// Notes that the calling cleaner is about to be left behind.
+#[cfg(unix)]
+pub(super) fn count_lost_cleaner() {
+    if let Some(node_type) = DROPPED_TYPE.get() {
+        *lock(&LOST_CLEANERS).entry(node_type).or_default() += 1;
+    }
 }
