@@ -7,6 +7,8 @@ use std::fs::{File, Metadata, OpenOptions, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use tempfile::TempPath;
+
 /// Writes a file atomically, and syncs it to disk.
 ///
 /// # Errors
@@ -26,7 +28,7 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 pub(crate) struct Draft {
     file: File,
     /// The temporary path and the target path; `None` if the target is written directly.
-    paths: Option<(PathBuf, PathBuf)>,
+    paths: Option<(TempPath, PathBuf)>,
 }
 
 impl Draft {
@@ -61,29 +63,22 @@ impl Draft {
     /// Creates a hidden temporary file next to `path`.
     /// `permissions` are those of the existing target, if there is one.
     fn with_temp_file(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
-        let create = |number: u32| {
-            let name = format!(".rumormill-{}-{number}.part", std::process::id());
-            let temp_path = path.with_file_name(name);
-            (OpenOptions::new().write(true).create_new(true).open(&temp_path), temp_path)
-        };
+        // `tempfile_in` would create a file that only its owner can read.
+        let create = |temp_path: &Path| File::create_new(temp_path);
+        let folder = path.parent().unwrap_or(Path::new("."));
 
-        // A killed process with the same process ID may have left its temporary file.
-        let is_taken = |result: &io::Result<File>| {
-            result.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists)
-        };
-        let result = (0..).map(create).find(|(result, _)| !is_taken(result));
-
-        match result.expect("one of 2^32 file names is unused") {
-            (Ok(file), temp_path) => {
+        match tempfile::Builder::new().prefix(".rumormill-").suffix(".part").make_in(folder, create) {
+            Ok(temp_file) => {
+                let (file, temp_path) = temp_file.into_parts();
                 let draft = Draft { file, paths: Some((temp_path, path)) };
                 permissions.map_or(Ok(()), |permissions| draft.file.set_permissions(permissions))?;
                 Ok(draft)
             }
             // The folder is read-only, but the existing target may still be writable: overwrite it in place.
-            (Err(error), _) if error.kind() == ErrorKind::PermissionDenied && permissions.is_some() => {
+            Err(error) if error.kind() == ErrorKind::PermissionDenied && permissions.is_some() => {
                 Ok(Draft { file: File::create(path)?, paths: None })
             }
-            (Err(error), _) => Err(error),
+            Err(error) => Err(error),
         }
     }
 
@@ -91,10 +86,9 @@ impl Draft {
     ///
     /// # Errors
     /// If the file cannot be renamed. The target then keeps its previous content.
-    pub(crate) fn commit(mut self) -> io::Result<()> {
-        if let Some((temp_path, path)) = &self.paths {
-            std::fs::rename(temp_path, path)?;
-            self.paths = None;
+    pub(crate) fn commit(self) -> io::Result<()> {
+        if let Some((temp_path, path)) = self.paths {
+            temp_path.persist(path)?;
         }
         Ok(())
     }
@@ -107,15 +101,6 @@ impl Write for Draft {
 
     fn flush(&mut self) -> io::Result<()> {
         self.file.flush()
-    }
-}
-
-impl Drop for Draft {
-    fn drop(&mut self) {
-        if let Some((temp_path, _)) = &self.paths {
-            // If this fails, a hidden file named `.rumormill-*.part` is left.
-            _ = std::fs::remove_file(temp_path);
-        }
     }
 }
 

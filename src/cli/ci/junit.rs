@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use super::{Case, Outcome, Suite};
-use crate::base::text::printable;
+use crate::picture::svg::escaped;
 
 pub(super) fn format_suite(suite: &Suite, elapsed: Duration) -> String {
     let count = |element| suite.cases.iter().filter(|case| element_of(case.outcome) == Some(element)).count();
     let [failures, errors, skipped] = ["failure", "error", "skipped"].map(count);
-    let name = escape(&suite.name);
+    let name = escaped(&suite.name);
     let tests = suite.cases.len();
     let seconds = elapsed.as_secs_f64();
     let totals = format!(r#"tests="{tests}" failures="{failures}" errors="{errors}" time="{seconds:.3}""#);
@@ -38,16 +38,16 @@ fn element_of(outcome: Outcome) -> Option<&'static str> {
 
 /// Writes a `testcase`. `class_name` is already escaped.
 fn write_case(xml: &mut String, class_name: &str, case: &Case) {
-    let name = escape(&case.name);
+    let name = escaped(&case.name);
     let seconds = case.elapsed.as_secs_f64();
     _ = write!(xml, r#"    <testcase classname="{class_name}" name="{name}" time="{seconds:.3}""#);
     if let Some(file) = &case.file {
-        _ = write!(xml, r#" file="{}""#, escape(file));
+        _ = write!(xml, r#" file="{}""#, escaped(file));
     }
 
-    let details: String = case.details.lines().map(|line| escape(line) + "\n").collect();
-    let message = escape(&case.message);
-    let kind = escape(&case.kind);
+    let details: String = case.details.lines().map(|line| escaped(line) + "\n").collect();
+    let message = escaped(&case.message);
+    let kind = escaped(&case.kind);
     let content = match element_of(case.outcome) {
         None if details.is_empty() => return xml.push_str("/>\n"),
         None => format!("<system-out>{details}</system-out>"),
@@ -58,21 +58,4 @@ fn write_case(xml: &mut String, class_name: &str, case: &Case) {
     };
 
     _ = writeln!(xml, ">\n      {content}\n    </testcase>");
-}
-
-/// Escapes one line.
-/// XML 1.0 has no way to write control characters, U+FFFE and U+FFFF, so they are spelt out as in a report.
-fn escape(text: &str) -> String {
-    let mut escaped = String::new();
-    for c in printable(text).chars() {
-        match c {
-            '&' => escaped += "&amp;",
-            '<' => escaped += "&lt;",
-            '>' => escaped += "&gt;",
-            '"' => escaped += "&quot;",
-            '\u{fffe}' | '\u{ffff}' => escaped.extend(c.escape_default()),
-            _ => escaped.push(c),
-        }
-    }
-    escaped
 }

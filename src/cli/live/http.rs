@@ -4,6 +4,7 @@
 //! machine, to prevent DNS rebinding. A random token in the URL keeps out other users of the machine and
 //! other pages in the browser.
 
+use std::borrow::Cow;
 use std::io::{self, BufRead, BufReader, Read, Write as _};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
@@ -113,33 +114,41 @@ impl Server {
     /// Reads a request. The body is only read if the host and the token are right.
     fn read_request(&self, reader: &mut impl BufRead) -> Result<Request, Response> {
         let malformed = || Response::error(Status::BadRequest, "the request is malformed or incomplete");
-        let head = Head::read(reader.take(MAX_HEAD_BYTES)).ok_or_else(malformed)?;
+        let bytes = read_head(reader.take(MAX_HEAD_BYTES)).map_err(|_| malformed())?;
+        let mut headers = vec![httparse::EMPTY_HEADER; bytes.split(|byte| *byte == b'\n').count()];
+        let mut head = httparse::Request::new(&mut headers);
+        if !head.parse(&bytes).is_ok_and(|status| status.is_complete()) || head.version != Some(1) {
+            return Err(malformed());
+        }
+
         let Some(path) = self.authorize(&head) else {
             return Err(Response::error(Status::Forbidden, "open the address that the terminal shows"));
         };
 
-        let length = match (&head.values("content-length")[..], &head.values("transfer-encoding")[..]) {
-            ([], []) => 0,
-            ([length], []) => length.parse().map_err(|_| malformed())?,
-            _ => return Err(malformed()),
-        };
+        let length =
+            match (&list_values(&head, "content-length")[..], &list_values(&head, "transfer-encoding")[..]) {
+                ([], []) => 0,
+                ([length], []) => length.parse().map_err(|_| malformed())?,
+                _ => return Err(malformed()),
+            };
         if length > MAX_BODY_BYTES {
             return Err(Response::error(Status::TooLarge, "a request has at most 1 MiB"));
         }
 
         let mut body = vec![0; length];
         reader.read_exact(&mut body).map_err(|_| malformed())?;
-        Ok(Request { method: head.method.clone(), path: path.to_owned(), body })
+        Ok(Request { method: head.method.unwrap_or_default().to_owned(), path: path.to_owned(), body })
     }
 
     /// Returns the path after the token, if the request is allowed.
-    fn authorize<'a>(&self, head: &'a Head) -> Option<&'a str> {
-        let (token, path) = head.target.strip_prefix('/')?.split_once('/')?;
+    fn authorize<'a>(&self, head: &httparse::Request<'_, 'a>) -> Option<&'a str> {
+        let (token, path) = head.path?.strip_prefix('/')?.split_once('/')?;
         // Requests other than GET need the header `X-Token`.
         // Pages of other origins cannot send it, since no response has CORS headers.
-        let has_token_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
-        let has_right_host = matches!(head.values("host")[..], [host] if is_loopback(host));
-        (has_right_host && self.is_token(token) && (head.method == "GET" || has_token_header)).then_some(path)
+        let has_token_header = matches!(&list_values(head, "x-token")[..], [token] if self.is_token(token));
+        let has_right_host = matches!(&list_values(head, "host")[..], [host] if is_loopback(host));
+        (has_right_host && self.is_token(token) && (head.method == Some("GET") || has_token_header))
+            .then_some(path)
     }
 
     /// Compares a text with the token in constant time.
@@ -186,36 +195,18 @@ impl Response {
     }
 }
 
-/// The request line and the headers.
-struct Head {
-    method: String,
-    target: String,
-    headers: Vec<(String, String)>,
+/// Reads the request line and the headers, up to their empty line or the end of the input.
+fn read_head(mut reader: impl BufRead) -> io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") && reader.read_until(b'\n', &mut head)? > 0 {
+    }
+    Ok(head)
 }
 
-impl Head {
-    fn read(reader: impl BufRead) -> Option<Head> {
-        // Headers need not be UTF-8. A browser also sends the cookies of other local servers.
-        let decode =
-            |line: Vec<u8>| String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(&line)).into_owned();
-        let mut lines = reader.split(b'\n').map(|line| line.map(decode));
-        let request_line = lines.next()?.ok()?;
-        let (method, target) = request_line.strip_suffix(" HTTP/1.1")?.split_once(' ')?;
-
-        let mut headers = Vec::new();
-        loop {
-            let line = lines.next()?.ok()?;
-            if line.is_empty() {
-                return Some(Head { method: method.to_owned(), target: target.to_owned(), headers });
-            }
-            let (name, value) = line.split_once(':')?;
-            headers.push((name.to_ascii_lowercase(), value.trim().to_owned()));
-        }
-    }
-
-    fn values(&self, name: &str) -> Vec<&str> {
-        self.headers.iter().filter(|(key, _)| key == name).map(|(_, value)| value.as_str()).collect()
-    }
+/// Returns the values of the headers with this name. They need not be UTF-8.
+fn list_values<'a>(head: &httparse::Request<'_, 'a>, name: &str) -> Vec<Cow<'a, str>> {
+    let headers = head.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
+    headers.map(|header| String::from_utf8_lossy(header.value)).collect()
 }
 
 /// A reader with one deadline for all reads, so that a slow client cannot keep its connection.
