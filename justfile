@@ -37,7 +37,7 @@ arm *ARGUMENTS:
 
 # update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
-    export UPDATE_EXPECT=1; cargo test -p gate; cargo test --lib; cargo test --profile long --test it --test library -- --include-ignored; cargo test --profile long --test long -- --skip examples::; git diff --stat
+    export UPDATE_EXPECT=1 && cargo test -p gate && cargo test --lib && cargo test --profile long --test it --test library -- --include-ignored && cargo test --profile long --test long -- --skip examples:: && git diff --stat
 
 # run a scenario
 run SCENARIO:
