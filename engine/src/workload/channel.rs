@@ -347,7 +347,7 @@ mod tests {
         let members = Members::all(2);
         let context = RunContext { fault_log: &Partition(healed_at), ..RunContext::new(&members) };
         let judged = Channel::judge(&history, &events, &context);
-        (judged.strict, judged.rows.into_iter().map(|(_, text)| text).collect())
+        (judged.strict, judged.omissions.concat())
     }
 
     #[test]

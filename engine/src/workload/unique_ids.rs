@@ -389,6 +389,7 @@ mod tests {
         assert_eq!(names, UniqueIds::METRICS.iter().map(|figure| figure.name).collect::<Vec<_>>());
         let metrics = judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}"));
         let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
+        let rows = rows.chain(judged.maelstrom_reason.iter().map(|text| format!("Maelstrom: {text}")));
         let problems = judged.problems.iter().map(|problem| problem.text.clone());
         let figures = serde_json::to_string(&judged.figures).unwrap();
         let all: Vec<String> = metrics.chain(rows).chain(problems).chain([figures]).collect();

@@ -245,7 +245,7 @@ impl Summary {
     }
 
     /// Accounts for what the judge did not see, and returns the number of warnings that this adds.
-    /// Missing final answers may fail the run. Each of the judge's "not checked" rows becomes a warning.
+    /// Missing final answers may fail the run. Each of the judge's omissions becomes a warning.
     pub(crate) fn check_coverage(&mut self, scenario: &Scenario) -> u64 {
         let earlier_count = self.warnings.len();
         let excused = require_final_answers(self, scenario);

@@ -82,7 +82,7 @@ fn verdicts<S: Store>(model: Model, text: &str) -> String {
 
 /// Returns what the verdict leaves out.
 fn omissions<F>(judged: &Judged<F>) -> String {
-    judged.rows.iter().filter(|(label, _)| *label == "not checked").map(|(_, text)| &text[..]).collect()
+    judged.omissions.iter().map(String::as_str).collect()
 }
 
 fn judge_lists(text: &str) -> String {
