@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 
 use rumormill::protocol::all;
-use rumormill::run::{Protocol as _, QuietPanics};
+use rumormill::run::{Protocol, QuietPanics};
 use rumormill::scenario::Scenario;
 use rumormill::text::format_thousands;
 use rumormill_engine::internal::{ExplicitRecorder, Search};
@@ -62,7 +62,7 @@ fn shrink(failure: &Failure) -> Row {
     let scenario = failure.scenario();
     let work = Work::default();
     let built_in = all();
-    let protocol = &Counted { protocol: failure.protocol, work: &work };
+    let protocol: &dyn Protocol = &Counted { protocol: failure.protocol, work: &work };
     let mut recorder = ExplicitRecorder::new(protocol, &scenario);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));
     let failing = recorder.finish(&scenario, None);

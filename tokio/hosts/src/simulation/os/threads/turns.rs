@@ -23,6 +23,10 @@ const MAX_BLOCKED_TIME: Span = Span::from_secs(10);
 /// wait.
 const MAX_BLOCKED_STEPS: u64 = 200_000;
 
+/// Number of those steps that take [`BUSY_TIME`], so that a thread which never rests delays no timeout forever.
+const STEPS_PER_BUSY_TIME: u64 = 64;
+const BUSY_TIME: Span = Span::from_millis(1);
+
 /// How the wait of a blocked task has ended.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Unblocked {
@@ -96,6 +100,14 @@ fn take_step(kernel: &mut Kernel, deadline: Option<Time>) -> Option<Step> {
 
     let threads = &mut kernel.threads;
     threads.end_lags();
+    let timeout = [threads.find_next_deadline(), deadline].into_iter().flatten().min();
+    if let Some(timeout) = timeout
+        && threads.blocked_step_count.is_multiple_of(STEPS_PER_BUSY_TIME)
+    {
+        let until = timeout.min(threads.now + BUSY_TIME);
+        return Some(wait_until(kernel, until));
+    }
+
     if let Some(choice) = threads.choose() {
         return Some(Step::Turn(choice));
     }
@@ -104,7 +116,12 @@ fn take_step(kernel: &mut Kernel, deadline: Option<Time>) -> Option<Step> {
         return Some(Step::Sync);
     }
 
-    let until = [threads.find_next_deadline(), deadline].into_iter().flatten().min()?;
+    Some(wait_until(kernel, timeout?))
+}
+
+/// Lets time pass for the threads of a host whose tasks block.
+fn wait_until(kernel: &mut Kernel, until: Time) -> Step {
+    let threads = &mut kernel.threads;
     let length = until.since(threads.now);
     threads.now = until;
     threads.blocked_time = threads.blocked_time + length;
@@ -114,7 +131,7 @@ fn take_step(kernel: &mut Kernel, deadline: Option<Time>) -> Option<Step> {
     if threads.blocked_time > MAX_BLOCKED_TIME && kernel.session.stop.get().is_none() {
         kernel.refuse(Refusal::BlockedTasks);
     }
-    Some(Step::Wait(length))
+    Step::Wait(length)
 }
 
 fn advance_own_clocks(length: Span) {
