@@ -42,7 +42,8 @@ pub trait ErasedWorkload: Sync {
     /// Builds the simulator's setup from a scenario, with the clients' requests serialized to JSON.
     ///
     /// # Panics
-    /// If the scenario does not fit the workload's types, as in [`Protocol::run_with`](crate::run::Protocol::run_with).
+    /// If the scenario does not fit the workload's types, as in
+    /// [`Protocol::run_with`](crate::run::Protocol::run_with).
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode>;
 
     /// Returns the sizes of the values that clients send in a scenario. Empty if values have no size.
