@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 use support::{CommandOutput, Workspace, assert_says, choose_size, fixed_command, manual};
 
 mod correct;
+mod crashes;
+mod meaning;
+mod models;
 
 use correct::{Edit, Entries, View, is_intended, merge, read, write};
 
@@ -47,7 +50,12 @@ impl Child {
             command.env("RUMORMILL_HANDLER_LIMIT", "300ms");
         }
         command.args(["--exact", &format!("crdts::{}", self.test), "--nocapture"]);
-        CommandOutput::new(command.output().unwrap())
+        let mut output = command.output().unwrap();
+        if variant.starts_with("killed") {
+            assert_eq!(output.status.code(), None);
+            output.status = std::process::ExitStatus::default();
+        }
+        CommandOutput::new(output)
     }
 
     /// Runs a variant, which begins with the failures of earlier ones.
@@ -140,7 +148,8 @@ fn a_merge_that_depends_on_the_order_fails_in_the_first_cases() {
             &["the same edits (e1, e2) give two views", "cargo test -- --exact crdts::"],
         );
     }
-    assert_says(&child.run("correct"), 0, &["`map` passed 5 cases", "(add `.intention`)", "(add `.reload`)"]);
+    let parts = ["`map` passed 5 cases", "it checks only agreement", "add a `.rule`", "(add `.reload`)"];
+    assert_says(&child.run("correct"), 0, &parts);
 }
 
 #[test]
@@ -271,8 +280,8 @@ fn a_test_that_proves_nothing_does_not_pass() {
 }
 
 #[test]
-fn only_an_intention_finds_an_edit_that_all_replicas_drop() {
-    let child = Child::new("only_an_intention_finds_an_edit_that_all_replicas_drop", |variant| {
+fn an_intention_finds_an_edit_that_all_replicas_drop() {
+    let child = Child::new("an_intention_finds_an_edit_that_all_replicas_drop", |variant| {
         let edit = |entries: &mut Entries, edit: &Edit| match edit {
             Edit::Put { .. } => write(entries, edit),
             Edit::Remove { .. } => Entries::new(),
@@ -336,8 +345,9 @@ fn a_shallow_bug_does_not_hide_a_deeper_one() {
     let parts =
         ["gets e1: removals are not supported", "the same edits (e1) give", "the same edits (e1, e2) give"];
     assert_says(&output, FAILED, &parts);
-    assert_eq!(output.stderr.matches("FAIL").count(), child.list_saved().len());
-    assert_eq!(output.stderr.matches("FAIL  `map`: there is a panic at tests/it/crdts.rs:").count(), 1);
+    let (_, reports) = output.stderr.split_once("panicked at").unwrap();
+    assert_eq!(reports.matches("FAIL").count(), child.list_saved().len());
+    assert_eq!(reports.matches("FAIL  `map`: there is a panic at tests/it/crdts.rs:").count(), 1);
 }
 
 #[test]

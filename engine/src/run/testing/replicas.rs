@@ -1,22 +1,20 @@
 //! Property tests of CRDTs that need no node, scenario or timer.
 //!
 //! The test decides which replica edits, what it receives, and when. So it knows the edits that each replica
-//! has seen, and checks one rule throughout a run: **the same edits give the same view.** That merges are
-//! commutative, associative and idempotent follows from it, and so does that a load equals its save.
+//! has seen, and checks throughout a run that **the same edits give the same view.** With one of the
+//! ready-made [`types`], or a [rule](Replicas::rule) of your own, it also checks that this view is right.
 //!
 //! ```
 //! # use rumormill_engine as rumormill;
-//! use std::collections::BTreeSet;
+//! use rumormill::replicas::{Budget, Order, Replicas, types};
 //!
-//! use rumormill::replicas::{Budget, Replicas, Update};
-//!
-//! #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
-//! struct Add(u8);
-//! impl Update for Add {}
-//!
-//! Replicas::new("set", |_| BTreeSet::new(), |set, add: &Add| set.insert(add.0), |set| set.clone())
-//!     .pull(|to, from| to.extend(from.iter()))
-//!     .intention(|_, add, after| after.contains(&add.0))
+//! // A counter that sends each change to the others, and needs to get it exactly once.
+//! let edit = |sum: &mut i64, edit: &types::CounterEdit| {
+//!     *sum += edit.delta();
+//!     edit.delta()
+//! };
+//! Replicas::of(types::Counter, "counter", |_| 0, edit, |sum| *sum)
+//!     .updates(Order::Any, |sum, delta| *sum += delta)
 //!     .assert_pass_within(Budget::Cases(10));
 //! ```
 //!
@@ -25,24 +23,27 @@
 use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
+use std::time::Duration;
 
 use crate::base::rng::Stream;
-use crate::run::search::overflow_checks::has_overflow_checks;
 
 mod coverage;
 mod diagram;
+mod edit_log;
 mod edits;
 mod failure;
 mod findings;
 mod knowledge;
 mod random_run;
 mod report;
+mod rule;
 mod runner;
 mod saved;
 mod search;
 mod shrink;
 mod step;
 mod subject;
+pub mod types;
 mod world;
 
 #[doc(no_inline)]
@@ -52,7 +53,11 @@ pub use crate::base::id::NodeId;
 #[doc(no_inline)]
 pub use crate::workload::convergence::Update;
 use edits::EditType;
-use subject::{Direction, Session, Subject, SyncMethod, Updates, cast, cast_mut};
+pub use rule::SeenEdit;
+use subject::{
+    Clock, Direction, FurtherView, Restart, Session, Subject, SyncMethod, Updates, cast, cast_mut,
+};
+use types::{DataType, Fitting};
 
 /// The order in which a library demands the updates of other replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +69,16 @@ pub enum Order {
     PerSender,
     /// An update must arrive after all that its author had seen.
     Causal,
+}
+
+/// When a replica that has [lost its state](Replicas::restart) may edit again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Resume {
+    /// It need not wait for anything.
+    AtOnce,
+    /// It must first get all its earlier edits back from the others.
+    AfterOwnEdits,
 }
 
 /// A test of replicas of type `R`, with edits `E` that return updates `U`, and with views `V`.
@@ -84,7 +99,7 @@ impl<R, E, U, V> fmt::Debug for Replicas<R, E, U, V> {
 }
 
 impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Replicas<R, E, U, V> {
-    /// Begins a test. Its failures are saved under its `name`, so no other test may have that.
+    /// Begins a test with edits of your own. Its failures are saved under its `name`, so no other test may have that.
     ///
     /// - `create` returns an empty replica with an id from 1 to 5.
     /// - `edit` applies an edit at a replica, and returns its update for the others, or `()`. Edits are
@@ -101,26 +116,39 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
         view: impl Fn(&mut R) -> V + Send + Sync + 'static,
     ) -> Self {
         saved::assert_folder_name(name);
-        let subject = Subject {
-            name: name.to_owned(),
-            edits: EditType::of::<E>(),
-            create: Box::new(move |id| Box::new(create(id))),
-            apply: Box::new(move |replica, value| Box::new(edit(cast_mut(replica), cast(value)))),
-            view: Box::new(move |replica| Box::new(view(cast_mut(replica)))),
-            are_equal: |first, second| cast::<V>(first) == cast::<V>(second),
-            format_view: |view| format!("{:?}", cast::<V>(view)),
-            updates: None,
-            allows_duplicates: false,
-            syncs: Vec::new(),
-            has_rounds: false,
-            reloads: Vec::new(),
-            adjustments: Vec::new(),
-            intentions: Vec::new(),
-            max_key_count: u32::MAX,
-            keeps_going: false,
-            has_overflow_checks: has_overflow_checks::<R>,
-        };
-        Replicas { subject, types: PhantomData }
+        Replicas { subject: Subject::new(name, EditType::of::<E>(), create, edit, view), types: PhantomData }
+    }
+
+    /// Fits each edit to the view of its replica before it is applied, for example to make it remove a key
+    /// that exists. Reports show the edits as they were applied.
+    ///
+    /// The view is then read before every edit, which hides a bug that any read repairs.
+    pub fn adjust(mut self, adjust: impl Fn(&mut E, &V, &mut Stream) + Send + Sync + 'static) -> Self {
+        self.subject
+            .adjustments
+            .push(Box::new(move |edit, view, rng| adjust(cast_mut(edit), cast(view), rng)));
+        self
+    }
+}
+
+impl<R: 'static, E: 'static, U: 'static, V: PartialEq + fmt::Debug + 'static> Replicas<R, E, U, V> {
+    /// Begins a test of one of the ready-made [`types`], which brings the edits and the rule for the views.
+    /// The other parameters are those of [`new`](Replicas::new), but `edit` gets only valid edits.
+    ///
+    /// # Panics
+    /// If the name cannot be that of a folder.
+    #[track_caller]
+    pub fn of<T: DataType<Edit = E, View = V>>(
+        _data_type: T,
+        name: &str,
+        create: impl Fn(NodeId) -> R + Send + Sync + 'static,
+        edit: impl Fn(&mut R, &E) -> U + Send + Sync + 'static,
+        view: impl Fn(&mut R) -> V + Send + Sync + 'static,
+    ) -> Self {
+        saved::assert_folder_name(name);
+        let mut subject = Subject::new(name, EditType::of::<T::Plan>(), create, edit, view);
+        subject.fitting = Some(Fitting::of::<T>());
+        Replicas { subject, types: PhantomData }.rule(T::judge)
     }
 
     /// Delivers the update of each edit to the other replicas, in any order that `order` allows.
@@ -216,19 +244,133 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
         self
     }
 
-    /// Fits each edit to the view of its replica before it is applied, for example to make it remove a key
-    /// that exists. Reports show the edits as they were applied.
+    /// Adds a restart in which a replica loses its state. `restart` replaces it by an empty one, which keeps
+    /// its old id or takes the new one, like a [reload](Replicas::reload).
     ///
-    /// The view is then read before every edit, which hides a bug that any read repairs.
-    pub fn adjust(mut self, adjust: impl Fn(&mut E, &V, &mut Stream) + Send + Sync + 'static) -> Self {
-        self.subject
-            .adjustments
-            .push(Box::new(move |edit, view, rng| adjust(cast_mut(edit), cast(view), rng)));
+    /// A replica restarts only while others have all its edits. It then learns them again, also its own.
+    ///
+    /// # Panics
+    /// If it was called before.
+    #[track_caller]
+    pub fn restart(
+        mut self,
+        resume: Resume,
+        restart: impl Fn(&mut R, NodeId) + Send + Sync + 'static,
+    ) -> Self {
+        let restart = Box::new(move |replica: &mut dyn Any, id| restart(cast_mut(replica), id));
+        set_once(&mut self.subject.restart, Restart { resume, restart }, "restart");
+        self
+    }
+
+    /// Gives each replica a clock. Before each step, `set` tells it its time since the Unix epoch.
+    ///
+    /// Every edit takes a millisecond. Two clocks differ by up to `max_skew`, and none goes back.
+    ///
+    /// # Panics
+    /// If it was called before.
+    #[track_caller]
+    pub fn clock(
+        mut self,
+        max_skew: Duration,
+        set: impl Fn(&mut R, Duration) + Send + Sync + 'static,
+    ) -> Self {
+        let max_skew_millis = u64::try_from(max_skew.as_millis()).unwrap_or(u64::MAX);
+        let set = Box::new(move |replica: &mut dyn Any, now| set(cast_mut(replica), now));
+        set_once(&mut self.subject.clock, Clock { max_skew_millis, set }, "clock");
+        self
+    }
+
+    /// Tells each replica the ids of all replicas of its run, including its own, when it is created or has
+    /// restarted. No other replica then joins the run, so it may purge what all of these have seen.
+    ///
+    /// # Panics
+    /// If it was called before.
+    #[track_caller]
+    pub fn members(mut self, set: impl Fn(&mut R, &[NodeId]) + Send + Sync + 'static) -> Self {
+        let set = Box::new(move |replica: &mut dyn Any, ids: &[NodeId]| set(cast_mut(replica), ids));
+        set_once(&mut self.subject.set_members, set, "members");
+        self
+    }
+
+    /// Spreads the updates that a replica makes by itself, such as an acknowledgement or a repair after it
+    /// has received an update. `take` removes them from the replica, after each step that may change it.
+    ///
+    /// Views are compared only if they have seen the same of these updates, too. Replicas fail if they answer
+    /// each other without end. A test with both updates and a sync needs [`duplicates`](Replicas::duplicates).
+    ///
+    /// # Panics
+    /// If it was called before.
+    #[track_caller]
+    pub fn outbox<I: IntoIterator<Item = U>>(
+        mut self,
+        take: impl Fn(&mut R) -> I + Send + Sync + 'static,
+    ) -> Self {
+        let take = Box::new(move |replica: &mut dyn Any| {
+            take(cast_mut(replica)).into_iter().map(|update| Box::new(update) as Box<dyn Any>).collect()
+        });
+        set_once(&mut self.subject.outbox, take, "outbox");
+        self
+    }
+
+    /// Adds a copy of the view that only patches or events update, as in an editor. It must equal the view at
+    /// every read.
+    ///
+    /// `open` subscribes to a replica and returns the mirror, at its creation and after each reload or
+    /// restart. `update` applies the patches since its last call, and returns what the mirror shows.
+    pub fn mirror<M: 'static>(
+        mut self,
+        open: impl Fn(&mut R) -> M + Send + Sync + 'static,
+        update: impl Fn(&mut R, &mut M) -> V + Send + Sync + 'static,
+    ) -> Self {
+        self.subject.mirrors.push(FurtherView {
+            open: Box::new(move |replica| Box::new(open(cast_mut(replica)))),
+            view: Box::new(move |replica, mirror| Box::new(update(cast_mut(replica), cast_mut(mirror)))),
+        });
+        self
+    }
+
+    /// Adds the views of old versions. `version` returns the present version of a replica, such as its heads.
+    /// At any later time, also after a reload, `view_at` must return the view that the replica had then, and
+    /// leave its present view as it is.
+    pub fn old_versions<T: 'static>(
+        mut self,
+        version: impl Fn(&mut R) -> T + Send + Sync + 'static,
+        view_at: impl Fn(&mut R, &T) -> V + Send + Sync + 'static,
+    ) -> Self {
+        self.subject.old_versions.push(FurtherView {
+            open: Box::new(move |replica| Box::new(version(cast_mut(replica)))),
+            view: Box::new(move |replica, version| Box::new(view_at(cast_mut(replica), cast(version)))),
+        });
+        self
+    }
+
+    /// Judges views by the edits that they have seen. Without a rule, replicas that all lose an edit pass.
+    ///
+    /// `judge` gets the edits in the order in which they were made, and [`SeenEdit::has_seen`] tells their
+    /// causal order. Its error is the verdict of the report, so it should name an edit and give the reason.
+    ///
+    /// The past of every edit is among the edits, in any [`Order`]. If `judge` asks whether an edit has seen
+    /// another, and that depends on what the library does with an early update, its verdict is ignored.
+    pub fn rule(
+        mut self,
+        judge: impl Fn(&[SeenEdit<'_, E>], &V) -> Result<(), String> + Send + Sync + 'static,
+    ) -> Self {
+        self.subject.rules.push(Box::new(move |edits, view| {
+            let edits: Vec<_> = edits.iter().map(|seen| seen.with_edit(cast(seen.edit))).collect();
+            judge(&edits, cast(view))
+        }));
+        self
+    }
+
+    /// Makes only the edits that `keep` accepts, for example no removals in a set that only grows.
+    /// It gets an edit before any [adjustment](Replicas::adjust).
+    pub fn filter(mut self, keep: impl Fn(&E) -> bool + Send + Sync + 'static) -> Self {
+        self.subject.filters.push(Box::new(move |edit| keep(cast(edit))));
         self
     }
 
     /// Checks the effect of edits at their own replica. `holds` gets the view before an edit, the edit, and
-    /// the view after it. Without this, replicas that all lose the same edit pass.
+    /// the view after it. An edit that a later merge loses needs a [`rule`](Replicas::rule).
     pub fn intention(mut self, holds: impl Fn(&V, &E, &V) -> bool + Send + Sync + 'static) -> Self {
         let holds = move |before: &dyn Any, edit: &dyn Any, after: &dyn Any| {
             holds(cast(before), cast(edit), cast(after))
@@ -271,4 +413,12 @@ impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Rep
     pub fn assert_pass_within(self, budget: Budget) {
         search::assert_pass(self.subject, budget);
     }
+}
+
+#[track_caller]
+fn set_once<T>(setting: &mut Option<T>, value: T, method: &str) {
+    assert!(
+        setting.replace(value).is_none(),
+        "a test can have only one `.{method}`; write another for the second"
+    );
 }

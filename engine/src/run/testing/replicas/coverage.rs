@@ -45,8 +45,10 @@ impl Coverage {
     /// Returns words that continue "it does not check", each with its remedy or its reason.
     pub(super) fn list_omissions(&self, subject: &Subject) -> Vec<String> {
         let mut omissions = Vec::new();
-        if subject.intentions.is_empty() {
-            omissions.push("that edits have the right effect (add `.intention`)".to_owned());
+        if subject.rules.is_empty() {
+            let demand =
+                if subject.intentions.is_empty() { "have the right effect" } else { "survive a merge" };
+            omissions.push(format!("that edits {demand} (begin with `Replicas::of`, or add a `.rule`)"));
         }
         if subject.reloads.is_empty() {
             omissions.push("saving and loading (add `.reload`)".to_owned());

@@ -1,6 +1,9 @@
 //! Draws the rows of a run, with a column for each replica, and the views at the right.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
+
+use unicode_width::UnicodeWidthStr;
 
 use super::step::{Action, Detail, Label, Peer, ReplicaNumber, StepRow};
 use super::subject::{Direction, Subject};
@@ -29,8 +32,10 @@ pub(super) enum Reads {
 pub(super) struct StepDiagram<'a> {
     subject: &'a Subject,
     rows: &'a [StepRow],
-    /// The edits in their order, by which they are numbered.
-    labels: IndexSet<Label>,
+    /// The labels in their order, by which they are numbered.
+    edits: IndexSet<Label>,
+    own_updates: IndexSet<Label>,
+    versions: IndexSet<Label>,
 }
 
 struct Line {
@@ -38,23 +43,42 @@ struct Line {
     peer: Option<Peer>,
     text: String,
     view: Option<String>,
+    /// Whether the view is that of an old version.
+    is_recall: bool,
     is_marked: bool,
 }
 
 impl<'a> StepDiagram<'a> {
     pub(super) fn new(subject: &'a Subject, rows: &'a [StepRow]) -> StepDiagram<'a> {
-        let mut labels = IndexSet::default();
+        let mut diagram = StepDiagram {
+            subject,
+            rows,
+            edits: IndexSet::default(),
+            own_updates: IndexSet::default(),
+            versions: IndexSet::default(),
+        };
         for row in rows {
-            if let Action::Edit { label, .. } = row.step.does {
-                labels.insert(label);
-            }
+            match row.step.does {
+                Action::Edit { label, .. } => diagram.edits.insert(label),
+                Action::Emit(label) => diagram.own_updates.insert(label),
+                Action::Mark(label) => diagram.versions.insert(label),
+                _ => continue,
+            };
         }
-        StepDiagram { subject, rows, labels }
+        diagram
     }
 
-    /// Returns a name such as "e1".
+    /// Returns a name such as "e1", or "u1" for an update that a replica has made by itself.
     pub(super) fn name_edit(&self, label: Label) -> String {
-        format!("e{}", self.labels.get_index_of(&label).unwrap_or_default() + 1)
+        match self.own_updates.get_index_of(&label) {
+            Some(index) => format!("u{}", index + 1),
+            None => format!("e{}", self.edits.get_index_of(&label).unwrap_or_default() + 1),
+        }
+    }
+
+    /// Returns a name such as "v1".
+    pub(super) fn name_version(&self, label: Label) -> String {
+        format!("v{}", self.versions.get_index_of(&label).unwrap_or_default() + 1)
     }
 
     /// Returns the diagram, with a mark at the rows that have these indices.
@@ -89,9 +113,10 @@ impl<'a> StepDiagram<'a> {
                 _ => None,
             };
             let is_marked = marked.contains(&index);
-            let line =
-                Line { at: row.step.at, peer: row.step.peer(), text: self.describe(row), view, is_marked };
-            if reads == Reads::Merged && line.view.is_some() {
+            let is_recall = matches!(row.step.does, Action::Recall(_));
+            let text = self.describe(row);
+            let line = Line { at: row.step.at, peer: row.step.peer(), text, view, is_recall, is_marked };
+            if reads == Reads::Merged && row.step.is_read() && line.view.is_some() {
                 merge_read(&mut lines, line);
             } else {
                 lines.push(line);
@@ -103,6 +128,10 @@ impl<'a> StepDiagram<'a> {
     /// Returns words that follow the name of the replica, such as "pulls from r2".
     pub(super) fn describe(&self, row: &StepRow) -> String {
         match (&row.step.does, &row.detail) {
+            (Action::Edit { label, .. }, Detail::Fitted { edit, .. }) => {
+                let edit = printable(&truncate_chars(&format!("{edit:?}"), MAX_CHARS));
+                format!("makes {}: {edit}", self.name_edit(*label))
+            }
             (Action::Edit { label, .. }, Detail::Edit { value, .. }) | (Action::Edit { label, value }, _) => {
                 let edit = printable(&truncate_chars(&self.subject.edits.describe(value), MAX_CHARS));
                 format!("makes {}: {edit}", self.name_edit(*label))
@@ -127,14 +156,24 @@ impl<'a> StepDiagram<'a> {
                 )
             }
             (Action::Read, _) => "is read".to_owned(),
+            (Action::Join, _) => "starts as a member".to_owned(),
+            (Action::Skew { millis }, _) => {
+                format!("has its clock {:?} ahead", Duration::from_millis(*millis))
+            }
+            (Action::Restart { id }, _) => format!("restarts without state, and is offered the id {id}"),
+            (Action::Emit(label), _) => format!("makes the update {} by itself", self.name_edit(*label)),
+            (Action::Mark(label), _) => format!("notes its version {}", self.name_version(*label)),
+            (Action::Recall(label), _) => format!("shows its version {}", self.name_version(*label)),
         }
     }
 }
 
-/// Adds the view of a read to the line of the step before it. A read that shows nothing new is left out.
+/// Adds the view of a read to the line of the step before it. A read that shows nothing new is left out, and
+/// so is that of a replica which has just been created.
 fn merge_read(lines: &mut Vec<Line>, read: Line) {
     if let Some(last) = lines.last_mut()
         && last.at == read.at
+        && !last.is_recall
         && (last.view.is_none() || last.view == read.view)
     {
         last.view = read.view;
@@ -142,15 +181,15 @@ fn merge_read(lines: &mut Vec<Line>, read: Line) {
         return;
     }
 
-    let is_repeated =
-        lines.iter().rfind(|line| line.at == read.at).is_some_and(|line| line.view == read.view);
-    if read.is_marked || !is_repeated {
-        lines.push(read);
+    match lines.iter().rfind(|line| line.at == read.at && !line.is_recall && line.view.is_some()) {
+        Some(earlier) if earlier.view == read.view && !read.is_marked => {}
+        None if !read.is_marked && lines.iter().all(|line| line.at != read.at) => {}
+        Some(_) | None => lines.push(read),
     }
 }
 
-/// Names one of the syncs or reloads of a test, unless it has only one.
-fn name_method(noun: &str, method: usize, count: usize) -> String {
+/// Names one of the syncs, reloads or further views of a test, unless it has only one.
+pub(super) fn name_method(noun: &str, method: usize, count: usize) -> String {
     if count > 1 { format!(" (by {noun} {} of the test)", method + 1) } else { String::new() }
 }
 
@@ -165,15 +204,18 @@ fn describe_rounds(action: &Action, detail: &Detail) -> String {
                 if first == last { format!("round {first}") } else { format!("rounds {first} to {last}") };
             format!(", {rounds}{}", if has_ended { ", which ends the sync" } else { "" })
         }
-        Detail::None | Detail::Edit { .. } | Detail::Duplicate | Detail::Before(_) | Detail::View(_) => {
-            String::new()
-        }
+        Detail::None
+        | Detail::Edit { .. }
+        | Detail::Fitted { .. }
+        | Detail::Duplicate
+        | Detail::Before(_)
+        | Detail::View(_) => String::new(),
     }
 }
 
 /// Returns the width of the column of steps. A very long text does not widen it, but overflows it.
 fn measure_step_column(lines: &[Line]) -> usize {
-    let widths = lines.iter().map(|line| line.text.chars().count());
+    let widths = lines.iter().map(|line| line.text.width());
     widths.filter(|width| *width <= MAX_PADDED_CHARS).fold("step".len(), usize::max)
 }
 
@@ -186,7 +228,8 @@ fn draw_heading(lines: &[Line], replicas: &BTreeSet<ReplicaNumber>, width: usize
 
 fn draw_line(line: &Line, replicas: &BTreeSet<ReplicaNumber>, width: usize) -> String {
     let view = line.view.as_deref().unwrap_or_default();
-    let words = format!("{:width$}  {view}", line.text);
+    let padding = " ".repeat(width.saturating_sub(line.text.width()));
+    let words = format!("{}{padding}  {view}", line.text);
     let mark = if line.is_marked { "  ✗" } else { "" };
     format!("  {}{}{mark}\n", draw_columns(line, replicas), words.trim_end())
 }

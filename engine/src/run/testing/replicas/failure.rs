@@ -33,6 +33,26 @@ pub(super) enum BrokenRule {
         edit: Label,
         views: [CitedView; 2],
     },
+    /// A rule of the test rejects this view.
+    Meaning {
+        objection: String,
+        view: CitedView,
+    },
+    /// The first view is that of a replica, and the second that of its mirror with this index.
+    Mirror {
+        method: usize,
+        views: [CitedView; 2],
+    },
+    /// A replica had the first view at a version, and now shows the second for it.
+    OldVersion {
+        method: usize,
+        version: Label,
+        views: [CitedView; 2],
+    },
+    /// Replicas have made this many updates by themselves.
+    UpdatesEnd {
+        update_count: usize,
+    },
     /// A sync has made this many rounds in a row without ending.
     SyncEnds {
         round_count: u32,
@@ -47,6 +67,10 @@ pub(super) enum RuleKind {
     SameEdits,
     SteadyView,
     Intention,
+    Meaning,
+    Mirror,
+    OldVersion,
+    UpdatesEnd,
     SyncEnds,
     NoPanic,
     CallsReturn,
@@ -59,6 +83,10 @@ impl RuleKind {
             RuleKind::SameEdits => "views differ",
             RuleKind::SteadyView => "view changes by itself",
             RuleKind::Intention => "intention broken",
+            RuleKind::Meaning => "wrong view",
+            RuleKind::Mirror => "mirror differs",
+            RuleKind::OldVersion => "old version differs",
+            RuleKind::UpdatesEnd => "updates do not end",
             RuleKind::SyncEnds => "sync does not end",
             RuleKind::NoPanic => "panic",
             RuleKind::CallsReturn => "call does not return",
@@ -72,6 +100,10 @@ impl BrokenRule {
             BrokenRule::SameEdits { .. } => RuleKind::SameEdits,
             BrokenRule::SteadyView { .. } => RuleKind::SteadyView,
             BrokenRule::Intention { .. } => RuleKind::Intention,
+            BrokenRule::Meaning { .. } => RuleKind::Meaning,
+            BrokenRule::Mirror { .. } => RuleKind::Mirror,
+            BrokenRule::OldVersion { .. } => RuleKind::OldVersion,
+            BrokenRule::UpdatesEnd { .. } => RuleKind::UpdatesEnd,
             BrokenRule::SyncEnds { .. } => RuleKind::SyncEnds,
             BrokenRule::NoPanic(_) => RuleKind::NoPanic,
         }
@@ -81,8 +113,11 @@ impl BrokenRule {
         match self {
             BrokenRule::SameEdits { views, .. }
             | BrokenRule::SteadyView { views }
-            | BrokenRule::Intention { views, .. } => views,
-            BrokenRule::SyncEnds { .. } | BrokenRule::NoPanic(_) => &[],
+            | BrokenRule::Intention { views, .. }
+            | BrokenRule::Mirror { views, .. }
+            | BrokenRule::OldVersion { views, .. } => views,
+            BrokenRule::Meaning { view, .. } => std::slice::from_ref(view),
+            BrokenRule::UpdatesEnd { .. } | BrokenRule::SyncEnds { .. } | BrokenRule::NoPanic(_) => &[],
         }
     }
 
@@ -107,6 +142,9 @@ pub(super) enum StepKind {
     Sync(usize),
     SingleRound,
     Reload(usize),
+    Skew,
+    Restart,
+    OldVersion,
 }
 
 /// Returns the kinds of steps that a run has. One step may have several, such as an update that came early.
@@ -118,10 +156,13 @@ pub(super) fn list_step_kinds(rows: &[StepRow]) -> BTreeSet<StepKind> {
             Action::Sync(peer) => kinds.extend([StepKind::Sync(peer.method)]),
             Action::Round(peer) => kinds.extend([StepKind::Sync(peer.method), StepKind::SingleRound]),
             Action::Reload { method, .. } => kinds.extend([StepKind::Reload(method)]),
-            Action::Edit { .. } | Action::Read => {}
+            Action::Skew { .. } => kinds.extend([StepKind::Skew]),
+            Action::Restart { .. } => kinds.extend([StepKind::Restart]),
+            Action::Recall(_) => kinds.extend([StepKind::OldVersion]),
+            Action::Edit { .. } | Action::Read | Action::Join | Action::Emit(_) | Action::Mark(_) => {}
         }
         match detail {
-            Detail::Edit { kind, .. } => kinds.extend([StepKind::Edit(*kind)]),
+            Detail::Edit { kind, .. } | Detail::Fitted { kind, .. } => kinds.extend([StepKind::Edit(*kind)]),
             Detail::Duplicate => kinds.extend([StepKind::Duplicate]),
             Detail::Before(_) => kinds.extend([StepKind::EarlyUpdate]),
             Detail::None | Detail::Rounds { .. } | Detail::View(_) => {}

@@ -1,12 +1,15 @@
 //! The different failures of one test of replicas. Each is shrunk, saved and explained when it is added.
+//!
+//! The user's code may end the process in any later run. So each runner has the reports so far, for the
+//! watchdog to print. No watchdog sees a segmentation fault, so they are also printed before further work.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::failure::FailedSteps;
-use super::report::{describe_rule, explain};
+use super::report::{describe_as_found, describe_rule, explain};
 use super::runner::Runner;
-use super::saved::{SavedSteps, Shrinking};
+use super::saved::{SavedSteps, Shrinking, WrittenFile};
 use super::shrink::shrink;
 use super::subject::Subject;
 use crate::run::testing::notes::print_note;
@@ -18,17 +21,20 @@ pub(super) struct StepFindings<'a> {
     pub(super) failures: Vec<FailedSteps>,
     /// One for each failure.
     reports: Vec<FindingReport>,
+    /// The rows about saved runs that have ended the process, and were not repeated.
+    skipped_rows: String,
 }
 
 struct FindingReport {
     text: String,
     /// Its file, unless an earlier start of the test has written that.
     new_file: Option<PathBuf>,
+    is_printed: bool,
 }
 
 impl<'a> StepFindings<'a> {
     pub(super) fn new(subject: &'a Arc<Subject>) -> StepFindings<'a> {
-        StepFindings { subject, failures: Vec::new(), reports: Vec::new() }
+        StepFindings { subject, failures: Vec::new(), reports: Vec::new(), skipped_rows: String::new() }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -42,9 +48,7 @@ impl<'a> StepFindings<'a> {
 
     /// Adds a failure of the search, after saving and shrinking it.
     pub(super) fn add_new(&mut self, failure: FailedSteps, allowance: Allowance) {
-        // It is saved first, because the test may be stopped meanwhile, or a smaller run may never return.
-        let draft = SavedSteps::of_failure(&failure, Shrinking::Unfinished).save(self.subject);
-        let (failure, report) = self.shrink_and_save(failure, &draft.path, allowance);
+        let (failure, report) = self.shrink_and_save(failure, None, allowance);
 
         self.remove_explained_by(&failure);
         self.failures.push(failure);
@@ -76,34 +80,57 @@ impl<'a> StepFindings<'a> {
     ) {
         let is_explained = self.failures.iter().any(|known| known.may_explain(&failure));
         let (failure, text) = if saved.is_draft_of(&failure) && !is_explained {
-            let (shrunk, report) = self.shrink_and_save(failure, path, allowance);
+            self.print_finished();
+            let (shrunk, report) = self.shrink_and_save(failure, Some(path), allowance);
             (shrunk, report.text)
         } else {
-            let text = explain(&self.start_runner(0), &failure) + &format_commands("file", path, &[]);
-            (failure, text)
+            let mut text = explain(&self.start_runner(0), &failure);
+            if saved.is_interrupted() {
+                text += "  note    the process ended while this run was being shrunk, so that is not tried again. \
+                         Remove the file to search anew\n";
+            }
+            (failure, text + &format_commands("file", path, &[]))
         };
         self.failures.push(failure);
-        self.reports.push(FindingReport { text, new_file: None });
+        self.reports.push(FindingReport { text, new_file: None, is_printed: false });
     }
 
-    /// Shrinks a failure, and saves the result in place of its earlier file.
+    /// Names a saved run that is not repeated, because it would end the process.
+    pub(super) fn add_skipped(&mut self, path: &Path) {
+        self.skipped_rows += "  note    this saved run has ended the process. It is repeated once the failures above are fixed\n";
+        self.skipped_rows += &format_commands("file", path, &[]);
+    }
+
+    /// Prints the reports that are finished, because further runs may crash.
+    pub(super) fn print_finished(&mut self) {
+        for report in self.reports.iter_mut().filter(|report| !report.is_printed) {
+            report.is_printed = true;
+            print_note(&format!(
+                "`{}` has this failure, and looks for others:\n{}",
+                self.subject.name, report.text
+            ));
+        }
+    }
+
+    /// Shrinks a failure, and saves the result in place of any earlier file.
     fn shrink_and_save(
         &self,
         failure: FailedSteps,
-        earlier_file: &Path,
+        earlier_file: Option<&Path>,
         allowance: Allowance,
     ) -> (FailedSteps, FindingReport) {
         let rule = describe_rule(self.subject, &failure);
         print_note(&format!("`{}` is shrinking a failure: {rule}", self.subject.name));
 
-        let mut runner = self.start_runner(0);
+        // It is saved first, because the test may be stopped meanwhile, or a smaller run may end the process.
+        let draft = self.replace_file(earlier_file, &failure, Shrinking::Interrupted);
+        let reports = self.describe() + &describe_as_found(self.subject, &failure) + &draft.rows;
+
+        let mut runner = Runner::new(self.subject, 0, reports);
         let shrunk = shrink(&mut runner, failure, &self.failures, &allowance.limit_shrinking());
 
         let shrinking = if shrunk.is_cut_short { Shrinking::Unfinished } else { Shrinking::Finished };
-        let file = SavedSteps::of_failure(&shrunk.failure, shrinking).save(self.subject);
-        if file.path != earlier_file && file.path.exists() {
-            _ = std::fs::remove_file(earlier_file);
-        }
+        let file = self.replace_file(Some(&draft.path), &shrunk.failure, shrinking);
 
         let mut text = explain(&runner, &shrunk.failure);
         if shrunk.is_cut_short {
@@ -114,14 +141,31 @@ impl<'a> StepFindings<'a> {
             text += "  note    these steps do not always fail: the code depends on a clock, on random numbers, \
                      or on the order of a hash table\n";
         }
-        (shrunk.failure, FindingReport { text: text + &file.rows, new_file: Some(file.path) })
+        (
+            shrunk.failure,
+            FindingReport { text: text + &file.rows, new_file: Some(file.path), is_printed: false },
+        )
+    }
+
+    /// Saves a failure, and then removes its earlier file.
+    fn replace_file(
+        &self,
+        earlier: Option<&Path>,
+        failure: &FailedSteps,
+        shrinking: Shrinking,
+    ) -> WrittenFile {
+        let file = SavedSteps::of_failure(failure, shrinking).save(self.subject);
+        if let Some(earlier) = earlier.filter(|earlier| file.path != *earlier && file.path.exists()) {
+            _ = std::fs::remove_file(earlier);
+        }
+        file
     }
 
     /// Returns the reports of all failures.
     pub(super) fn describe(&self) -> String {
         let texts: Vec<&str> = self.reports.iter().map(|report| report.text.as_str()).collect();
         let count = texts.len();
-        let text = texts.join("\n");
+        let text = texts.join("\n") + &self.skipped_rows;
         if count > 1 { format!("{text}\n  note    these {count} failures may share a cause\n") } else { text }
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::failure::{BrokenRule, FailedSteps, StepKind};
-use super::knowledge::EditId;
+use super::knowledge::{Author, EditId, Version};
 use super::runner::{RunResult, Runner};
 use super::step::{Action, Ending, FIRST_NEW_ID, Label, Peer, ReplicaNumber, ReplicaStep};
 use super::subject::{Direction, Subject};
@@ -33,8 +33,8 @@ const MAX_EDIT_DRAWS: usize = 100;
 
 /// Returns the lengths of the runs of a case. `index` is the number of earlier cases.
 pub(super) fn list_lengths(subject: &Subject, index: u64) -> Vec<u32> {
-    // An adjustment reads the view at each edit, which makes the time of a run quadratic.
-    let kinds = if subject.adjustments.is_empty() { &LONG_RUNS } else { &LONG_RUNS[..2] };
+    // A read of the view at each edit makes the time of a run quadratic.
+    let kinds = if subject.reads_before_edits() { &LONG_RUNS[..2] } else { &LONG_RUNS };
     let long_runs = kinds.iter().filter(|(_, period)| (index + 1).is_multiple_of(*period));
     USUAL_LENGTHS.into_iter().chain(long_runs.map(|(length, _)| *length)).collect()
 }
@@ -48,6 +48,10 @@ enum Choice {
     Round,
     Reload,
     Read,
+    Skew,
+    Restart,
+    Mark,
+    Recall,
 }
 
 /// What follows each step. A read can cause a bug or hide one, so runs differ in this.
@@ -66,7 +70,7 @@ struct Style {
     key_count: u32,
     /// The chance that a step is made by the replica of the last one, in tenths.
     stay_tenths: u64,
-    weights: [(Choice, u64); 7],
+    weights: Vec<(Choice, u64)>,
     view_check: ViewCheck,
     /// The mean number of steps after which all replicas catch up, if they do before the end. Views can be
     /// compared only if replicas have the same edits, and later edits may overwrite a difference.
@@ -74,6 +78,8 @@ struct Style {
     /// Whether the first replica gets the updates of the second only if the order demands it, or when all
     /// catch up. Otherwise an update that has come early rarely waits for long.
     has_slow_link: bool,
+    /// Whether a replica edits only while it is known what it has. Then the rules get the exact causal order.
+    edits_only_if_certain: bool,
     omitted: BTreeSet<StepKind>,
     /// The indices of the syncs and reloads that are not omitted.
     syncs: Vec<usize>,
@@ -86,6 +92,9 @@ struct UsedKinds {
     has_updates: bool,
     has_duplicates: bool,
     has_rounds: bool,
+    has_skews: bool,
+    has_restarts: bool,
+    has_old_versions: bool,
     syncs: Vec<usize>,
     reloads: Vec<usize>,
 }
@@ -99,17 +108,20 @@ impl UsedKinds {
             has_updates,
             has_duplicates: has_updates && subject.allows_duplicates && is_kept(StepKind::Duplicate),
             has_rounds: !syncs.is_empty() && subject.has_rounds && is_kept(StepKind::SingleRound),
+            has_skews: subject.clock.is_some() && is_kept(StepKind::Skew),
+            has_restarts: subject.restart.is_some() && is_kept(StepKind::Restart),
+            has_old_versions: !subject.old_versions.is_empty() && is_kept(StepKind::OldVersion),
             syncs,
             reloads: list_methods(subject.reloads.len(), StepKind::Reload, omitted),
         }
     }
 
     /// Lets `pick` choose the weight of each kind in a run of this length. An unused kind gets 0.
-    fn pick_weights(&self, length: u32, pick: &mut impl FnMut(&[u64]) -> u64) -> [(Choice, u64); 7] {
+    fn pick_weights(&self, length: u32, pick: &mut impl FnMut(&[u64]) -> u64) -> Vec<(Choice, u64)> {
         // In a long run, only edits and updates get more frequent.
         let scale = u64::from(length.div_ceil(DENSE_LENGTH));
         let sync_weights: &[u64] = if self.has_updates { &[1, 0, 2, 5] } else { &[3, 1, 2, 5] };
-        [
+        let mut weights = vec![
             (Choice::Edit, 6 * scale),
             (Choice::Update, pick(&[6, 0, 2, 10]) * scale * u64::from(self.has_updates)),
             (Choice::Duplicate, pick(&[1, 0, 0, 2]) * scale * u64::from(self.has_duplicates)),
@@ -117,7 +129,17 @@ impl UsedKinds {
             (Choice::Round, pick(&[3, 0, 0, 8]) * u64::from(self.has_rounds)),
             (Choice::Reload, pick(&[1, 0]) * u64::from(!self.reloads.is_empty())),
             (Choice::Read, pick(&[0, 0, 2, 6])),
-        ]
+        ];
+        if self.has_skews {
+            weights.push((Choice::Skew, pick(&[1, 0, 3])));
+        }
+        if self.has_restarts {
+            weights.push((Choice::Restart, pick(&[2, 0, 4])));
+        }
+        if self.has_old_versions {
+            weights.extend([(Choice::Mark, pick(&[2, 0, 4])), (Choice::Recall, pick(&[1, 0, 3]))]);
+        }
+        weights
     }
 }
 
@@ -153,6 +175,7 @@ impl Style {
             catch_up_interval: Some(pick(catch_up_intervals)).filter(|interval| *interval > 0),
             has_slow_link: pick(&[1, 1, 0]) == 1,
             view_check: draw_view_check(length, &kinds, rng),
+            edits_only_if_certain: !subject.rules.is_empty() && rng.below(2) == 0,
             omitted,
             syncs: kinds.syncs,
             reloads: kinds.reloads,
@@ -163,7 +186,7 @@ impl Style {
     /// Draws a kind of step, with a probability in proportion to its weight.
     fn draw_choice(&self, rng: &mut Stream) -> Choice {
         let mut ticket = rng.below(self.weights.iter().map(|(_, weight)| weight).sum());
-        for (choice, weight) in self.weights {
+        for (choice, weight) in self.weights.iter().copied() {
             if ticket < weight {
                 return choice;
             }
@@ -245,6 +268,15 @@ pub(super) fn make_random_run(
     {
         panic!("`{}` cannot draw an edit: {} (at {})", runner.subject.name, panic.message, panic.location);
     }
+
+    // A replay judges more views, so it may break a rule earlier. That is the failure to shrink.
+    if runner.subject.reads_before_edits()
+        && !runner.subject.rules.is_empty()
+        && let Err(failure) = &result
+        && let Err(earliest) = runner.replay(&failure.to_steps(), style.ending, ViewTexts::Omitted)
+    {
+        return Err(earliest);
+    }
     result
 }
 
@@ -260,6 +292,7 @@ impl StepGenerator<'_> {
     /// Makes about `length` random steps, and then lets all replicas catch up.
     fn make_steps(&mut self, world: &mut World<'_>, length: u32) -> Result<(), Stop> {
         let replicas: Vec<ReplicaNumber> = ReplicaNumber::all().take(self.style.replica_count).collect();
+        world.join(&replicas.iter().copied().collect())?;
 
         // The effect of the first edit shows only in a comparison with the empty view.
         if self.style.view_check != ViewCheck::Nothing {
@@ -312,19 +345,32 @@ impl StepGenerator<'_> {
     }
 
     /// Draws a step of a replica. If there is no update to deliver, it draws an edit instead.
-    /// Returns `None` if it finds no edit of a kind that the run has.
+    /// Returns `None` if the replica must not edit, or if it finds no edit of a kind that the run has.
     fn draw_step(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<ReplicaStep> {
+        let may_edit = !self.style.edits_only_if_certain || world.knowledge(at).is_certain();
         let does = match self.style.draw_choice(self.rng) {
-            Choice::Edit => None,
-            Choice::Update => self.draw_update(world, at).map(|edit| Action::Receive(world.label_of(edit))),
+            Choice::Edit if may_edit => None,
+            Choice::Edit | Choice::Update => {
+                self.draw_update(world, at).map(|edit| Action::Receive(world.log.label_of(edit)))
+            }
             Choice::Duplicate => {
-                self.draw_duplicate(world, at).map(|edit| Action::Receive(world.label_of(edit)))
+                self.draw_duplicate(world, at).map(|edit| Action::Receive(world.log.label_of(edit)))
             }
             Choice::Sync => Some(Action::Sync(self.draw_peer(at))),
             Choice::Round => return Some(self.draw_round(world, at)),
             Choice::Reload => Some(self.draw_reload()),
             Choice::Read => Some(Action::Read),
+            Choice::Skew => self.draw_skew(),
+            Choice::Restart => return self.draw_restart(world, at),
+            Choice::Mark => Some(Action::Mark(Label(self.rng.next_word() as u32))),
+            Choice::Recall => {
+                let marks = world.list_marks(at);
+                (!marks.is_empty()).then(|| Action::Recall(self.rng.pick_one(&marks)))
+            }
         };
+        if does.is_none() && !may_edit {
+            return None;
+        }
 
         // The flag stays set if the user's generator panics.
         self.is_in_generator = true;
@@ -350,18 +396,22 @@ impl StepGenerator<'_> {
     /// Draws an edit that the replica lacks, if there is any.
     /// It is the oldest one in a third of the draws, and always if updates must not come early.
     fn draw_update(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<EditId> {
+        if self.subject.updates.is_none() || self.style.omitted.contains(&StepKind::Update) {
+            return None;
+        }
+
         let knowledge = world.knowledge(at);
         let all = world.all_edits();
         let may_come_early = !self.style.omitted.contains(&StepKind::EarlyUpdate);
 
         // These are the first edit of each author that the replica lacks, except over the slow link.
-        let first_lacking = ReplicaNumber::all().map(|author| knowledge.gapless.next(author));
+        let first_lacking = Author::all().map(|author| knowledge.gapless.next(author));
         let mut first_lacking: Vec<EditId> = first_lacking.filter(|edit| all.has(*edit)).collect();
         if may_come_early && self.style.has_slow_link && at.index() == 0 {
             first_lacking.retain(|edit| edit.author.index() != 1);
         }
 
-        let oldest = first_lacking.iter().copied().min_by_key(|edit| world.position_of(*edit))?;
+        let oldest = first_lacking.iter().copied().min_by_key(|edit| world.log.position_of(*edit))?;
         if !may_come_early || self.rng.below(3) == 0 {
             return Some(oldest);
         }
@@ -376,16 +426,19 @@ impl StepGenerator<'_> {
     /// Draws an edit that the replica may have, and returns it if the replica surely has it.
     fn draw_duplicate(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<EditId> {
         let knowledge = world.knowledge(at);
-        let author = self.draw_replica();
+        let author = world.author_of(self.draw_replica());
         let index = self.rng.below(knowledge.possible.count(author).max(1) as u64) as usize;
         Some(EditId { author, index }).filter(|edit| knowledge.has(*edit))
     }
 
-    fn draw_peer(&mut self, at: ReplicaNumber) -> Peer {
+    fn draw_other_replica(&mut self, at: ReplicaNumber) -> ReplicaNumber {
         let count = self.style.replica_count;
         let distance = 1 + self.rng.below(count as u64 - 1) as usize;
-        let with = ReplicaNumber::from_index((at.index() + distance) % count);
-        Peer { with, method: self.rng.pick_one(&self.style.syncs) }
+        ReplicaNumber::from_index((at.index() + distance) % count)
+    }
+
+    fn draw_peer(&mut self, at: ReplicaNumber) -> Peer {
+        Peer { with: self.draw_other_replica(at), method: self.rng.pick_one(&self.style.syncs) }
     }
 
     /// Draws a round, which mostly continues a sync. Otherwise few syncs would end before the run does.
@@ -400,8 +453,38 @@ impl StepGenerator<'_> {
     }
 
     fn draw_reload(&mut self) -> Action {
-        let id = FIRST_NEW_ID + self.rng.below(u64::from(u8::MAX - FIRST_NEW_ID) + 1) as u8;
+        let id = self.draw_new_id();
         Action::Reload { method: self.rng.pick_one(&self.style.reloads), id }
+    }
+
+    fn draw_new_id(&mut self) -> u8 {
+        FIRST_NEW_ID + self.rng.below(u64::from(u8::MAX - FIRST_NEW_ID) + 1) as u8
+    }
+
+    /// Draws how far a clock is ahead. A few milliseconds give edits of different replicas the same time.
+    fn draw_skew(&mut self) -> Option<Action> {
+        let max = self.subject.clock.as_ref()?.max_skew_millis;
+        let choices = [1 + self.rng.below(4), 1 + self.rng.below(max.max(1)), max];
+        Some(Action::Skew { millis: self.rng.pick_one(&choices) })
+    }
+
+    /// Draws the restart of a replica that has something to lose. If no other replica has all of that, it
+    /// draws a step by which one learns more.
+    fn draw_restart(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<ReplicaStep> {
+        if !world.has_restarts_left() || world.knowledge(at).possible == Version::default() {
+            return None;
+        }
+        if world.is_backed_up(at) {
+            return Some(ReplicaStep { at, does: Action::Restart { id: self.draw_new_id() } });
+        }
+
+        let other = self.draw_other_replica(at);
+        let does = if self.style.syncs.is_empty() {
+            Action::Receive(world.log.label_of(self.draw_update(world, other)?))
+        } else {
+            Action::Sync(Peer { with: at, method: self.rng.pick_one(&self.style.syncs) })
+        };
+        Some(ReplicaStep { at: other, does })
     }
 }
 
@@ -412,7 +495,9 @@ fn read(world: &mut World<'_>, at: ReplicaNumber) -> Result<(), Stop> {
 /// Returns the replicas whose views a step may change.
 pub(super) fn list_changed_replicas(subject: &Subject, step: &ReplicaStep) -> Vec<ReplicaNumber> {
     match step.peer() {
-        _ if step.is_read() => Vec::new(),
+        _ if matches!(step.does, Action::Read | Action::Join | Action::Skew { .. } | Action::Mark(_)) => {
+            Vec::new()
+        }
         Some(peer) if subject.syncs[peer.method].direction == Direction::BothWays => vec![step.at, peer.with],
         Some(_) | None => vec![step.at],
     }

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use super::diagram::{MAX_CHARS, Reads, StepDiagram};
-use super::failure::{BrokenRule, CitedView, FailedSteps};
+use super::diagram::{MAX_CHARS, Reads, StepDiagram, name_method};
+use super::failure::{BrokenRule, FailedSteps};
 use super::random_run::list_changed_replicas;
 use super::runner::Runner;
 use super::saved::SavedSteps;
@@ -22,8 +22,8 @@ const MAX_NAMED_EDITS: usize = 8;
 /// Number of characters of a long view that are shown before its first difference from the other one.
 const CONTEXT_CHARS: usize = 40;
 
-/// Maximum length of the message of a panic, in characters.
-const MAX_PANIC_CHARS: usize = 600;
+/// Maximum length of the message of a panic or a rule, in characters.
+const MAX_MESSAGE_CHARS: usize = 600;
 
 /// Repeats a failure to read its views, and returns the verdict and the diagram.
 ///
@@ -43,11 +43,16 @@ pub(super) fn explain(runner: &Runner<'_>, failure: &FailedSteps) -> String {
         + "  note    the failure depends on when views are read, so each read is shown as a step\n"
 }
 
+/// Returns the verdict and the diagram of a failure without running it again, and so without most views.
+pub(super) fn describe_as_found(subject: &Subject, failure: &FailedSteps) -> String {
+    describe(subject, failure, Reads::Listed)
+}
+
 /// Returns whether a run has reads apart from those that show its problem, or that its edits need.
 fn depends_on_reads(subject: &Subject, failure: &FailedSteps) -> bool {
     let is_cited = |index| failure.rule.views().iter().any(|view| view.row == index);
     let mut earlier_rows = failure.rows.iter().enumerate().rev().skip(1);
-    subject.adjustments.is_empty() && earlier_rows.any(|(index, row)| row.step.is_read() && !is_cited(index))
+    !subject.reads_before_edits() && earlier_rows.any(|(index, row)| row.step.is_read() && !is_cited(index))
 }
 
 /// Returns the steps of a failure with a read after each change.
@@ -73,9 +78,7 @@ fn repeat(runner: &Runner<'_>, failure: &FailedSteps, steps: &[ReplicaStep]) -> 
 /// Returns the verdict, the views that show it, the diagram, and any advice.
 fn describe(subject: &Subject, failure: &FailedSteps, reads: Reads) -> String {
     let mut text = format!("FAIL  `{}`: {}.\n", subject.name, describe_rule(subject, failure));
-    if let [first, second] = failure.rule.views() {
-        text += &describe_views(failure, [first, second]);
-    }
+    text += &describe_views(failure);
 
     let diagram = StepDiagram::new(subject, &failure.rows).draw(reads, &list_marked_rows(failure));
     format!("{text}\n{diagram}\n{}", advise(failure))
@@ -84,11 +87,17 @@ fn describe(subject: &Subject, failure: &FailedSteps, reads: Reads) -> String {
 /// Returns the indices of the rows that show the failure: those of its wrong views, or else the last one.
 fn list_marked_rows(failure: &FailedSteps) -> Vec<usize> {
     match &failure.rule {
-        BrokenRule::SameEdits { views, .. } | BrokenRule::SteadyView { views } => {
+        BrokenRule::SameEdits { views, .. }
+        | BrokenRule::SteadyView { views }
+        | BrokenRule::OldVersion { views, .. } => {
             vec![views[0].row, views[1].row]
         }
-        BrokenRule::Intention { views: [_, after], .. } => vec![after.row],
-        BrokenRule::SyncEnds { .. } | BrokenRule::NoPanic(_) => vec![failure.rows.len().saturating_sub(1)],
+        BrokenRule::Intention { views: [_, view], .. }
+        | BrokenRule::Mirror { views: [view, _], .. }
+        | BrokenRule::Meaning { view, .. } => vec![view.row],
+        BrokenRule::UpdatesEnd { .. } | BrokenRule::SyncEnds { .. } | BrokenRule::NoPanic(_) => {
+            vec![failure.rows.len().saturating_sub(1)]
+        }
     }
 }
 
@@ -109,18 +118,37 @@ pub(super) fn describe_rule(subject: &Subject, failure: &FailedSteps) -> String 
         BrokenRule::Intention { edit, .. } => {
             format!("the effect of {} contradicts the `intention` of the test", diagram.name_edit(*edit))
         }
+        BrokenRule::Meaning { objection, .. } => to_clause(objection),
+        BrokenRule::Mirror { method, .. } => {
+            let method = name_method("`mirror`", *method, subject.mirrors.len());
+            format!("the mirror of a replica{method} differs from its view")
+        }
+        BrokenRule::OldVersion { method, version, .. } => {
+            let method = name_method("`old_versions`", *method, subject.old_versions.len());
+            let version = diagram.name_version(*version);
+            format!(
+                "the view of the old version {version}{method} differs from the view that the replica had then"
+            )
+        }
+        BrokenRule::UpdatesEnd { update_count } => {
+            format!("the replicas still answer each other after {update_count} updates of their own")
+        }
         BrokenRule::SyncEnds { round_count } => {
             format!(
                 "a sync has not ended after {round_count} rounds, although nothing else happened meanwhile"
             )
         }
         BrokenRule::NoPanic(panic) => {
-            let message = printable(&truncate_chars(&join_lines(&panic.message), MAX_PANIC_CHARS));
             let place =
                 if panic.location.is_empty() { String::new() } else { format!(" at {}", panic.location) };
-            format!("there is a panic{place}, when {last_step}: {}", message.trim_end_matches('.'))
+            format!("there is a panic{place}, when {last_step}: {}", to_clause(&panic.message))
         }
     }
+}
+
+/// Returns a message of the user's code as one line without a full stop.
+fn to_clause(message: &str) -> String {
+    printable(&truncate_chars(&join_lines(message), MAX_MESSAGE_CHARS)).trim_end_matches('.').to_owned()
 }
 
 fn describe_last_step(diagram: &StepDiagram<'_>, rows: &[StepRow]) -> String {
@@ -128,7 +156,16 @@ fn describe_last_step(diagram: &StepDiagram<'_>, rows: &[StepRow]) -> String {
     match row.step.does {
         Action::Edit { label, .. } => format!("{} makes {}", row.step.at, diagram.name_edit(label)),
         Action::Reload { .. } => format!("{} reloads", row.step.at),
-        Action::Receive(_) | Action::Sync(_) | Action::Round(_) | Action::Read => {
+        Action::Restart { .. } => format!("{} restarts", row.step.at),
+        Action::Receive(_)
+        | Action::Sync(_)
+        | Action::Round(_)
+        | Action::Read
+        | Action::Join
+        | Action::Skew { .. }
+        | Action::Emit(_)
+        | Action::Mark(_)
+        | Action::Recall(_) => {
             format!("{} {}", row.step.at, diagram.describe(row))
         }
     }
@@ -142,24 +179,32 @@ fn name_edits(diagram: &StepDiagram<'_>, edits: &[Label]) -> String {
     format!("edits ({})", names.join(", "))
 }
 
-/// Returns a line for each of two views. Long ones are shown from just before their first difference.
-fn describe_views(failure: &FailedSteps, views: [&CitedView; 2]) -> String {
-    let skipped_count = count_skipped_chars(&views[0].text, &views[1].text);
+/// Returns a line for each view that shows the failure. Two long ones are shown from just before their first
+/// difference.
+fn describe_views(failure: &FailedSteps) -> String {
+    let views = failure.rule.views();
+    let skipped_count =
+        if let [first, second] = views { count_skipped_chars(&first.text, &second.text) } else { 0 };
     let dots = if skipped_count > 0 { ".." } else { "" };
 
-    let [first, second] = views.map(|view| failure.rows[view.row].step.at);
-    let labels = if first == second {
-        [format!("{first} before"), format!("{second} after ")]
-    } else {
-        [first.to_string(), second.to_string()]
-    };
-
     let mut text = String::new();
-    for (label, view) in labels.iter().zip(views) {
+    for (label, view) in label_views(failure).iter().zip(views) {
         let rest: String = view.text.chars().skip(skipped_count).collect();
         text += &format!("      {label}  {dots}{}\n", printable(&truncate_chars(&rest, MAX_CHARS)));
     }
     text
+}
+
+/// Returns labels of equal width for the views of a failure.
+fn label_views(failure: &FailedSteps) -> Vec<String> {
+    let replicas: Vec<_> = failure.rule.views().iter().map(|view| failure.rows[view.row].step.at).collect();
+    let suffixes = match (&failure.rule, &replicas[..]) {
+        (BrokenRule::Mirror { .. }, _) => [" view  ", " mirror"],
+        (BrokenRule::OldVersion { .. }, _) => [" then", " now "],
+        (_, [first, second]) if first == second => [" before", " after "],
+        _ => ["", ""],
+    };
+    replicas.iter().zip(suffixes).map(|(replica, suffix)| format!("{replica}{suffix}")).collect()
 }
 
 /// Returns how many characters are left out at the beginning of two views: none if both fit into a line, and
@@ -186,8 +231,14 @@ fn advise(failure: &FailedSteps) -> &'static str {
         BrokenRule::SteadyView { .. } => {
             "  hint    a view must not depend on a clock, the order of a hash table, or state that replicas share\n"
         }
+        BrokenRule::UpdatesEnd { .. } => {
+            "  hint    the `outbox` must return nothing if a replica has nothing new to send\n"
+        }
         BrokenRule::SameEdits { .. }
         | BrokenRule::Intention { .. }
+        | BrokenRule::Meaning { .. }
+        | BrokenRule::Mirror { .. }
+        | BrokenRule::OldVersion { .. }
         | BrokenRule::SyncEnds { .. }
         | BrokenRule::NoPanic(_) => "",
     }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use super::edits::EditKind;
 use super::failure::{BrokenRule, FailedSteps};
 use super::report::describe_stuck_steps;
-use super::step::{Ending, ReplicaStep, StepRow};
+use super::step::{Ending, ReplicaNumber, ReplicaStep, StepRow, list_replicas};
 use super::subject::Subject;
 use super::world::{RoundLimit, Stop, ViewTexts, World};
 use crate::base::thread_pool::lock;
@@ -41,7 +41,14 @@ impl<'a> Runner<'a> {
 
     /// Makes the steps of a list, and then lets the replicas get what they lack.
     pub(super) fn replay(&self, steps: &[ReplicaStep], ending: Ending, view_texts: ViewTexts) -> RunResult {
+        let mut replicas = list_replicas(steps);
+        if replicas.is_empty() {
+            replicas.insert(ReplicaNumber::from_index(0));
+        }
+
         self.run(ending, view_texts, &mut |world| {
+            world.judges_every_view = true;
+            world.join(&replicas)?;
             for step in steps {
                 world.make(step)?;
             }

@@ -53,7 +53,11 @@ pub(super) struct SavedSteps {
 #[serde(rename_all = "snake_case")]
 pub(super) enum Shrinking {
     Finished,
+    /// The time was over. The next start goes on.
     Unfinished,
+    /// The file is written before shrinking begins. If it stays, a smaller run may have crashed the process,
+    /// and would do so again.
+    Interrupted,
 }
 
 /// A file that was written, or at least tried.
@@ -108,6 +112,33 @@ impl SavedSteps {
             && self.steps == failure.to_steps()
     }
 
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.shrinking == Shrinking::Interrupted
+    }
+
+    /// Returns whether its last call has ended the process, by a crash or because it did not return.
+    pub(super) fn is_fatal(&self) -> bool {
+        self.breaks == RuleKind::CallsReturn
+    }
+
+    /// Returns whether the test still has the check that has failed, and the members if the run had any.
+    fn is_checked_by(&self, subject: &Subject) -> bool {
+        let has_check = match self.breaks {
+            RuleKind::Intention => !subject.intentions.is_empty(),
+            RuleKind::Meaning => !subject.rules.is_empty(),
+            RuleKind::Mirror => !subject.mirrors.is_empty(),
+            RuleKind::OldVersion => !subject.old_versions.is_empty(),
+            RuleKind::UpdatesEnd => subject.outbox.is_some(),
+            RuleKind::SameEdits
+            | RuleKind::SteadyView
+            | RuleKind::SyncEnds
+            | RuleKind::NoPanic
+            | RuleKind::CallsReturn => true,
+        };
+        has_check
+            && (subject.set_members.is_some() || self.steps.iter().all(|step| step.does != Action::Join))
+    }
+
     /// Writes the file, with one step on each line.
     pub(super) fn save(&self, subject: &Subject) -> WrittenFile {
         let lines: Vec<String> = self.steps.iter().map(to_json).collect();
@@ -160,7 +191,7 @@ impl SavedSteps {
         let subject = runner.subject;
         let ending = if subject.has_ending(self.ending) { self.ending } else { subject.first_ending() };
 
-        let mut is_tested = self.breaks != RuleKind::Intention || !subject.intentions.is_empty();
+        let mut is_tested = self.is_checked_by(subject);
         for _ in 0..REPETITIONS {
             match runner.replay(&self.steps, ending, ViewTexts::Omitted) {
                 Ok(passed) => is_tested &= self.needs.is_subset(&list_step_kinds(&passed.rows)),

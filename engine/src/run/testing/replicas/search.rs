@@ -4,6 +4,7 @@
 //! that lack a kind of step which that failure needs.
 
 use std::ops::ControlFlow;
+use std::path::Path;
 use std::sync::Arc;
 
 use super::Budget;
@@ -38,6 +39,13 @@ pub(super) fn assert_pass(subject: Subject, budget: Budget) {
         subject.updates.is_some() || !subject.syncs.is_empty(),
         "UNKNOWN  `{}` proves nothing, because no replica ever learns the edits of another. Add `.updates`, \
          `.pull` or `.exchange` to the test.",
+        subject.name
+    );
+
+    assert!(
+        subject.outbox.is_none() || subject.syncs.is_empty() || !subject.forbids_duplicates(),
+        "`{}` cannot know whether a sync has brought an update of the `outbox`. Add `.duplicates`, or test \
+         updates and syncs separately.",
         subject.name
     );
 
@@ -106,24 +114,34 @@ impl<'a> ReplicaSearch<'a> {
     /// Retests each saved failure, and adds those that still fail to the findings.
     /// The error names a folder that cannot be read.
     fn retest_saved_failures(&mut self, allowance: Allowance) -> Result<(), NoPass> {
+        let mut files = Vec::new();
         for path in list_files(self.subject).map_err(NoPass::NoVerdict)? {
-            let name = printable(&path.to_string_lossy());
-            let saved = match SavedSteps::read(self.subject, &path) {
-                Ok(saved) => saved,
-                Err(error) => {
-                    self.outdated.push(format!("{name}: {}", printable(&error)));
-                    continue;
-                }
-            };
+            match SavedSteps::read(self.subject, &path) {
+                Ok(saved) => files.push((path, saved)),
+                Err(error) => self.add_outdated(&path, &printable(&error)),
+            }
+        }
+
+        // A run that has ended the process comes last, and is repeated only if no report is at stake.
+        files.sort_by_key(|(_, saved)| saved.is_fatal());
+        for (path, saved) in files {
+            if saved.is_fatal() && !self.findings.is_empty() {
+                self.findings.add_skipped(&path);
+                continue;
+            }
 
             let retest = saved.retest(&self.findings.start_runner(0));
             match retest {
                 StepsRetest::Fixed => self.fixed_count += 1,
-                StepsRetest::Outdated(reason) => self.outdated.push(format!("{name}: {reason}")),
+                StepsRetest::Outdated(reason) => self.add_outdated(&path, &reason),
                 StepsRetest::Fails(failure) => self.findings.add_saved(*failure, &path, &saved, allowance),
             }
         }
         Ok(())
+    }
+
+    fn add_outdated(&mut self, path: &Path, reason: &str) {
+        self.outdated.push(format!("{}: {reason}", printable(&path.to_string_lossy())));
     }
 
     /// Finds and shrinks failures, one after another. After the first, a search gets a part of the `whole`
@@ -131,6 +149,7 @@ impl<'a> ReplicaSearch<'a> {
     fn search(&mut self, whole: Allowance) {
         let mut allowance = whole;
         for _ in 0..MAX_FAILURES {
+            self.findings.print_finished();
             let Some(failure) = self.find_failure(allowance).or_else(|| self.search_until_view_changes())
             else {
                 return;
@@ -200,7 +219,8 @@ impl<'a> ReplicaSearch<'a> {
 
         let omissions = self.coverage.list_omissions(self.subject);
         if !omissions.is_empty() {
-            text += &format!("; it does not check {}", omissions.join(" · "));
+            let scope = if self.subject.rules.is_empty() { "checks only agreement, and " } else { "" };
+            text += &format!("; it {scope}does not check {}", omissions.join(" · "));
         }
         if let Some(warning) = &self.batch.abandonment_warning {
             text += &format!("\nwarning: {warning}");

@@ -3,14 +3,14 @@
 //! A candidate is run, and is then replaced by the steps that it has really made up to its failure. It is
 //! taken if those are smaller than the smallest run so far, so shrinking ends whatever the candidates are.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::Value as Json;
 
 use super::failure::{BrokenRule, FailedSteps};
 use super::runner::Runner;
-use super::step::{Action, FIRST_NEW_ID, ReplicaNumber, ReplicaStep};
+use super::step::{Action, FIRST_NEW_ID, ReplicaNumber, ReplicaStep, list_replicas};
 use super::subject::Subject;
 use super::world::{RoundLimit, ViewTexts};
 
@@ -28,6 +28,9 @@ const MAX_SIMPLER_VALUES: usize = 3;
 
 /// The same for whole edits, if their parts must not change.
 const MAX_SIMPLER_EDITS: usize = 16;
+
+/// The times by which a clock is ahead in a shrunk run, if one of them is enough.
+const SIMPLE_SKEW_MILLIS: [u64; 7] = [1, 2, 10, 100, 1_000, 60_000, 3_600_000];
 
 /// A failure after shrinking.
 pub(super) struct ShrunkSteps {
@@ -99,6 +102,7 @@ struct Size {
     round_count: usize,
     edits: Vec<ValueSize>,
     sum_of_ids: usize,
+    skews: Vec<u64>,
 }
 
 impl Size {
@@ -111,8 +115,14 @@ impl Size {
                 Action::Edit { value, .. } => size.edits.push(ValueSize::of(value)),
                 Action::Read => size.read_count += 1,
                 Action::Round(_) => size.round_count += 1,
-                Action::Reload { id, .. } => size.sum_of_ids += usize::from(*id),
-                Action::Receive(_) | Action::Sync(_) => {}
+                Action::Skew { millis } => size.skews.push(*millis),
+                Action::Reload { id, .. } | Action::Restart { id } => size.sum_of_ids += usize::from(*id),
+                Action::Receive(_)
+                | Action::Sync(_)
+                | Action::Join
+                | Action::Emit(_)
+                | Action::Mark(_)
+                | Action::Recall(_) => {}
             }
         }
         Size { edit_count: size.edits.len(), ..size }
@@ -177,10 +187,6 @@ fn list_parts(value: &Json) -> Vec<(String, &Json)> {
     parts
 }
 
-fn list_replicas(steps: &[ReplicaStep]) -> BTreeSet<ReplicaNumber> {
-    steps.iter().flat_map(ReplicaStep::list_replicas).collect()
-}
-
 fn rename_replicas(
     steps: &[ReplicaStep],
     rename: &dyn Fn(ReplicaNumber) -> ReplicaNumber,
@@ -195,12 +201,12 @@ fn rename_replicas(
     steps
 }
 
-/// Returns the steps with the lowest ids in their reloads, in the same order of size.
+/// Returns the steps with the lowest ids in their reloads and restarts, in the same order of size.
 fn renumber_reloads(steps: &[ReplicaStep]) -> Vec<ReplicaStep> {
     let mut steps = steps.to_vec();
     let mut ids = Vec::new();
     for step in &mut steps {
-        if let Action::Reload { id, .. } = &mut step.does {
+        if let Action::Reload { id, .. } | Action::Restart { id } = &mut step.does {
             ids.push(id);
         }
     }
@@ -235,6 +241,7 @@ impl StepShrinker<'_> {
             self.remove_replicas();
             if self.steps == before {
                 self.simplify_ids();
+                self.reduce_skews();
             }
             if self.steps == before && self.steps.len() <= MAX_READABLE_LENGTH {
                 self.simplify_edits();
@@ -370,6 +377,23 @@ impl StepShrinker<'_> {
         let to_rank = |at| ReplicaNumber::from_index(replicas.range(..at).count());
         self.try_candidate(&rename_replicas(&self.steps, &to_rank));
         self.try_candidate(&renumber_reloads(&self.steps));
+    }
+
+    /// Tries the shortest round times for each clock that is ahead.
+    fn reduce_skews(&mut self) {
+        for index in self.find_positions(|step| matches!(step.does, Action::Skew { .. })) {
+            for shorter in SIMPLE_SKEW_MILLIS {
+                let mut candidate = self.steps.clone();
+                if let Action::Skew { millis } = &mut candidate[index].does
+                    && shorter < *millis
+                {
+                    *millis = shorter;
+                    if self.try_candidate(&candidate) {
+                        return;
+                    }
+                }
+            }
+        }
     }
 
     fn simplify_edits(&mut self) {

@@ -3,6 +3,7 @@
 //! Every list of steps is a valid run: a delivery first brings what the order demands, and a step that is
 //! impossible is skipped. So the shrinker may remove or change any step.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use super::edits::EditKind;
 /// Maximum number of replicas in a run. Random runs have up to four, and a new one at their end.
 pub(super) const MAX_REPLICAS: usize = 5;
 
-/// The smallest id that a reload gets.
+/// The smallest id that a reload or a restart gets.
 pub(super) const FIRST_NEW_ID: u8 = MAX_REPLICAS as u8 + 1;
 
 /// A replica of a run, counted from 1. The number is also its first id, and some libraries reject the id 0.
@@ -55,7 +56,7 @@ impl fmt::Display for ReplicaNumber {
     }
 }
 
-/// The name by which steps refer to an edit. Unlike its position, it stays when other steps are removed.
+/// The name by which steps refer to an edit or a version. Unlike its position, it stays when other steps are removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Label(pub(super) u32);
 
@@ -84,6 +85,22 @@ pub(super) enum Action {
         id: u8,
     },
     Read,
+    /// Begins the run as one of its members. Every replica that a list of steps names is a member.
+    Join,
+    /// Moves its clock forward, so that it is ahead of the true time by so much.
+    Skew {
+        millis: u64,
+    },
+    /// Loses its state.
+    Restart {
+        id: u8,
+    },
+    /// Has made an update by itself. As a step it does nothing, because the step before it has this effect.
+    Emit(Label),
+    /// Notes its present version under a name.
+    Mark(Label),
+    /// Shows the view of a version that it has noted.
+    Recall(Label),
 }
 
 /// The other side of a sync.
@@ -98,7 +115,16 @@ impl ReplicaStep {
     pub(super) fn peer(&self) -> Option<Peer> {
         match self.does {
             Action::Sync(peer) | Action::Round(peer) => Some(peer),
-            Action::Edit { .. } | Action::Receive(_) | Action::Reload { .. } | Action::Read => None,
+            Action::Edit { .. }
+            | Action::Receive(_)
+            | Action::Reload { .. }
+            | Action::Read
+            | Action::Join
+            | Action::Skew { .. }
+            | Action::Restart { .. }
+            | Action::Emit(_)
+            | Action::Mark(_)
+            | Action::Recall(_) => None,
         }
     }
 
@@ -116,6 +142,11 @@ impl ReplicaStep {
     }
 }
 
+/// Returns the replicas that take part in any of the steps.
+pub(super) fn list_replicas(steps: &[ReplicaStep]) -> BTreeSet<ReplicaNumber> {
+    steps.iter().flat_map(ReplicaStep::list_replicas).collect()
+}
+
 /// A step that was made, or at least begun.
 #[derive(Clone, Debug)]
 pub(super) struct StepRow {
@@ -131,6 +162,11 @@ pub(super) enum Detail {
     Edit {
         kind: EditKind,
         value: Arc<Json>,
+    },
+    /// The edit of a ready-made type, for which the step has only the plan.
+    Fitted {
+        kind: EditKind,
+        edit: Arc<dyn fmt::Debug + Send + Sync>,
     },
     /// The replica already had the update.
     Duplicate,

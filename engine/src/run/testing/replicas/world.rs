@@ -1,27 +1,37 @@
 //! The replicas of one run. It makes steps with the user's functions, keeps the model of their knowledge up
 //! to date, and checks each view that is read. It does not know how steps are chosen.
+//!
+//! This file has the steps that make and spread edits. `views` reads and checks, and `life` has the rest.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
 use serde_json::Value as Json;
 
 use super::Order;
+use super::edit_log::EditLog;
 use super::edits::EditKind;
-use super::failure::{BrokenRule, CitedView};
-use super::knowledge::{EditId, Knowledge, Pasts, Version};
-use super::step::{
-    Action, Detail, Ending, FIRST_NEW_ID, Label, MAX_REPLICAS, Peer, ReplicaNumber, ReplicaStep, StepRow,
-};
+use super::failure::BrokenRule;
+use super::knowledge::{Author, EditId, Knowledge, Version};
+use super::rule::Origin;
+use super::step::{Action, Detail, Ending, Label, MAX_REPLICAS, Peer, ReplicaNumber, ReplicaStep, StepRow};
 use super::subject::{Direction, Replica, Session, Subject};
+use super::types::{FittedEdit, Fitting, Supply};
 use crate::base::abandonment::check_abandonment_after;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::thread_pool::lock;
 use crate::sim::handler_status::HandlerStatus;
+
+mod life;
+mod views;
+
+use views::{FirstReading, KeptViews};
+
+/// An edit whose row is recorded, and its kind.
+type BegunEdit = (Box<dyn Any>, EditKind);
 
 /// Maximum number of rounds of a sync in a row.
 #[derive(Clone, Copy, Debug)]
@@ -56,42 +66,16 @@ pub(super) enum ViewTexts {
     Omitted,
 }
 
-/// A view, and the index of the row that has read it.
-#[derive(Clone)]
-struct Reading {
-    row: usize,
-    view: Rc<dyn Any>,
-}
-
-/// What is known about the view of a replica.
-#[derive(Default)]
-enum LastRead {
-    #[default]
-    Outdated,
-    Current(Reading),
-    /// The replica has made just one edit since.
-    BeforeEdit {
-        before: Reading,
-        label: Label,
-        edit: Box<dyn Any>,
-    },
-}
-
-#[derive(Default)]
 struct Member {
     /// It is created at its first step.
     replica: Option<Replica>,
+    author: Author,
     knowledge: Knowledge,
-    last_read: LastRead,
-    /// Its own edits.
-    edits: Vec<MadeEdit>,
-}
-
-struct MadeEdit {
-    label: Label,
-    /// The number of earlier edits in the run.
-    position: usize,
-    update: Box<dyn Any>,
+    views: KeptViews,
+    /// The edits that it has made before its last restart.
+    forgotten_edits: Version,
+    /// How far its clock is ahead of the true time.
+    skew_millis: u64,
 }
 
 /// What a run has used so far, of two things that exclude each other if no update may arrive twice. After a
@@ -121,13 +105,22 @@ pub(super) struct World<'a> {
     view_texts: ViewTexts,
     round_limit: RoundLimit,
     members: [Member; MAX_REPLICAS],
-    pasts: Pasts,
-    ids_of_labels: IndexMap<Label, EditId>,
+    /// The ids of all replicas of the run, if the test tells them to each.
+    member_ids: Vec<NodeId>,
+    /// For each restart so far, its replica.
+    restarted: Vec<ReplicaNumber>,
+    pub(super) log: EditLog,
+    supply: Supply,
+    /// The number of duplicates and reloads, each of which may make a replica send something.
+    repetition_count: usize,
     open_syncs: BTreeMap<(ReplicaNumber, Peer), OpenSync>,
     delivery_mode: DeliveryMode,
     new_ids: BTreeSet<u8>,
     /// For each set of edits, the first view that it has given.
-    first_readings: IndexMap<Version, Reading>,
+    first_readings: IndexMap<Version, FirstReading>,
+    /// Whether the rules also judge a view that is read only to fit an edit to it. A random run omits that,
+    /// because it takes quadratic time.
+    pub(super) judges_every_view: bool,
     /// The kinds of edits that were seen to change a view.
     pub(super) effective_kinds: BTreeSet<EditKind>,
 }
@@ -146,13 +139,17 @@ impl<'a> World<'a> {
             rows,
             view_texts,
             round_limit,
-            members: Default::default(),
-            pasts: Pasts::default(),
-            ids_of_labels: IndexMap::default(),
+            members: std::array::from_fn(|index| Member::new(ReplicaNumber::from_index(index))),
+            member_ids: Vec::new(),
+            restarted: Vec::new(),
+            log: EditLog::default(),
+            supply: Supply::default(),
+            repetition_count: 0,
             open_syncs: BTreeMap::new(),
             delivery_mode: DeliveryMode::Undecided,
             new_ids: BTreeSet::new(),
             first_readings: IndexMap::default(),
+            judges_every_view: false,
             effective_kinds: BTreeSet::new(),
         }
     }
@@ -162,24 +159,15 @@ impl<'a> World<'a> {
     }
 
     pub(super) fn all_edits(&self) -> Version {
-        self.pasts.latest()
+        self.log.pasts.latest()
     }
 
-    pub(super) fn label_of(&self, edit: EditId) -> Label {
-        self.find_edit(edit).label
-    }
-
-    /// Returns the number of edits that were made before this one. Updates in that order are in causal order.
-    pub(super) fn position_of(&self, edit: EditId) -> usize {
-        self.find_edit(edit).position
+    pub(super) fn author_of(&self, at: ReplicaNumber) -> Author {
+        self.members[at.index()].author
     }
 
     pub(super) fn list_open_syncs(&self) -> Vec<(ReplicaNumber, Peer)> {
         self.open_syncs.keys().copied().collect()
-    }
-
-    fn find_edit(&self, edit: EditId) -> &MadeEdit {
-        &self.members[edit.author.index()].edits[edit.index]
     }
 
     /// Makes a step, unless it is impossible.
@@ -190,12 +178,17 @@ impl<'a> World<'a> {
             Action::Sync(peer) => self.sync(step, peer),
             Action::Round(peer) => self.make_single_round(step, peer),
             Action::Reload { method, id } => self.reload(step, method, id),
-            Action::Read => self.read(step.at).map(drop),
+            Action::Read => self.read(step.at),
+            Action::Skew { millis } => self.skew(step, millis),
+            Action::Restart { id } => self.restart(step, id),
+            Action::Mark(label) => self.mark(step, label),
+            Action::Recall(label) => self.recall(step.at, label),
+            Action::Join | Action::Emit(_) => Ok(()),
         }
     }
 
-    /// Records a step before the user's code runs, and creates its replicas if they are new.
-    /// Returns the index of its row.
+    /// Records a step before the user's code runs, creates its replicas if they are new, and sets their
+    /// clocks. Returns the index of its row.
     fn begin(&mut self, step: &ReplicaStep, detail: Detail) -> Result<usize, Stop> {
         let mut rows = lock(self.rows);
         let row = rows.len();
@@ -207,42 +200,98 @@ impl<'a> World<'a> {
         }
         self.status.begin_step(row);
         for at in step.list_replicas() {
-            let create = || (self.subject.create)(NodeId(at.first_id().into()));
-            self.members[at.index()].replica.get_or_insert_with(create);
+            if self.members[at.index()].replica.is_none() {
+                self.members[at.index()].replica = Some((self.subject.create)(NodeId(at.first_id().into())));
+                self.set_up(at);
+            }
         }
+
+        // The replica of the step comes last, in case all replicas read one variable.
+        if let Some(peer) = step.peer() {
+            self.set_clock(peer.with);
+        }
+        self.set_clock(step.at);
         Ok(row)
     }
 
     /// Applies an edit at a replica, and keeps its update for the others.
-    /// The step is skipped if its value is no edit, or if its label has been used.
+    /// The step is skipped if its value is no edit, if its label has been used, or if the test or the state of
+    /// the replica does not allow it.
     fn edit(&mut self, step: &ReplicaStep, label: Label, value: &Arc<Json>) -> Result<(), Stop> {
-        let Subject { edits, adjustments, apply, .. } = self.subject;
-        let Ok(mut edit) = (edits.parse)(value) else { return Ok(()) };
-        if self.ids_of_labels.contains_key(&label) {
+        let Ok(drawn) = (self.subject.edits.parse)(value) else { return Ok(()) };
+        if self.log.find(label).is_some() || !self.may_edit(step.at) {
             return Ok(());
         }
 
+        let begun = match &self.subject.fitting {
+            Some(fitting) => self.begin_fitted_edit(step, &*drawn, fitting)?,
+            None => self.begin_drawn_edit(step, label, value, drawn)?,
+        };
+        let Some((edit, kind)) = begun else { return Ok(()) };
+
+        let clock = self.read_clock(step.at);
+        let member = &mut self.members[step.at.index()];
+        let update = (self.subject.apply)(member.replica(), &*edit);
+        member.views.note_edit(label, kind);
+
+        let sure_past = member.knowledge.to_applied(member.author);
+        let possible_past = member.knowledge.possible;
+        let id = self.log.add_update(label, update, member.author, &mut member.knowledge);
+        let number = self.log.edit_count() + 1;
+        let replica = NodeId(step.at.first_id().into());
+        self.log.add_value(edit, Origin { id, number, replica, clock, sure_past, possible_past });
+        self.take_outbox(step.at, label)
+    }
+
+    /// Turns the plan of a ready-made type into an edit, and records its row, unless the step is skipped.
+    fn begin_fitted_edit(
+        &mut self,
+        step: &ReplicaStep,
+        plan: &dyn Any,
+        fitting: &Fitting,
+    ) -> Result<Option<BegunEdit>, Stop> {
+        let view = if (fitting.needs_view)(plan) { Some(self.look_up_view_for_edit(step.at)?) } else { None };
+        let mut supply = self.supply;
+        let fitted = (fitting.fit)(plan, view.as_deref(), &mut supply);
+        let Some(FittedEdit { edit, copy }) = fitted.filter(|fitted| self.passes_filters(&*fitted.edit))
+        else {
+            return Ok(None);
+        };
+
+        self.supply = supply;
+        let kind = self.subject.edits.find_kind(plan);
+        self.begin(step, Detail::Fitted { kind, edit: copy })?;
+        Ok(Some((edit, kind)))
+    }
+
+    /// Records the row of an edit of the user's own type, and adjusts the edit, unless the step is skipped.
+    fn begin_drawn_edit(
+        &mut self,
+        step: &ReplicaStep,
+        label: Label,
+        value: &Arc<Json>,
+        mut edit: Box<dyn Any>,
+    ) -> Result<Option<BegunEdit>, Stop> {
+        let Subject { edits, adjustments, .. } = self.subject;
+        if !self.passes_filters(&*edit) {
+            return Ok(None);
+        }
+
         // The read for the adjustments has a row of its own, before that of the edit.
-        let reading = if adjustments.is_empty() { None } else { Some(self.look_up_view(step.at)?) };
+        let view = if adjustments.is_empty() { None } else { Some(self.look_up_view_for_edit(step.at)?) };
         let row =
             self.begin(step, Detail::Edit { kind: edits.find_kind(&*edit), value: Arc::clone(value) })?;
-        if let Some(reading) = reading {
-            let detail = self.adjust_edit(&mut *edit, label, &*reading.view);
+        if let Some(view) = view {
+            let detail = self.adjust_edit(&mut *edit, label, &*view);
             lock(self.rows)[row].detail = detail;
         }
 
-        let member = &mut self.members[step.at.index()];
-        let update = apply(member.replica(), &*edit);
-        member.edits.push(MadeEdit { label, position: self.ids_of_labels.len(), update });
-        member.last_read = match std::mem::take(&mut member.last_read) {
-            LastRead::Current(before) => LastRead::BeforeEdit { before, label, edit },
-            LastRead::Outdated | LastRead::BeforeEdit { .. } => LastRead::Outdated,
-        };
+        let kind = edits.find_kind(&*edit);
+        Ok(Some((edit, kind)))
+    }
 
-        let id = self.pasts.add_edit(step.at, member.knowledge.possible);
-        member.knowledge.learn(id, &self.pasts);
-        self.ids_of_labels.insert(label, id);
-        Ok(())
+    fn passes_filters(&self, edit: &dyn Any) -> bool {
+        self.subject.filters.iter().all(|keep| keep(edit))
     }
 
     /// Fits an edit to the view of its replica, and returns the result for its row.
@@ -260,7 +309,7 @@ impl<'a> World<'a> {
     /// The step is skipped if its edit was not made, or if it may be a duplicate that the test does not
     /// allow.
     fn receive(&mut self, at: ReplicaNumber, label: Label) -> Result<(), Stop> {
-        let (Some(updates), Some(&edit)) = (&self.subject.updates, self.ids_of_labels.get(&label)) else {
+        let (Some(updates), Some(edit)) = (&self.subject.updates, self.log.find(label)) else {
             return Ok(());
         };
 
@@ -273,9 +322,12 @@ impl<'a> World<'a> {
         let mut demanded = Version::default();
         match updates.order {
             Order::Any => {}
-            Order::PerSender if edit.index == 0 => {}
-            Order::PerSender => demanded.add(EditId { index: edit.index - 1, ..edit }),
-            Order::Causal => demanded = *self.pasts.of(edit),
+            Order::PerSender => {
+                for author in self.list_authors_like(edit.author) {
+                    demanded.add_all_of(author, self.log.pasts.of(edit));
+                }
+            }
+            Order::Causal => demanded = *self.log.pasts.of(edit),
         }
         self.deliver_lacking(at, demanded)?;
         self.deliver(at, edit)
@@ -288,7 +340,7 @@ impl<'a> World<'a> {
         }
 
         let mut lacking: Vec<EditId> = self.knowledge(at).list_lacking(set).collect();
-        lacking.sort_by_key(|edit| self.position_of(*edit));
+        lacking.sort_by_key(|edit| self.log.position_of(*edit));
         for edit in lacking {
             self.deliver(at, edit)?;
         }
@@ -298,33 +350,34 @@ impl<'a> World<'a> {
     /// Passes the update of an edit to a replica, whatever the order demands.
     fn deliver(&mut self, at: ReplicaNumber, edit: EditId) -> Result<(), Stop> {
         let Some(updates) = &self.subject.updates else { return Ok(()) };
-        let step = ReplicaStep { at, does: Action::Receive(self.label_of(edit)) };
-        self.begin(&step, self.classify_delivery(at, edit))?;
+        let label = self.log.label_of(edit);
+        let detail = self.classify_delivery(at, edit);
+        self.repetition_count += usize::from(matches!(detail, Detail::Duplicate));
+        self.begin(&ReplicaStep { at, does: Action::Receive(label) }, detail)?;
 
         self.fix_delivery_mode(DeliveryMode::Updates);
 
-        // A duplicate may go to its own author, so the replica leaves its place while it gets the update.
-        let mut replica = self.members[at.index()].replica.take().expect("`begin` has created the replica");
-        (updates.receive)(&mut *replica, &*self.find_edit(edit).update);
-
         let member = &mut self.members[at.index()];
-        member.replica = Some(replica);
-        member.last_read = LastRead::Outdated;
-        member.knowledge.learn(edit, &self.pasts);
-        Ok(())
+        (updates.receive)(member.replica(), self.log.update_of(edit));
+        member.views.note_change();
+        member.knowledge.learn(edit, &self.log.pasts);
+        self.take_outbox(at, label)
     }
 
     /// Returns whether a delivery is a duplicate, or comes before an edit of its past, or neither.
     fn classify_delivery(&self, at: ReplicaNumber, edit: EditId) -> Detail {
         let knowledge = self.knowledge(at);
-        let past = self.pasts.of(edit);
+        let past = self.log.pasts.of(edit);
         if knowledge.has(edit) {
             return Detail::Duplicate;
         }
         if knowledge.gapless.has_all(past) {
             return Detail::None;
         }
-        knowledge.list_lacking(*past).next().map_or(Detail::None, |edit| Detail::Before(self.label_of(edit)))
+        knowledge
+            .list_lacking(*past)
+            .next()
+            .map_or(Detail::None, |edit| Detail::Before(self.log.label_of(edit)))
     }
 
     /// Decides the mode at the first update or single round of a run, if no update may arrive twice.
@@ -354,11 +407,12 @@ impl<'a> World<'a> {
         let row = self.begin(step, Detail::Rounds { first, last: first, has_ended: false })?;
 
         let max_rounds =
-            self.round_limit.without_edits + self.round_limit.per_edit * self.ids_of_labels.len() as u32;
+            self.round_limit.without_edits + self.round_limit.per_edit * self.log.pasts.count() as u32;
         for _ in 0..max_rounds {
             self.make_round(step.at, peer, &mut sync);
             let has_ended = sync.session.is_none();
             lock(self.rows)[row].detail = Detail::Rounds { first, last: sync.round_count, has_ended };
+            self.take_outboxes_after_round(step.at, peer)?;
             if has_ended {
                 return Ok(());
             }
@@ -393,36 +447,19 @@ impl<'a> World<'a> {
         sync.session = (method.round)(sync.session.take(), own.replica(), other.replica());
         sync.round_count += 1;
 
-        own.last_read = LastRead::Outdated;
-        other.last_read = LastRead::Outdated;
+        own.views.note_change();
+        other.views.note_change();
         own.knowledge.learn_perhaps(&other.knowledge.possible);
         if sync.session.is_none() {
-            own.knowledge.learn_all(&sync.peer_edits, &self.pasts);
+            own.knowledge.learn_all(&sync.peer_edits, &self.log.pasts);
         }
 
         if method.direction == Direction::BothWays {
             other.knowledge.learn_perhaps(&own.knowledge.possible);
             if sync.session.is_none() {
-                other.knowledge.learn_all(&sync.own_edits, &self.pasts);
+                other.knowledge.learn_all(&sync.own_edits, &self.log.pasts);
             }
         }
-    }
-
-    /// Reloads a replica, which ends its open syncs.
-    /// The step is skipped unless the test has that method, the id is new, and the replica may reload.
-    fn reload(&mut self, step: &ReplicaStep, method: usize, id: u8) -> Result<(), Stop> {
-        let Some(reload) = self.subject.reloads.get(method) else { return Ok(()) };
-        if id < FIRST_NEW_ID || !self.may_sync_or_reload(step.at) || !self.new_ids.insert(id) {
-            return Ok(());
-        }
-
-        self.begin(step, Detail::None)?;
-        self.open_syncs.retain(|(at, peer), _| *at != step.at && peer.with != step.at);
-        let member = &mut self.members[step.at.index()];
-        reload(member.replica(), NodeId(id.into()));
-        member.last_read = LastRead::Outdated;
-        member.knowledge.forget_early_updates(step.at);
-        Ok(())
     }
 
     /// Returns whether a replica may sync or reload. Either may drop or pass on an update that came early, so
@@ -431,124 +468,20 @@ impl<'a> World<'a> {
         self.delivery_mode != DeliveryMode::Updates || self.knowledge(at).is_certain()
     }
 
-    /// Returns the view of a replica, and reads it only if the last one is outdated.
-    fn look_up_view(&mut self, at: ReplicaNumber) -> Result<Reading, Stop> {
-        match &self.members[at.index()].last_read {
-            LastRead::Current(reading) => Ok(reading.clone()),
-            LastRead::Outdated | LastRead::BeforeEdit { .. } => self.read(at),
-        }
-    }
-
-    /// Reads a view, and checks it.
-    fn read(&mut self, at: ReplicaNumber) -> Result<Reading, Stop> {
-        let reading = self.take_reading(at)?;
-        let current = LastRead::Current(reading.clone());
-        match std::mem::replace(&mut self.members[at.index()].last_read, current) {
-            LastRead::Outdated => {}
-            LastRead::Current(earlier) => self.check_steady(&earlier, &reading)?,
-            LastRead::BeforeEdit { before, label, edit } => {
-                self.check_edit(at, label, &*edit, [&before, &reading])?;
-            }
-        }
-
-        if self.knowledge(at).is_certain() {
-            self.check_same_edits(at, &reading)?;
-        }
-        Ok(reading)
-    }
-
-    fn take_reading(&mut self, at: ReplicaNumber) -> Result<Reading, Stop> {
-        let row = self.begin(&ReplicaStep { at, does: Action::Read }, Detail::None)?;
-        let view: Rc<dyn Any> = (self.subject.view)(self.members[at.index()].replica()).into();
-        if self.view_texts == ViewTexts::Kept {
-            let text = (self.subject.format_view)(&*view);
-            lock(self.rows)[row].detail = Detail::View(text);
-        }
-        Ok(Reading { row, view })
-    }
-
-    fn check_steady(&self, earlier: &Reading, later: &Reading) -> Result<(), Stop> {
-        if self.are_equal(earlier, later) {
-            return Ok(());
-        }
-        Err(BrokenRule::SteadyView { views: self.cite([earlier, later]) }.into())
-    }
-
-    /// Notes whether an edit has changed the view, and checks the intentions.
-    fn check_edit(
-        &mut self,
-        at: ReplicaNumber,
-        label: Label,
-        edit: &dyn Any,
-        [before, after]: [&Reading; 2],
-    ) -> Result<(), Stop> {
-        let kind = self.subject.edits.find_kind(edit);
-        if !self.effective_kinds.contains(&kind) && !self.are_equal(before, after) {
-            self.effective_kinds.insert(kind);
-        }
-
-        // An update that came early may rightly override the edit, as a deferred removal does.
-        let is_intended =
-            || self.subject.intentions.iter().all(|holds| holds(&*before.view, edit, &*after.view));
-        if !self.knowledge(at).is_certain() || is_intended() {
-            return Ok(());
-        }
-        Err(BrokenRule::Intention { edit: label, views: self.cite([before, after]) }.into())
-    }
-
-    /// Checks that a view equals the first one that any replica has shown with the same edits.
-    fn check_same_edits(&mut self, at: ReplicaNumber, reading: &Reading) -> Result<(), Stop> {
-        let seen = self.knowledge(at).complete;
-        let first = self.first_readings.entry(seen).or_insert_with(|| reading.clone()).clone();
-        if first.row == reading.row || self.are_equal(&first, reading) {
-            return Ok(());
-        }
-
-        // A second read rules out a view that changes by itself, which would be blamed on the edits.
-        let again = self.take_reading(at)?;
-        self.check_steady(reading, &again)?;
-        lock(self.rows).pop();
-
-        let edits = self.ids_of_labels.iter().filter(|(_, id)| seen.has(**id)).map(|(label, _)| *label);
-        Err(BrokenRule::SameEdits { edits: edits.collect(), views: self.cite([&first, reading]) }.into())
-    }
-
-    fn are_equal(&self, first: &Reading, second: &Reading) -> bool {
-        (self.subject.are_equal)(&*first.view, &*second.view)
-    }
-
-    fn cite(&self, readings: [&Reading; 2]) -> [CitedView; 2] {
-        readings
-            .map(|reading| CitedView { row: reading.row, text: (self.subject.format_view)(&*reading.view) })
-    }
-
-    /// Compares the view that a replica has just shown with that of a new replica which gets the same updates
-    /// in order. If they are equal, the new replica leaves no rows. The run must not use the last replica.
-    pub(super) fn compare_with_new_replica(&mut self, at: ReplicaNumber) -> Result<(), Stop> {
-        let row_count = lock(self.rows).len();
-        let seen = self.knowledge(at).complete;
-        // Otherwise the edits of the replica are uncertain, or its view was already compared with another.
-        let is_first_reading = self.first_readings.get(&seen).is_some_and(|first| first.row + 1 == row_count);
-        if !is_first_reading || self.subject.updates.is_none() {
-            return Ok(());
-        }
-
-        let new = ReplicaNumber::from_index(MAX_REPLICAS - 1);
-        self.deliver_lacking(new, seen)?;
-        self.read(new)?;
-        self.members[new.index()] = Member::default();
-        lock(self.rows).truncate(row_count);
-        Ok(())
-    }
-
-    /// Ends a run: each replica and a new one catch up. One is read twice, to check that its view is steady.
+    /// Ends a run: each replica catches up, and so does a new one unless the members are fixed. Then they show
+    /// their old versions. One is read twice, to check that its view is steady.
     pub(super) fn finish(&mut self, ending: Ending) -> Result<(), Stop> {
         let exists = |at: &ReplicaNumber| self.members[at.index()].replica.is_some();
         let mut replicas: Vec<ReplicaNumber> = ReplicaNumber::all().filter(exists).collect();
-        replicas.extend(ReplicaNumber::all().find(|at| !exists(at)));
+        if self.member_ids.is_empty() {
+            replicas.extend(ReplicaNumber::all().find(|at| !exists(at)));
+        }
 
         self.catch_up(&replicas, ending)?;
-        self.read(replicas[0]).map(drop)
+        for &at in &replicas {
+            self.recall_all(at)?;
+        }
+        self.read(replicas[0])
     }
 
     /// Gives replicas the edits that they lack, and reads their views. They must include all authors.
@@ -568,11 +501,17 @@ impl<'a> World<'a> {
             self.sync_all(replicas, method)?;
         }
 
-        for &at in replicas {
-            self.deliver_lacking(at, self.all_edits())?;
-            self.look_up_view(at)?;
+        // A delivery may make a replica send something, which the others then lack.
+        loop {
+            let all_edits = self.all_edits();
+            for &at in replicas {
+                self.deliver_lacking(at, self.all_edits())?;
+                self.look_up_view(at)?;
+            }
+            if self.all_edits() == all_edits {
+                return Ok(());
+            }
         }
-        Ok(())
     }
 
     /// Syncs replicas that lack something, until all have every edit. That takes several passes only if edits
@@ -602,11 +541,23 @@ impl<'a> World<'a> {
     /// Takes out one of the user's values that may have a destructor.
     pub(super) fn take_any_value(&mut self) -> Option<Box<dyn Any>> {
         let session = self.open_syncs.pop_first().and_then(|(_, sync)| sync.session);
-        session.or_else(|| self.members.iter_mut().find_map(|member| member.replica.take()))
+        let take_from = |member: &mut Member| member.views.take_any_value().or_else(|| member.replica.take());
+        session.or_else(|| self.members.iter_mut().find_map(take_from))
     }
 }
 
 impl Member {
+    fn new(at: ReplicaNumber) -> Member {
+        Member {
+            replica: None,
+            author: Author::first_of(at),
+            knowledge: Knowledge::default(),
+            views: KeptViews::default(),
+            forgotten_edits: Version::default(),
+            skew_millis: 0,
+        }
+    }
+
     fn replica(&mut self) -> &mut dyn Any {
         self.replica.as_deref_mut().expect("`begin` has created the replica")
     }

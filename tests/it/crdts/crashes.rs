@@ -1,0 +1,61 @@
+//! What is left of a test of replicas whose library ends the process.
+#![cfg(target_os = "linux")]
+
+use rumormill::replicas::Budget;
+use rustix::process::{Signal, getpid, kill_process};
+use support::assert_says;
+
+use super::{Child, Entries, FAILED, map, merge_by};
+
+#[test]
+fn an_abort_loses_no_report_and_the_next_start_survives_it() {
+    let child = Child::new("crashes::an_abort_loses_no_report_and_the_next_start_survives_it", |variant| {
+        let is_fixed = variant == "fixed";
+        let test = map().pull(merge_by(if variant.is_empty() { "theirs always wins" } else { "correct" }));
+        let abort_if_large = move |entries: &mut Entries, _| {
+            if entries.len() > 30 && !is_fixed {
+                std::process::abort();
+            }
+        };
+        test.reload(abort_if_large).keep_going().assert_pass_within(Budget::Cases(if variant.is_empty() {
+            500
+        } else {
+            1
+        }));
+    });
+
+    let parts = ["reloads aborted the process", "makes e1", "give two views"];
+    assert_says(&child.run(""), FAILED, &parts);
+    assert_says(&child.rerun("only the abort"), FAILED, &parts[..2]);
+    assert_says(&child.rerun("fixed"), 0, &["saved failures"]);
+}
+
+#[test]
+fn a_crash_that_nothing_can_report_loses_no_finished_report() {
+    let child = Child::new("crashes::a_crash_that_nothing_can_report_loses_no_finished_report", |variant| {
+        let is_fatal_while_shrinking = variant == "killed while shrinking";
+        let pull = merge_by("theirs always wins");
+        let test = map().pull(move |to, from| {
+            // A failure is saved before it is shrunk.
+            let mut files = std::fs::read_dir("replica-failures/map").into_iter().flatten().flatten();
+            let is_finished = |file: std::fs::DirEntry| {
+                std::fs::read_to_string(file.path()).is_ok_and(|text| text.contains("\"finished\""))
+            };
+            if files.next().is_some_and(|file| is_fatal_while_shrinking || is_finished(file) && to.len() > 4)
+            {
+                kill_process(getpid(), Signal::KILL).unwrap();
+            }
+            pull(to, from);
+        });
+        let test = if variant == "again" { map().pull(merge_by("theirs always wins")) } else { test };
+        test.assert_pass_within(Budget::Cases(500));
+    });
+
+    let output = child.run("killed later");
+    assert!(output.stderr.contains("pulls from") && !output.stderr.contains("panicked"), "{output:?}");
+
+    assert!(!child.run("killed while shrinking").stderr.contains("FAIL"));
+    let output = child.rerun("again");
+    assert_says(&output, FAILED, &["give two views", "the process ended while this run was being shrunk"]);
+    assert!(!output.stderr.contains("is shrinking"), "{output:?}");
+}
