@@ -56,7 +56,47 @@ fn a_report_names_the_edit_and_the_reason() {
     });
     let reports =
         ["record", "emoji", "patches", "history"].map(|name| first_report(&child.run(name)).to_owned());
-    expect![[r#""#]].assert_eq(&reports.concat());
+    expect![[r#"
+        FAIL  `record`: e1 is lost: it puts the key "a", and no later or concurrent edit removes it.
+              r2  {"b": 2}
+
+          r1  r2  step                   view after it
+          ●   │   makes e1: Put("a", 1)  {"a": 1}
+          │   ●   makes e2: Put("b", 2)  {"b": 2}
+          ├───●   pulls from r1          {"b": 2}  ✗
+
+        FAIL  `emoji`: the view has '�', which no edit that it has seen inserts.
+              r1  "�"
+
+          r1  step                        view after it
+          ●   makes e1: insert "😀" at 0  "😀"
+          ●   makes e2: delete "😀" at 0  "�"  ✗
+
+        FAIL  `patches`: the mirror of a replica differs from its view.
+              r1 view    "b"
+              r1 mirror  ""
+
+          r1  r2  step                       view after it
+          │   ●   makes e1: insert "a" at 0  "a"
+          ●───┤   pulls from r2              "a"
+          ●   │   makes e2: delete "a" at 0  ""
+          │   ●   makes e3: insert "b" at 1  "ab"
+          │   ●   makes e4: delete "a" at 0  "b"
+          ●───┤   pulls from r2              "b"  ✗
+
+        FAIL  `history`: the view of the old version v1 differs from the view that the replica had then.
+              r2 then  "a"
+              r2 now   "ab"
+
+          r1  r2  step                       view after it
+          │   ●   makes e1: insert "a" at 0  "a"  ✗
+          │   ●   notes its version v1
+          ●   │   makes e2: insert "b" at 0  "b"
+          ├───●   pulls from r1              "ab"
+          │   ●   shows its version v1       "ab"  ✗
+
+    "#]]
+    .assert_eq(&reports.concat());
 }
 
 #[test]

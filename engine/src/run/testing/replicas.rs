@@ -99,7 +99,8 @@ impl<R, E, U, V> fmt::Debug for Replicas<R, E, U, V> {
 }
 
 impl<R: 'static, E: Update, U: 'static, V: PartialEq + fmt::Debug + 'static> Replicas<R, E, U, V> {
-    /// Begins a test with edits of your own. Its failures are saved under its `name`, so no other test may have that.
+    /// Begins a test with edits of your own. Its failures are saved under its `name`, so no other
+    /// test may have that.
     ///
     /// - `create` returns an empty replica with an id from 1 to 5.
     /// - `edit` applies an edit at a replica, and returns its update for the others, or `()`. Edits are
@@ -296,7 +297,8 @@ impl<R: 'static, E: 'static, U: 'static, V: PartialEq + fmt::Debug + 'static> Re
     /// has received an update. `take` removes them from the replica, after each step that may change it.
     ///
     /// Views are compared only if they have seen the same of these updates, too. Replicas fail if they answer
-    /// each other without end. A test with both updates and a sync needs [`duplicates`](Replicas::duplicates).
+    /// each other without end. A test with both updates and a sync needs
+    /// [`duplicates`](Replicas::duplicates).
     ///
     /// # Panics
     /// If it was called before.

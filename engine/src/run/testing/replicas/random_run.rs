@@ -31,6 +31,10 @@ const MAX_COMPARED_LENGTH: u32 = 32;
 /// Maximum number of draws for an edit of a kind that the run has.
 const MAX_EDIT_DRAWS: usize = 100;
 
+/// Maximum number of further draws for a peer that has something new, in a test with rules. Together with
+/// the larger numbers of replicas in such a test, this finds the bug of riak's set in 40% of the time.
+const MAX_PEER_REDRAWS: usize = 4;
+
 /// Returns the lengths of the runs of a case. `index` is the number of earlier cases.
 pub(super) fn list_lengths(subject: &Subject, index: u64) -> Vec<u32> {
     // A read of the view at each edit makes the time of a run quadratic.
@@ -165,10 +169,12 @@ impl Style {
         let mut pick = |values: &[u64]| if is_plain { values[0] } else { rng.pick_one(values) };
         let key_counts: &[u64] =
             if is_long { &[3, 64, 256, 4_096, 4_096] } else { &[4, 1, 2, 2, 3, 8, 4_096, 4_096, 4_096] };
+        // Many replicas rarely have the same edits, but a rule needs no second view.
+        let replica_counts = if subject.rules.is_empty() { [3, 2, 2, 3, 4] } else { [4, 2, 3, 3, 4] };
         // An interval of 0 stands for none.
         let catch_up_intervals: &[u64] = if is_long { &[0, 32] } else { &[0, 0, 0, 4] };
         Style {
-            replica_count: pick(&[3, 2, 2, 3, 4]) as usize,
+            replica_count: pick(&replica_counts) as usize,
             key_count: (pick(key_counts) as u32).min(subject.max_key_count),
             stay_tenths: pick(&[0, 5, 8]),
             weights: kinds.pick_weights(length, &mut pick),
@@ -356,7 +362,7 @@ impl StepGenerator<'_> {
             Choice::Duplicate => {
                 self.draw_duplicate(world, at).map(|edit| Action::Receive(world.log.label_of(edit)))
             }
-            Choice::Sync => Some(Action::Sync(self.draw_peer(at))),
+            Choice::Sync => Some(Action::Sync(self.draw_peer_for_sync(world, at))),
             Choice::Round => return Some(self.draw_round(world, at)),
             Choice::Reload => Some(self.draw_reload()),
             Choice::Read => Some(Action::Read),
@@ -439,6 +445,19 @@ impl StepGenerator<'_> {
 
     fn draw_peer(&mut self, at: ReplicaNumber) -> Peer {
         Peer { with: self.draw_other_replica(at), method: self.rng.pick_one(&self.style.syncs) }
+    }
+
+    /// Draws the peer of a whole sync. With rules, it prefers one from which the replica learns something,
+    /// because each new set of edits gives them a view to judge.
+    fn draw_peer_for_sync(&mut self, world: &World<'_>, at: ReplicaNumber) -> Peer {
+        let mut peer = self.draw_peer(at);
+        for _ in 0..MAX_PEER_REDRAWS {
+            if self.subject.rules.is_empty() || world.can_learn_from(at, peer.with) {
+                break;
+            }
+            peer = self.draw_peer(at);
+        }
+        peer
     }
 
     /// Draws a round, which mostly continues a sync. Otherwise few syncs would end before the run does.

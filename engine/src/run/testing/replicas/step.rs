@@ -56,7 +56,7 @@ impl fmt::Display for ReplicaNumber {
     }
 }
 
-/// The name by which steps refer to an edit or a version. Unlike its position, it stays when other steps are removed.
+/// The name of an edit or a version in steps. Unlike its position, it stays when other steps are removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Label(pub(super) u32);
 

@@ -162,6 +162,11 @@ impl<'a> World<'a> {
         self.log.pasts.latest()
     }
 
+    /// Returns whether a sync surely brings a replica an edit that it may lack.
+    pub(super) fn can_learn_from(&self, at: ReplicaNumber, peer: ReplicaNumber) -> bool {
+        !self.knowledge(at).complete.has_all(&self.knowledge(peer).complete)
+    }
+
     pub(super) fn author_of(&self, at: ReplicaNumber) -> Author {
         self.members[at.index()].author
     }
@@ -215,8 +220,8 @@ impl<'a> World<'a> {
     }
 
     /// Applies an edit at a replica, and keeps its update for the others.
-    /// The step is skipped if its value is no edit, if its label has been used, or if the test or the state of
-    /// the replica does not allow it.
+    /// The step is skipped if its value is no edit, if its label has been used, or if the test or the state
+    /// of the replica does not allow it.
     fn edit(&mut self, step: &ReplicaStep, label: Label, value: &Arc<Json>) -> Result<(), Stop> {
         let Ok(drawn) = (self.subject.edits.parse)(value) else { return Ok(()) };
         if self.log.find(label).is_some() || !self.may_edit(step.at) {
@@ -468,8 +473,8 @@ impl<'a> World<'a> {
         self.delivery_mode != DeliveryMode::Updates || self.knowledge(at).is_certain()
     }
 
-    /// Ends a run: each replica catches up, and so does a new one unless the members are fixed. Then they show
-    /// their old versions. One is read twice, to check that its view is steady.
+    /// Ends a run: each replica catches up, and so does a new one unless the members are fixed. Then they
+    /// show their old versions. One is read twice, to check that its view is steady.
     pub(super) fn finish(&mut self, ending: Ending) -> Result<(), Stop> {
         let exists = |at: &ReplicaNumber| self.members[at.index()].replica.is_some();
         let mut replicas: Vec<ReplicaNumber> = ReplicaNumber::all().filter(exists).collect();
@@ -530,8 +535,14 @@ impl<'a> World<'a> {
 
         while replicas.iter().any(|at| self.knowledge(*at).complete != self.all_edits()) {
             for &(at, with) in &pairs {
-                if !self.knowledge(at).complete.has_all(&self.knowledge(with).complete) {
-                    self.make(&ReplicaStep { at, does: Action::Sync(Peer { with, method }) })?;
+                if !self.can_learn_from(at, with) {
+                    continue;
+                }
+                self.make(&ReplicaStep { at, does: Action::Sync(Peer { with, method }) })?;
+
+                // The next sync may repair a view that a rule rejects.
+                if !self.subject.rules.is_empty() {
+                    self.read(at)?;
                 }
             }
         }

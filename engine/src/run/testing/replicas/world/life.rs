@@ -54,7 +54,7 @@ impl World<'_> {
         }
     }
 
-    /// Moves a clock forward. The step is skipped if the clock would go back, or exceed the limit of the test.
+    /// Moves a clock forward. The step is skipped if the clock would go back, or exceed its limit.
     pub(super) fn skew(&mut self, step: &ReplicaStep, millis: u64) -> Result<(), Stop> {
         let Some(clock) = &self.subject.clock else { return Ok(()) };
         let member = &mut self.members[step.at.index()];
