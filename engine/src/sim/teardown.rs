@@ -1,8 +1,8 @@
 //! Drops the nodes of a simulation, whose destructors may panic.
 //!
 //! A run that has not failed calls [`Sim::drop_nodes`], so that such a panic is its failure. Any other
-//! simulation has a failure already or gets no verdict, and ignores the panics of destructors. Async nodes and
-//! hosts put off their destructors until the simulation is dropped.
+//! simulation has a failure already or gets no verdict, and ignores the panics of destructors. Async nodes
+//! and hosts put off their destructors until the simulation is dropped.
 
 use std::cell::Cell;
 use std::ops::{Deref, DerefMut};

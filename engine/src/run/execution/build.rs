@@ -51,7 +51,8 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
     sim
 }
 
-/// From now on, stops a run if an exchange of messages does not end. Returns false if the scenario allows that.
+/// From now on, stops a run if an exchange of messages does not end. Returns false if the scenario allows
+/// that.
 pub(crate) fn check_exchanges<N: Node<Workload: Workload>>(
     sim: &mut JudgedSim<'_, N>,
     scenario: &Scenario,

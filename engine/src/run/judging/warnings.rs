@@ -257,7 +257,8 @@ impl fmt::Display for Warning<'_> {
 }
 
 impl Summary {
-    /// Records whether external programs never stop sending. Checks only if they sent messages after converging.
+    /// Records whether external programs never stop sending. Checks only if they sent messages after
+    /// converging.
     #[must_use]
     pub fn check_endless_messages(mut self, sends_forever: impl FnOnce() -> bool) -> Summary {
         if let Some(idle) = &mut self.idle

@@ -31,7 +31,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Goes on after [`sends_forever`](Sim::sends_forever), and returns whether the nodes send more messages
-    /// than any backlog of their requests explains. Returns `false` at once if that takes over `max_messages`.
+    /// than any backlog of their requests explains. Returns `false` at once if that takes over
+    /// `max_messages`.
     pub fn outlasts_any_backlog(&mut self, max_messages: u64) -> bool {
         let needed =
             count_needed_messages(self.env.members.present_count().into(), self.counters.invocations);

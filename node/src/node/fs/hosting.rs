@@ -92,8 +92,8 @@ pub fn may_stop() -> bool {
     with_view(|view| view.excuses_panic()).unwrap_or(false)
 }
 
-/// The files as a process has left them. Its threads and destructors work on this copy later, so they succeed,
-/// and change nothing.
+/// The files as a process has left them. Its threads and destructors work on this copy later, so they
+/// succeed, and change nothing.
 pub struct EndedFiles {
     root: Root,
     /// The view that its handles do not reach now.

@@ -142,7 +142,8 @@ impl Attempt {
         matches!(self.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))
     }
 
-    /// Returns whether a write has got an error such as "exists". That acknowledges nothing, but is an answer.
+    /// Returns whether a write has got an error such as "exists". That acknowledges nothing, but is an
+    /// answer.
     pub(super) fn is_declined_by_state(&self) -> bool {
         let Outcome::Fail(Reason::Rejected(error)) = &self.outcome else { return false };
         self.request.probe() == Probe::Write && describes_state(error.code)

@@ -1,10 +1,10 @@
 //! What the earlier walks of a batch have shown about its nodes.
 //! Each batch learns it anew, so that it depends on no other batch.
 //!
-//! A walk looks wrong if more nodes ignore or refuse its reads than before. So a node that has stopped is noticed,
-//! while followers that are always silent cost nothing. Likewise, wrong clocks take no turns from other
-//! faults until a node has read its wall clock, and the styles for files and packets wait until nodes use
-//! them.
+//! A walk looks wrong if more nodes ignore or refuse its reads than before. So a node that has stopped is
+//! noticed, while followers that are always silent cost nothing. Likewise, wrong clocks take no turns from
+//! other faults until a node has read its wall clock, and the styles for files and packets wait until nodes
+//! use them.
 
 use super::Screening;
 use crate::workload::Verdict;

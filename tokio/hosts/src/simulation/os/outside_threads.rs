@@ -134,7 +134,8 @@ impl Drop for Watch {
     }
 }
 
-/// Notes that the present host, if there is one and it lives, works with a thread or an event loop outside it.
+/// Notes that the present host, if there is one and it lives, works with a thread or an event loop outside
+/// it.
 pub(super) fn note_handoff() {
     with_kernel(|kernel| {
         if !kernel.has_ended() {

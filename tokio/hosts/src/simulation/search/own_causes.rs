@@ -38,9 +38,9 @@ pub(super) fn describe_revision(session: &Session) -> &'static str {
     if session.test.drops_at_kill { REOPENING_NOTE } else { "" }
 }
 
-/// Repeats a run with the destructors at each kill. Statics outlive a kill, unlike those of a real process, so
-/// the test must go on that way if a host cannot open its files otherwise. Any other cure only gets a hint,
-/// because it may hide a bug.
+/// Repeats a run with the destructors at each kill. Statics outlive a kill, unlike those of a real process,
+/// so the test must go on that way if a host cannot open its files otherwise. Any other cure only gets a
+/// hint, because it may hide a bug.
 fn try_destructors_at_kill(session: &Session, scenario: &Scenario) -> Option<TestError> {
     let has_faults =
         !scenario.faults.is_empty() || !scenario.deviations.is_empty() || scenario.nemesis.is_some();

@@ -78,8 +78,8 @@ impl Kernel {
         }
     }
 
-    /// Handles a write to an eventfd. The host's own runtime needs no wake-up, and no other that lives can get
-    /// one.
+    /// Handles a write to an eventfd. The host's own runtime needs no wake-up, and no other that lives can
+    /// get one.
     pub(crate) fn wake(&mut self, fd: RawFd) {
         if !self.descriptors.contains_key(&fd) && !self.threads.ended.has_runtime(fd) {
             self.refuse(Refusal::ForeignTask);

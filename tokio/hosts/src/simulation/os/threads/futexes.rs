@@ -7,8 +7,8 @@
 //!
 //! A futex does not say what it is for. [`Futex::find_kind`] infers that from its value, which is the same in
 //! every build. A lock that it mistakes for a signal still works within its process. But a deadlock on it is
-//! not named, and a thread that waits for it hangs if an ended process holds it. The values are private to std
-//! and parking_lot, so a test in `deadlocks.rs` checks each.
+//! not named, and a thread that waits for it hangs if an ended process holds it. The values are private to
+//! std and parking_lot, so a test in `deadlocks.rs` checks each.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ use super::lifecycle::{end_test_program, fail_with_deadlock, has_lost_process, n
 use super::table::Wait;
 use super::thread::{Thread, find_me};
 use super::turns::{Unblocked, block_tasks};
-use super::waits::{WaitEnd, YIELD_COUNT, park, reset_yields};
+use super::waits::{WaitEnd, count_yields, forget_yields, park, reset_yields};
 use crate::simulation::os::current::with_kernel;
 use crate::simulation::session::refusal::Refusal;
 use crate::simulation::session::sharing::handoffs::WaitKind;
@@ -110,7 +110,7 @@ impl Futex<'_> {
     fn find_kind(&self) -> WaitKind {
         let is_lock = match self.expected {
             CONTENDED_MUTEX => LAST_SIGNAL.get() != Some(self.address),
-            PARKED_IN_PARKING_LOT => YIELD_COUNT.get() >= YIELDS_BEFORE_LOCK_WAIT,
+            PARKED_IN_PARKING_LOT => count_yields() >= YIELDS_BEFORE_LOCK_WAIT,
             PARKED_THREAD => self.is_in_static,
             value => value >= MIN_WAITING_READERS,
         };
@@ -199,7 +199,7 @@ fn is_ended_from_outside(
 
     // The yields before a wait that has happened by chance must not change the run.
     if is_ended {
-        YIELD_COUNT.set(YIELD_COUNT.get().saturating_sub(YIELDS_BEFORE_LOCK_WAIT));
+        forget_yields(YIELDS_BEFORE_LOCK_WAIT);
     }
     is_ended
 }

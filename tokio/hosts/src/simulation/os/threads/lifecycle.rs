@@ -1,8 +1,8 @@
 //! The start and the end of a thread, and what becomes of it when its process ends.
 //!
 //! A thread cannot be killed. So [after its run](super::ended) it gets turns until it returns, and its calls
-//! have no effect meanwhile. If it keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays parked,
-//! and is counted.
+//! have no effect meanwhile. If it keeps sleeping, a sleep fails, which unwinds it. Otherwise it stays
+//! parked, and is counted.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -171,8 +171,8 @@ fn describe_lock_waits() -> Option<String> {
     (!places.is_empty()).then(|| Vec::from_iter(places).join("; "))
 }
 
-/// Returns the words for the threads that a blocked task waits for, if they are in a deadlock. The report then
-/// names them.
+/// Returns the words for the threads that a blocked task waits for, if they are in a deadlock. The report
+/// then names them.
 pub(super) fn note_deadlock() -> Option<String> {
     with_kernel(|kernel| !kernel.has_ended() && kernel.threads.is_deadlocked())?.then_some(())?;
     let threads = describe_lock_waits()?;
@@ -227,8 +227,8 @@ pub(crate) fn has_lost_process() -> bool {
     with_kernel(|kernel| kernel.has_ended()) == Some(true)
 }
 
-/// Leaves the calling thread behind, in place of an abort or an endless wait. A killed process would not have got that far, and
-/// we may have caused the panic, or poisoned a lock.
+/// Leaves the calling thread behind, in place of an abort or an endless wait. A killed process would not have
+/// got that far, and we may have caused the panic, or poisoned a lock.
 pub(crate) fn stay_behind() -> ! {
     let _scheduling = Scheduling::begin();
     let Some(me) = find_me() else {

@@ -23,7 +23,8 @@ const MAX_BLOCKED_TIME: Span = Span::from_secs(10);
 /// wait.
 const MAX_BLOCKED_STEPS: u64 = 200_000;
 
-/// Number of those steps that take [`BUSY_TIME`], so that a thread which never rests delays no timeout forever.
+/// Number of those steps that take [`BUSY_TIME`], so that a thread which never rests delays no timeout
+/// forever.
 const STEPS_PER_BUSY_TIME: u64 = 64;
 const BUSY_TIME: Span = Span::from_millis(1);
 

@@ -26,7 +26,15 @@ const YIELD_TIME: Duration = Duration::from_millis(1);
 
 thread_local! {
     /// The calls of `sched_yield` since the last wait of this thread, or since its handler has begun.
-    pub(super) static YIELD_COUNT: Cell<u64> = const { Cell::new(0) };
+    static YIELD_COUNT: Cell<u64> = const { Cell::new(0) };
+}
+
+pub(super) fn count_yields() -> u64 {
+    YIELD_COUNT.get()
+}
+
+pub(super) fn forget_yields(count: u64) {
+    YIELD_COUNT.set(YIELD_COUNT.get().saturating_sub(count));
 }
 
 pub(super) fn reset_yields() {
