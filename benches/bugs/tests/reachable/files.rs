@@ -130,7 +130,7 @@ fn count_lost_elements(protocol: &str, kill_count: u64) -> usize {
         acknowledged
             .extend(answered.into_iter().chain(bodies).map(|body| body["in_reply_to"].as_u64().unwrap()));
     }
-    assert!(workspace.path("data/files/log").exists());
+    assert!(workspace.path("data/n0/files/log").exists());
     lost.len()
 }
 
