@@ -55,6 +55,13 @@ pub(super) fn format_share(share: f64) -> String {
     format!("{} %", trim_decimal_zeros(&text))
 }
 
+/// Returns the tick marks of an axis for these values. If one is infinite, so is the last mark.
+fn list_ticks(scale: &Scale, values: &[f64]) -> Vec<f64> {
+    let mut ticks = if values.iter().any(|value| value.is_finite()) { scale.ticks() } else { Vec::new() };
+    ticks.extend(values.iter().find(|value| value.is_infinite()));
+    ticks
+}
+
 /// Returns the position and the label of each tick mark.
 fn label_ticks(column: &Column, ticks: &[f64], position: impl Fn(f64) -> u32) -> Vec<(u32, String)> {
     ticks.iter().map(|tick| (position(*tick), format_value(column, *tick))).collect()
@@ -286,7 +293,7 @@ pub(super) fn cost_chart(
 
     let x = |value: f64| LEFT + x_scale.position(value, RIGHT - LEFT - 300);
     let mut drawing = Drawing::default();
-    draw_y_grid(&mut drawing, COST_HEIGHT, label_ticks(latency_column, &y_scale.ticks(), y));
+    draw_y_grid(&mut drawing, COST_HEIGHT, label_ticks(latency_column, &list_ticks(&y_scale, &times), y));
     draw_x_grid(&mut drawing, COST_HEIGHT, label_ticks(cost_column, &x_scale.ticks(), x));
 
     if let Some(limit) = limit {

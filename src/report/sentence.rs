@@ -77,9 +77,14 @@ impl Report<'_> {
     fn describe_failure(&self, faults: String) -> String {
         let summary = self.summary;
         let synopsis = synopsis(self.summary);
-        let cause = match summary.counters.lost_at_random() {
-            count @ 1.. if faults.is_empty() && synopsis.blames_lost_messages => {
-                format!("the network lost {}", format_count(count, "message"))
+        let lost_count = if synopsis.blames_lost_messages { summary.counters.lost_at_random() } else { 0 };
+        let lost = format_count(lost_count, "message");
+        // One run cannot show whether the faults or the network's own losses are to blame, so both are named.
+        let cause = match lost_count {
+            0 => faults,
+            _ if faults.is_empty() => format!("the network lost {lost}"),
+            _ if self.scenario.network.loss.as_f64() > 0.0 => {
+                format!("the random loss of {lost}, and {faults}")
             }
             _ => faults,
         };

@@ -1,6 +1,6 @@
 //! The conclusion of a sweep: which setting to choose, and with what confidence.
 
-use rumormill_engine::internal::round_up;
+use rumormill_engine::internal::{Fingerprint, round_up};
 
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
@@ -297,9 +297,10 @@ impl Findings<'_> {
     /// Says which of the varied settings pass, and which of these is the cheapest.
     fn answer_for_settings(&self) -> String {
         let condition = match self.within {
-            Some(limit) => {
-                format!("with which 99 % of the values reach all nodes within {limit} in every run")
-            }
+            Some(limit) => format!(
+                "with which {}99 % of the values reach all nodes within {limit} in every run",
+                self.describe_further_demands()
+            ),
             None if self.survey.verdicts().unknown > 0 => "with which all runs pass".to_owned(),
             None => "with which no run fails".to_owned(),
         };
@@ -309,6 +310,25 @@ impl Findings<'_> {
             [(_, indices)] => self.answer_for_one_environment(&condition, indices),
             _ if self.has_choices() => self.answer_by_environment(&condition),
             _ => self.answer_without_cost(&condition) + &self.describe_latency_trend().unwrap_or_default(),
+        }
+    }
+
+    /// Returns a clause that ends with "and", if some runs do not pass. That rules out a setting, too, even
+    /// if it keeps the latency limit.
+    fn describe_further_demands(&self) -> String {
+        let mut bounds = Vec::new();
+        for (kind, _) in self.survey.kinds() {
+            if let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(kind) {
+                bounds.push(figure);
+            }
+        }
+
+        if !bounds.is_empty() {
+            format!("all runs pass and keep the scenario's own bound on {}, and ", bounds.join(" and "))
+        } else if self.survey.verdicts().verdict() != Verdict::Pass {
+            "all runs pass, and ".to_owned()
+        } else {
+            String::new()
         }
     }
 

@@ -135,3 +135,13 @@ fn counts_say_what_they_count() {
     let [ok, fail, info] = ["ok", "fail", "info"].map(|name| figures[name].as_u64().unwrap());
     assert!(fail > 0 && run(test).contains(&format!("{ok} of {} requests succeeded", ok + fail + info)));
 }
+
+#[test]
+fn a_failure_names_random_losses_beside_its_faults() {
+    let output = run("run quickstart --set network.loss=0.9 --verbose");
+    let words = output.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        words.contains("after the random loss of") && words.contains("and a partition for 4 s"),
+        "{output:?}"
+    );
+}

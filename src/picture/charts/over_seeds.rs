@@ -6,8 +6,8 @@
 use std::fmt::Write as _;
 
 use super::{
-    HEIGHT, LEFT, RIGHT, choose_scale, draw_x_grid, draw_y_grid, format_value, label_ticks, shorten_label,
-    with_axes,
+    HEIGHT, LEFT, RIGHT, choose_scale, draw_x_grid, draw_y_grid, format_value, label_ticks, list_ticks,
+    shorten_label, with_axes,
 };
 use crate::picture::scale::Scale;
 use crate::picture::svg::{Anchor, Drawing, polyline};
@@ -110,13 +110,10 @@ pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
 }
 
 /// Returns a scale for all runs, and its tick marks.
-/// If a run has an infinite value, the last mark is infinite.
 fn choose_axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
     let values: Vec<f64> = settings.iter().flat_map(|setting| &setting.sorted).copied().collect();
     let scale = choose_scale(column, &values);
-    let mut marks = if values.iter().any(|value| value.is_finite()) { scale.ticks() } else { Vec::new() };
-    marks.extend(values.into_iter().find(|value| value.is_infinite()));
-    (scale, marks)
+    (scale, list_ticks(&scale, &values))
 }
 
 /// Draws a horizontal strip for each setting: a dot for each run, the median with its error bar, and marks

@@ -104,3 +104,23 @@ fn a_pass_has_at_most_eight_lines() {
         assert!(stdout.starts_with("PASS") && stdout.lines().count() <= 8, "{stdout}");
     }
 }
+
+#[test]
+fn the_heading_names_a_bound_that_rules_out_a_cheaper_setting() {
+    let command = r#"sweep small.json --seeds 0..2 --set network.loss=0 --set expect={"time_to_all_max":"<=10ms"}
+        --vary protocol.gossip.fanout=3,4 --within 1s"#;
+    let words = shown(&workspace(), command).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words.contains("keep the scenario's own bound on time_to_all_max, and 99 %"), "{words}");
+    assert!(words.contains("in every run is fanout 4"), "{words}");
+}
+
+#[test]
+fn the_chart_of_costs_has_a_mark_for_never() {
+    let workspace = workspace();
+    let options = "--set network.loss=0 --vary protocol.gossip.fanout=1,4 --within 400ms --html sweep.html";
+    run(&workspace, &format!("sweep small.json --seeds 0..2 {options}"));
+
+    let page = workspace.read("sweep.html");
+    let chart = page.split("<section").find(|section| section.contains("Cost and latency")).unwrap();
+    assert!(chart.contains(">never</text>"), "{chart}");
+}
