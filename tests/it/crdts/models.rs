@@ -33,12 +33,13 @@ pub(crate) struct Model {
     pub(crate) verdict: &'static str,
 }
 
-pub(crate) const MODELS: [Model; 15] = [
+pub(crate) const MODELS: [Model; 16] = [
     Model { name: "riak", test: test_riak_set, verdict: "a removal has seen each addition of" },
     Model { name: "record", test: test_record, verdict: "no later or concurrent edit removes it" },
     Model { name: "total", test: test_total, verdict: "seems to be lost: the counter must be" },
     Model { name: "nested", test: test_nested_creation, verdict: "`nested`: at the key" },
     Model { name: "largest", test: test_largest_value, verdict: "is lost: it has seen e1 and overwrites" },
+    Model { name: "repeat", test: test_repeated_value, verdict: "makes e2: Put(\"a\", 1)" },
     Model { name: "conflicts", test: test_conflicts, verdict: "no other edit of the key \"a\" has seen it" },
     Model { name: "reset", test: test_reset, verdict: "where e2 undoes e1" },
     Model { name: "emoji", test: test_emoji, verdict: "😀" },
@@ -101,6 +102,19 @@ fn test_largest_value(code: Code, budget: Budget) {
     Replicas::of(LastWriterMap, "largest", Writes::new, edit, |map| map.read())
         .filter(|edit| matches!(edit, MapEdit::Put(..)))
         .updates(Order::Any, Writes::merge)
+        .assert_pass_within(budget);
+}
+
+/// A put of the value that a key has removes the key. The repair ignores such a put.
+fn test_repeated_value(code: Code, budget: Budget) {
+    let edit = move |map: &mut Writes, edit: &MapEdit| match code {
+        _ if map.read().get(edit.key()).copied() != edit.value() => map.edit(edit),
+        Code::Broken => map.write(edit.key(), None),
+        Code::Repaired => last_writer::Entries::new(),
+    };
+    Replicas::of(LastWriterMap, "repeat", Writes::new, edit, |map| map.read())
+        .updates(Order::Any, Writes::merge)
+        .pull(|to, from| to.merge(&from.entries))
         .assert_pass_within(budget);
 }
 

@@ -12,7 +12,7 @@
 //! | [`ResetMapOf`] another type | [`ResetMapEdit`] | `BTreeMap<String, _>` |
 //!
 //! Every edit is valid at its replica: a position exists, and only what the view has is removed. No character
-//! or value is written twice in a run, so a report can name the edit that is lost.
+//! or value is inserted twice in a run, so a report can name the edit that is lost.
 
 use std::any::Any;
 use std::fmt::Debug;

@@ -7,9 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use super::supply::{Band, Supply};
 use super::{DataType, SeenEdit, Update, join_names};
+use crate::base::hash::IndexSet;
 
 /// A map in which the last write of a key wins. A key must show the result of an edit that no other edit of
 /// that key has seen. Among concurrent puts and removals, any may win, if it does so at all replicas.
+/// Some puts repeat the value that their key has, and a replica may ignore those.
 ///
 /// Each key is the last-writer-wins register of Burckhardt, Gotsman, Yang and Zawirski, *Replicated Data
 /// Types: Specification, Verification, Optimality* (2014), with an arbitration that respects causality.
@@ -35,7 +37,7 @@ pub struct AddWinsSet;
 /// An edit of a [`LastWriterMap`] or a [`MultiValueMap`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MapEdit {
-    /// Sets a key, such as `"a"`, to a positive value that no other edit of the run has.
+    /// Sets a key, such as `"a"`, to a positive value. That is new, unless the key has it already.
     Put(String, i64),
     /// Removes a key that the view has.
     Remove(String),
@@ -78,11 +80,20 @@ impl SetEdit {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MapPlan {
-    Put(String, Band),
+    Put(String, ValuePlan),
     Remove(String),
 }
 
 impl Update for MapPlan {}
+
+/// A new value of a [`Band`], or the present one if the key has one and the type allows that.
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ValuePlan {
+    Low,
+    High,
+    Same,
+}
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -107,20 +118,26 @@ fn fit_map_edit<'a>(
     supply: &mut Supply,
 ) -> Option<MapEdit> {
     Some(match plan {
-        MapPlan::Put(key, band) => MapEdit::Put(key.clone(), supply.take_value(*band)?),
+        MapPlan::Put(key, ValuePlan::High) => MapEdit::Put(key.clone(), supply.take_value(Band::High)?),
+        MapPlan::Put(key, ValuePlan::Low | ValuePlan::Same) => {
+            MapEdit::Put(key.clone(), supply.take_value(Band::Low)?)
+        }
         MapPlan::Remove(key) => MapEdit::Remove(pick_key(keys, key)?.clone()),
     })
 }
 
-/// Returns the latest edits of each key.
+/// Returns the latest edits of each key. One that a replica may ignore counts, but overwrites none.
 fn list_latest<'a, E, K: Ord>(
     edits: &[SeenEdit<'a, E>],
     to_key: impl Fn(&'a E) -> K,
+    mut may_be_ignored: impl FnMut(&E) -> bool,
 ) -> BTreeMap<K, Vec<SeenEdit<'a, E>>> {
     let mut latest: BTreeMap<K, Vec<SeenEdit<'a, E>>> = BTreeMap::new();
     for seen in edits {
         let of_key = latest.entry(to_key(seen.edit)).or_default();
-        of_key.retain(|earlier| !seen.has_seen(earlier));
+        if !may_be_ignored(seen.edit) {
+            of_key.retain(|earlier| !seen.has_seen(earlier));
+        }
         of_key.push(*seen);
     }
     latest
@@ -129,7 +146,7 @@ fn list_latest<'a, E, K: Ord>(
 /// Explains why a key must not show a value that none of its latest edits has put.
 fn reject_value(edits: &[SeenEdit<'_, MapEdit>], key: &str, value: i64) -> String {
     let of_key = edits.iter().filter(|seen| seen.edit.key() == key);
-    let Some(put) = of_key.clone().find(|seen| seen.edit.value() == Some(value)) else {
+    let Some(put) = of_key.clone().rfind(|seen| seen.edit.value() == Some(value)) else {
         return format!(
             "the key {key:?} has the value {value}, which no edit that the replica has seen puts there"
         );
@@ -148,15 +165,22 @@ impl DataType for LastWriterMap {
     type Plan = MapPlan;
 
     fn needs_view(plan: &MapPlan) -> bool {
-        matches!(plan, MapPlan::Remove(_))
+        matches!(plan, MapPlan::Remove(_) | MapPlan::Put(_, ValuePlan::Same))
     }
 
     fn fit(plan: &MapPlan, view: &Self::View, supply: &mut Supply) -> Option<MapEdit> {
+        if let MapPlan::Put(key, ValuePlan::Same) = plan
+            && let Some(value) = view.get(key).filter(|_| !supply.forbids_repeats)
+        {
+            return Some(MapEdit::Put(key.clone(), *value));
+        }
         fit_map_edit(plan, view.keys(), supply)
     }
 
     fn judge(edits: &[SeenEdit<'_, MapEdit>], view: &Self::View) -> Result<(), String> {
-        let latest = list_latest(edits, MapEdit::key);
+        let mut values = IndexSet::default();
+        let is_repeat = |edit: &MapEdit| edit.value().is_some_and(|value| !values.insert(value));
+        let latest = list_latest(edits, MapEdit::key, is_repeat);
         for (key, &value) in view {
             let candidates = latest.get(key.as_str()).map_or(&[][..], Vec::as_slice);
             if !candidates.iter().any(|seen| seen.edit.value() == Some(value)) {
@@ -182,7 +206,7 @@ impl DataType for MultiValueMap {
     type Plan = MapPlan;
 
     fn needs_view(plan: &MapPlan) -> bool {
-        LastWriterMap::needs_view(plan)
+        matches!(plan, MapPlan::Remove(_))
     }
 
     fn fit(plan: &MapPlan, view: &Self::View, supply: &mut Supply) -> Option<MapEdit> {
@@ -190,7 +214,7 @@ impl DataType for MultiValueMap {
     }
 
     fn judge(edits: &[SeenEdit<'_, MapEdit>], view: &Self::View) -> Result<(), String> {
-        let latest = list_latest(edits, MapEdit::key);
+        let latest = list_latest(edits, MapEdit::key, |_| false);
         for seen in latest.values().flatten() {
             if let MapEdit::Put(key, value) = seen.edit
                 && !view.get(key).is_some_and(|values| values.contains(value))
@@ -230,7 +254,7 @@ impl DataType for AddWinsSet {
     }
 
     fn judge(edits: &[SeenEdit<'_, SetEdit>], view: &BTreeSet<i64>) -> Result<(), String> {
-        let latest = list_latest(edits, SetEdit::element);
+        let latest = list_latest(edits, SetEdit::element, |_| false);
         if let Some(element) = view.iter().find(|element| !latest.contains_key(element)) {
             return Err(format!("the set has {element}, which no edit that the replica has seen adds"));
         }

@@ -122,6 +122,7 @@ impl<T: DataType> DataType for ResetMapOf<T> {
     }
 
     fn fit(plan: &Self::Plan, view: &Self::View, supply: &mut Supply) -> Option<Self::Edit> {
+        supply.forbids_repeats = true;
         Some(match plan {
             ResetMapPlan::Edit(key, plan) => {
                 ResetMapEdit::Edit(key.clone(), fit_value_edit::<T>(key, plan, view, supply)?)

@@ -46,6 +46,8 @@ pub struct Supply {
     value_count: i64,
     pub(super) last_char: Option<char>,
     pub(super) last_value: Option<i64>,
+    /// Whether the edits are within a `ResetMapOf`, where a removal may hide that a value was put before.
+    pub(super) forbids_repeats: bool,
 }
 
 impl Supply {

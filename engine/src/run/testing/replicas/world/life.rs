@@ -78,6 +78,7 @@ impl World<'_> {
         self.repetition_count += 1;
         self.end_syncs_of(step.at);
         let member = &mut self.members[step.at.index()];
+        member.views.close_mirrors();
         reload(member.replica(), NodeId(id.into()));
         member.views.note_change();
         member.knowledge.forget_early_updates(member.author);
@@ -98,6 +99,7 @@ impl World<'_> {
         self.begin(step, Detail::None)?;
         self.end_syncs_of(step.at);
         let member = &mut self.members[step.at.index()];
+        member.views.close_mirrors();
         (restart.restart)(member.replica(), NodeId(id.into()));
         member.forgotten_edits.add_all_of(member.author, &member.knowledge.gapless);
         member.author = Author::of_restart(self.restarted.len());

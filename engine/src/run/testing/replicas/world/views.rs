@@ -67,6 +67,11 @@ impl KeptViews {
         };
     }
 
+    /// Drops the mirrors. That must precede the end of their replica, to which a subscription may point.
+    pub(super) fn close_mirrors(&mut self) {
+        self.mirrors.clear();
+    }
+
     pub(super) fn note_restart(&mut self) {
         self.note_change();
         self.marks.clear();
@@ -218,7 +223,6 @@ impl World<'_> {
 
     pub(super) fn open_mirrors(&mut self, at: ReplicaNumber) {
         let member = &mut self.members[at.index()];
-        member.views.mirrors.clear();
         member.views.mirrors = open_all(&self.subject.mirrors, member);
     }
 
@@ -305,7 +309,7 @@ impl World<'_> {
         let new = ReplicaNumber::from_index(MAX_REPLICAS - 1);
         self.deliver_lacking(new, seen)?;
         self.read(new)?;
-        self.members[new.index()].views = KeptViews::default();
+        self.members[new.index()].views.close_mirrors();
         self.members[new.index()] = Member::new(new);
         lock(self.rows).truncate(row_count);
         Ok(())
