@@ -3,6 +3,8 @@
 
 use rumormill::replicas::Budget;
 use rustix::process::{Signal, getpid, kill_process};
+use signal_hook::consts::SIGSEGV;
+use signal_hook::low_level::raise;
 use support::assert_says;
 
 use super::{Child, Entries, FAILED, map, merge_by};
@@ -28,6 +30,35 @@ fn an_abort_loses_no_report_and_the_next_start_survives_it() {
     assert_says(&child.run(""), FAILED, &parts);
     assert_says(&child.rerun("only the abort"), FAILED, &parts[..2]);
     assert_says(&child.rerun("fixed"), 0, &["saved failures"]);
+}
+
+#[test]
+fn a_segmentation_fault_gets_the_steps_of_its_run() {
+    let child = Child::new("crashes::a_segmentation_fault_gets_the_steps_of_its_run", |variant| {
+        let is_fixed = variant == "fixed";
+        let crash_if_large = move |entries: &mut Entries, _| {
+            if entries.len() > 3 && !is_fixed {
+                raise(SIGSEGV).unwrap();
+            }
+        };
+        map().pull(merge_by("correct")).reload(crash_if_large).assert_pass_within(Budget::Cases(20));
+    });
+
+    let parts = ["reloads crashed with SIGSEGV", "makes e1", "replica-failures/map/"];
+    assert_says(&child.run(""), FAILED, &parts);
+    assert_says(&child.rerun("again"), FAILED, &parts);
+    assert_says(&child.rerun("fixed"), 0, &["saved failure"]);
+}
+
+#[test]
+fn a_crash_outside_all_runs_keeps_its_signal() {
+    let child = Child::new("crashes::a_crash_outside_all_runs_keeps_its_signal", |_| {
+        map().pull(merge_by("correct")).assert_pass_within(Budget::Cases(1));
+        raise(SIGSEGV).unwrap();
+    });
+
+    let output = child.run("killed by the signal");
+    assert!(!output.stderr.contains("FAIL"), "{output:?}");
 }
 
 #[test]

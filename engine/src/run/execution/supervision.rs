@@ -1,5 +1,4 @@
-//! Supervises the handlers of nodes in Rust, so that an endless loop, a stack overflow or an exit names its
-//! run.
+//! Supervises the handlers of nodes in Rust, so that an endless loop, a crash or an exit names its run.
 //!
 //! Runs register here, and a [`watchdog`] thread looks at them. Nothing can stop a handler, so the watchdog
 //! reports it and ends the process. No information flows back into a run.
@@ -21,6 +20,8 @@ use crate::sim::deviations::Deviation;
 use crate::sim::handler_status::HandlerStatus;
 
 mod aborts;
+#[cfg(unix)]
+mod crashes;
 mod exits;
 mod input;
 pub(crate) mod report;

@@ -7,6 +7,27 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 static IS_PENDING: AtomicBool = AtomicBool::new(false);
 
+/// The signal of the crash that has caused the pending abort, or 0.
+#[cfg(unix)]
+static CRASH_SIGNAL: std::sync::atomic::AtomicI32 = std::sync::atomic::AtomicI32::new(0);
+
+/// Records that the next abort stands for a crash with this signal.
+#[cfg(unix)]
+pub(super) fn note_crash(signal: i32) {
+    CRASH_SIGNAL.store(signal, Ordering::SeqCst);
+}
+
+/// Returns the name of the signal for which the pending abort stands, if it is no real one.
+#[cfg(unix)]
+pub(super) fn name_crash() -> Option<&'static str> {
+    signal_hook::low_level::signal_name(CRASH_SIGNAL.load(Ordering::SeqCst))
+}
+
+#[cfg(not(unix))]
+pub(super) fn name_crash() -> Option<&'static str> {
+    None
+}
+
 /// Returns whether a thread is being held back.
 pub(super) fn is_pending() -> bool {
     IS_PENDING.load(Ordering::Relaxed)
@@ -56,7 +77,10 @@ pub(super) fn hold_back(watchdog: std::thread::Thread) -> std::io::Result<()> {
 
     // Make the full pipe blocking again, so that the signal handler waits. The standard library has this call
     // only for sockets, but it works for any file.
-    UnixStream::from(OwnedFd::from(barrier_writer)).set_nonblocking(false)
+    UnixStream::from(OwnedFd::from(barrier_writer)).set_nonblocking(false)?;
+
+    super::crashes::hold_back();
+    Ok(())
 }
 
 #[cfg(not(unix))]

@@ -45,6 +45,8 @@ pub(super) enum Symptom {
     Memory,
     StackOverflow,
     Abort,
+    /// The name of a signal such as SIGSEGV.
+    Crash(&'static str),
     Exit,
     /// An invariant, a judge or a destructor has called `process::exit`.
     ExitAfterHandler,
@@ -60,6 +62,7 @@ impl Symptom {
             }
             Symptom::StackOverflow => "stack overflow",
             Symptom::Abort => "abort",
+            Symptom::Crash(_) => "crash",
             Symptom::Exit | Symptom::ExitAfterHandler => "exit",
         }
     }
@@ -95,6 +98,7 @@ impl Symptom {
             ),
             Symptom::StackOverflow => "overflowed its stack. Look for an endless recursion".to_owned(),
             Symptom::Abort => describe_abort(run.thread.abort_context.read()),
+            Symptom::Crash(signal) => format!("crashed with {signal}. Look at `unsafe` code and C libraries"),
             Symptom::Exit => {
                 "called `process::exit`, which ends all nodes. Let the node refuse requests instead"
                     .to_owned()
@@ -121,6 +125,7 @@ impl Symptom {
 
         text += match self {
             Symptom::Abort => "Then the process aborted, as it does if a destructor panics during a panic.",
+            Symptom::Crash(_) => "Then the process crashed.",
             Symptom::Exit | Symptom::ExitAfterHandler => "Then `process::exit` was called.",
             Symptom::StackOverflow => "Then the handler or a destructor overflowed the stack.",
             Symptom::CpuTime(_) | Symptom::RealTime(_) | Symptom::Memory | Symptom::Waits => {
@@ -157,7 +162,7 @@ fn describe_abort(facts: AbortFacts) -> String {
     format!("aborted the process, after it had printed {}", last_lines.join(", "))
 }
 
-/// A handler that loops, aborts, exits or has overflowed its stack.
+/// A handler that loops, aborts, crashes, exits or has overflowed its stack.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct StuckHandler {
@@ -229,7 +234,8 @@ fn report_handler(run: &SupervisedRun, call: HandlerCall, symptom: Symptom, repe
 
     // Only tests print a diagram. There is no time for it if the process may be killed at any moment.
     let reporter = *lock(&REPORTER);
-    let needs_diagram = reporter.is_none() && !matches!(symptom, Symptom::Memory | Symptom::StackOverflow);
+    let is_urgent = matches!(symptom, Symptom::Memory | Symptom::StackOverflow | Symptom::Crash(_));
+    let needs_diagram = reporter.is_none() && !is_urgent;
     let focus = Focus::new(Some(&Evidence::at(call.at, vec![call.node])), &[]).with_kind(title);
     let Prelude { input, diagram } = match recipe.clone() {
         Some(recipe) => repeater.repeat_until(recipe, call, needs_diagram.then_some(focus), timeout),

@@ -61,7 +61,8 @@ impl Delay {
         let Some(usage) = usage else { return self.judge_without_usage(limit) };
 
         if aborts::is_pending() && usage.is_aborting {
-            return Some(if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort });
+            let symptom = if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort };
+            return Some(aborts::name_crash().map_or(symptom, Symptom::Crash));
         }
 
         // `asleep` sums all sleep, and leads only to a warning. `blocked` leaves out the sleep that may be a
@@ -98,7 +99,7 @@ impl Delay {
     /// Returns what is wrong with a call whose thread cannot be measured, so that only polls count.
     fn judge_without_usage(&self, limit: Duration) -> Option<Symptom> {
         if aborts::is_pending() && self.polls >= ABORT_POLLS / 2 {
-            return Some(Symptom::Abort);
+            return Some(aborts::name_crash().map_or(Symptom::Abort, Symptom::Crash));
         }
 
         let limit = limit * REAL_TIME_FACTOR;
