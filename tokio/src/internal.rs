@@ -8,6 +8,8 @@ use rumormill_node::time::Span;
 
 pub use crate::runtime::MAX_LAG;
 use crate::runtime::Turn;
+#[cfg(unix)]
+pub use crate::runtime::simulated::is_crashing;
 use crate::runtime::simulated::{self, Simulated};
 pub use crate::runtime::simulated::{
     CleanupStep, SocketHooks, clean_up, defer_cleanup, is_cleaner, leave_cleaner_behind,

@@ -30,6 +30,8 @@ mod shutdown;
 mod tasks;
 mod threads;
 
+#[cfg(unix)]
+pub use aborts::is_crashing;
 use budget::{MAX_LEFT, lower_budget, spend_budget};
 use cleanup::register_cleanup;
 pub use cleanup::{CleanupStep, clean_up, defer_cleanup, is_cleaner, leave_cleaner_behind};

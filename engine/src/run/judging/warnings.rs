@@ -270,8 +270,8 @@ impl Summary {
         self
     }
 
-    /// Fails a run whose external programs are certain to answer each other without end. A mere suspicion is
-    /// [a warning](Summary::check_endless_messages).
+    /// Fails a run whose external programs answer each other for longer than any backlog explains. A shorter
+    /// exchange is [a warning](Summary::check_endless_messages).
     pub fn fail_by_endless_messages(&mut self) {
         let Some(idle) = self.idle else { return };
         let text = format!(

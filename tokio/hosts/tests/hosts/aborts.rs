@@ -16,8 +16,15 @@ fn overflow(depth: u64) -> u64 {
     if black_box(depth) == u64::MAX { 0 } else { black_box(overflow(depth + 1)) + 1 }
 }
 
+#[expect(unsafe_code, reason = "it stands for a dangling pointer")]
+fn crash() {
+    // SAFETY: nothing runs after this.
+    unsafe { std::ptr::without_provenance::<u8>(8).read_volatile() };
+}
+
 fn end_program(way: &str) {
     match way {
+        "crash" => crash(),
         "allocation" => drop(black_box(Vec::<u8>::with_capacity(1 << 60))),
         "overflow" => _ = overflow(0),
         "panics" => {
@@ -84,6 +91,13 @@ fn an_abort_has_its_message() {
 fn an_overflow_has_its_host() {
     for on_thread in ["", "yes"] {
         assert_reports("an_overflow_has_its_host", "overflow", on_thread, &["overflowed its stack"]);
+    }
+}
+
+#[test]
+fn a_segmentation_fault_has_its_host() {
+    for on_thread in ["", "yes"] {
+        assert_reports("a_segmentation_fault_has_its_host", "crash", on_thread, &["crashed with SIGSEGV"]);
     }
 }
 

@@ -202,7 +202,7 @@ fn await_slow_thread(
             Ok(answer.await?)
         });
     });
-    let report = check(test.seed(1), Budget::Cases(2)).map_or_else(|report| report.to_string(), |note| note);
+    let report = check(test.seed(1), Budget::Cases(2)).unwrap_or_else(|report| report.to_string());
     assert!(!std::fs::exists(format!("host-failures/{name}")).expect("the disk works"), "{report}");
     report
 }
@@ -247,6 +247,7 @@ fn a_pool_changes_no_real_file_for_a_host_but_still_does_for_others() {
     let pool = spawn(move || {
         for (text, done) in queue {
             _ = std::fs::write(&of_pool, text);
+            _ = std::os::unix::fs::symlink(text, of_pool.with_file_name("link"));
             _ = done.send(());
         }
     });
@@ -264,7 +265,7 @@ fn a_pool_changes_no_real_file_for_a_host_but_still_does_for_others() {
         Ok(())
     });
     assert_says(Some(&report.unwrap_err().to_string()), &["REFUSED  script lets a thread", "pool-file/id"]);
-    assert!(!path.exists());
+    assert!(!path.exists() && !path.with_file_name("link").is_symlink());
 
     await_sleep(&pool);
     write("from the test");

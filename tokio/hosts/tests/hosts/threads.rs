@@ -168,7 +168,7 @@ fn a_task_gets_a_lock_that_a_thread_takes_again_at_once() {
 
         tokio::time::sleep(SECOND / 50).await;
         // The time of a task that blocks passes although the threads never rest.
-        thread::sleep(SECOND / 50);
+        thread::sleep(4 * SECOND);
         *is_closed.0.lock() = true;
         *is_closed.1.lock().unwrap() = true;
         assert!(flushers.map(thread::JoinHandle::join).iter().all(Result::is_ok));

@@ -27,10 +27,24 @@ pub(super) fn stop_aborting_cleaners() {
     });
 }
 
-/// `abort` raises the signal on its own thread and holds no lock, so a cleaner may run any code here.
+/// Returns whether the calling thread handles a crash or an overflow of its stack. It may then hold any lock,
+/// so it must not be left behind.
+#[expect(unsafe_code, reason = "std does not tell on which stack a thread runs")]
+pub fn is_crashing() -> bool {
+    // SAFETY: zeros are a valid `stack_t`, and without a new stack the call only writes to `stack`.
+    let stack = unsafe {
+        let mut stack: libc::stack_t = std::mem::zeroed();
+        libc::sigaltstack(std::ptr::null(), &mut stack);
+        stack
+    };
+    stack.ss_flags & libc::SS_ONSTACK != 0
+}
+
+/// After a panic, `abort` raises the signal on its own thread and holds no lock, so a cleaner may run any
+/// code here.
 #[expect(unsafe_code, reason = "an earlier handler can only be called by the system")]
 extern "C" fn on_abort(_signal: c_int) {
-    if is_cleaner() {
+    if is_cleaner() && !is_crashing() {
         count_lost_cleaner();
         leave_cleaner_behind();
     }
@@ -39,10 +53,10 @@ extern "C" fn on_abort(_signal: c_int) {
     if let Some(earlier) = EARLIER_ACTION.get()
         && ![SIG_DFL, SIG_IGN].contains(&earlier.sa_sigaction)
     {
-        // SAFETY: the system has returned that action, and a signal handler may call both functions.
+        // SAFETY: the system has returned that action, and a signal handler may call these functions.
         unsafe {
             sigaction(SIGABRT, earlier, std::ptr::null_mut());
-            libc::raise(SIGABRT);
+            libc::pthread_kill(libc::pthread_self(), SIGABRT);
         }
     }
 }

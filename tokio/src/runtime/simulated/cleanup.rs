@@ -1,7 +1,8 @@
 //! Runs the destructors of ended nodes once their run is over, because a real crash runs none.
 //!
 //! They run on a further thread, the *cleaner*, while the simulator's thread waits. If one would abort the
-//! process or wait forever, the cleaner is left behind with what it was dropping, and a new one goes on.
+//! process, or one of a host would wait forever, the cleaner is left behind with what it was dropping, and a
+//! new one goes on.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::VecDeque;
@@ -19,8 +20,8 @@ use crate::lock;
 /// Maximum number of ended nodes that a thread keeps. Beyond that, the oldest is dropped during its run.
 const MAX_KEPT_NODES: usize = 100;
 
-/// The size of a cleaner's stack. Dropping a long list is a deep recursion.
-const STACK_BYTES: usize = 16 << 20;
+/// The size of a cleaner's stack. Dropping a long list is a deep recursion, and unused pages cost no memory.
+const STACK_BYTES: usize = 256 << 20;
 
 /// A step of cleaning up. The later ones are taken even if it panics or never returns.
 pub type CleanupStep = Box<dyn FnOnce()>;

@@ -28,7 +28,7 @@ pub(super) fn hold_back() {
     }
 }
 
-/// Calls only functions that are safe in a signal handler.
+/// Calls only functions that are safe in a signal handler. The alternate stack has little room left.
 extern "C" fn on_crash(signal: c_int, info: *mut siginfo_t, context: *mut c_void) {
     let index = SIGNALS.iter().position(|known| *known == signal);
     let earlier = EARLIER_HANDLERS.get().zip(index).map_or(SIG_DFL, |(handlers, index)| handlers[index]);
@@ -47,11 +47,17 @@ extern "C" fn on_crash(signal: c_int, info: *mut siginfo_t, context: *mut c_void
     // Other threads of a search are likely to meet the same bug, and must wait, too.
     set_handler(signal, on_crash as Handler as sighandler_t);
     super::aborts::note_crash(signal);
-    _ = signal_hook::low_level::raise(SIGABRT);
+    signal_this_thread(SIGABRT);
 
     // The signal stays blocked until this handler has returned.
     set_handler(signal, SIG_DFL);
-    _ = signal_hook::low_level::raise(signal);
+    signal_this_thread(signal);
+}
+
+/// Simulated hosts replace `raise`, but not this function.
+fn signal_this_thread(signal: c_int) {
+    // SAFETY: the calling thread is alive.
+    unsafe { libc::pthread_kill(libc::pthread_self(), signal) };
 }
 
 fn read_action(signal: c_int) -> sigaction {

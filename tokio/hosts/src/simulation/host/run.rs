@@ -293,7 +293,7 @@ fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
 impl Drop for RunSlot {
     fn drop(&mut self) {
         if let Some(run) = self.0.get() {
-            lock(&run.session.counts).add_run(&mut run.counts.borrow_mut());
+            lock(&run.session.counts).add_run(&run.counts.borrow());
             run.time_meter.borrow_mut().report(&run.session);
         }
     }

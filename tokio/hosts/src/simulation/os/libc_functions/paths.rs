@@ -92,13 +92,13 @@ functions! {
 
 /// Returns whether a call that changes a path must not reach the real function. For a thread outside the
 /// hosts that works for one, it refuses the test, and the call then fails.
-unsafe fn is_change_for_host(path: Path) -> bool {
+pub(super) unsafe fn is_change_for_host(path: Path) -> bool {
     // SAFETY: the path is null or a string of C.
     let is_refused = || unsafe { read_path(path) }.is_ok_and(|path| !is_output(path) && refuse_change(path));
     is_in_host() || (has_origin() && is_refused())
 }
 
-fn may_change(flags: c_int) -> bool {
+pub(super) fn may_change(flags: c_int) -> bool {
     flags & (libc::O_ACCMODE | O_CREAT | O_TRUNC) != libc::O_RDONLY
 }
 

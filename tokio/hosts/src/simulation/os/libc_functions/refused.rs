@@ -7,6 +7,7 @@ use std::ptr::null_mut;
 use libc::{EPERM, mode_t, nfds_t, off_t, pollfd};
 use rumormill_engine::internal::write_without_lock;
 
+use super::paths::is_change_for_host;
 use super::{Nullable, Opaque, Path, is_ours, on_files, refuse};
 use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::file_system::is_file;
@@ -45,33 +46,33 @@ functions! {
         if is_in_host() => refuse_exit(status);
 
     fn link(old: Path, new: Path) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a hard link (`link`)"));
+        if is_change_for_host(new) => refuse(RareFileCall("a hard link (`link`)"));
     fn linkat(old_folder: c_int, old: Path, new_folder: c_int, new: Path, flags: c_int) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a hard link (`linkat`)"));
+        if is_change_for_host(new) => refuse(RareFileCall("a hard link (`linkat`)"));
     fn symlink(target: Path, path: Path) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a symbolic link (`symlink`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("a symbolic link (`symlink`)"));
     fn symlinkat(target: Path, folder: c_int, path: Path) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a symbolic link (`symlinkat`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("a symbolic link (`symlinkat`)"));
     fn mkfifo(path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a named pipe (`mkfifo`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("a named pipe (`mkfifo`)"));
     fn mkfifoat(folder: c_int, path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a named pipe (`mkfifoat`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("a named pipe (`mkfifoat`)"));
     fn mknod(path: Path, mode: mode_t, device: libc::dev_t) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a special file (`mknod`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("a special file (`mknod`)"));
     fn mknodat(folder: c_int, path: Path, mode: mode_t, device: libc::dev_t) -> c_int,
-        if is_in_host() => refuse(RareFileCall("a special file (`mknodat`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("a special file (`mknodat`)"));
     fn [setxattr, lsetxattr](path: Path, name: Path, value: Opaque, length: usize, flags: c_int) -> c_int,
-        if is_in_host() => refuse(RareFileCall("extended attributes (`setxattr`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("extended attributes (`setxattr`)"));
     fn fsetxattr(fd: c_int, name: Path, value: Opaque, length: usize, flags: c_int) -> c_int,
         if is_in_host() => refuse(RareFileCall("extended attributes (`fsetxattr`)"));
     fn [removexattr, lremovexattr](path: Path, name: Path) -> c_int,
-        if is_in_host() => refuse(RareFileCall("extended attributes (`removexattr`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("extended attributes (`removexattr`)"));
     fn fremovexattr(fd: c_int, name: Path) -> c_int,
         if is_in_host() => refuse(RareFileCall("extended attributes (`fremovexattr`)"));
     fn [utime, utimes, lutimes](path: Path, times: Opaque) -> c_int,
-        if is_in_host() => refuse(RareFileCall("an old function for the times of files (`utimes`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("an old function for the times of files (`utimes`)"));
     fn futimesat(folder: c_int, path: Path, times: Opaque) -> c_int,
-        if is_in_host() => refuse(RareFileCall("an old function for the times of files (`futimesat`)"));
+        if is_change_for_host(path) => refuse(RareFileCall("an old function for the times of files (`futimesat`)"));
     fn futimes(fd: c_int, times: Opaque) -> c_int,
         if is_in_host() => refuse(RareFileCall("an old function for the times of files (`futimes`)"));
     fn [tmpfile, tmpfile64]() -> Nullable,

@@ -11,7 +11,7 @@ use rumormill_node::fs::{self, Metadata};
 
 use super::files::is_for_host;
 use super::memory::{read_value, write_value};
-use super::paths::{locate, locate_own, to_c_path};
+use super::paths::{is_change_for_host, locate, locate_own, to_c_path};
 use super::{DONE, Path, on_files, to_errno};
 use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::file_system::{Place, Status, is_file};
@@ -75,22 +75,22 @@ functions! {
         if is_file(fd) => write_value(to_statfs(), result).and(DONE);
 
     fn [chmod, lchmod](path: Path, mode: mode_t) -> c_int,
-        if is_in_host() => set_permissions(AT_FDCWD, path, mode, 0);
+        if is_change_for_host(path) => set_permissions(AT_FDCWD, path, mode, 0);
     fn fchmod(fd: c_int, mode: mode_t) -> c_int,
         if is_for_host(fd) => set_permissions(fd, ITSELF, mode, AT_EMPTY_PATH);
     fn fchmodat(folder: c_int, path: Path, mode: mode_t, flags: c_int) -> c_int,
-        if is_in_host() => set_permissions(folder, path, mode, flags);
+        if is_change_for_host(path) => set_permissions(folder, path, mode, flags);
     // The disk keeps no owners.
     fn [chown, lchown](path: Path, user: c_uint, group: c_uint) -> c_int,
-        if is_in_host() => find_own("chown", AT_FDCWD, path, 0).and(DONE);
+        if is_change_for_host(path) => find_own("chown", AT_FDCWD, path, 0).and(DONE);
     fn fchown(fd: c_int, user: c_uint, group: c_uint) -> c_int,
         if is_for_host(fd) => find_own("chown", fd, ITSELF, AT_EMPTY_PATH).and(DONE);
     fn fchownat(folder: c_int, path: Path, user: c_uint, group: c_uint, flags: c_int) -> c_int,
-        if is_in_host() => find_own("chown", folder, path, flags).and(DONE);
+        if is_change_for_host(path) => find_own("chown", folder, path, flags).and(DONE);
     fn futimens(fd: c_int, times: *const [timespec; 2]) -> c_int,
         if is_for_host(fd) => set_times(fd, ITSELF, times, AT_EMPTY_PATH);
     fn utimensat(folder: c_int, path: Path, times: *const [timespec; 2], flags: c_int) -> c_int,
-        if is_in_host() => set_times(folder, path, times, flags);
+        if is_change_for_host(path) => set_times(folder, path, times, flags);
 }
 
 /// Returns whether glibc is older than 2.33. Then `stat` and its relatives are not in its shared library.

@@ -8,7 +8,7 @@ use std::ffi::{CStr, c_char, c_int, c_void};
 
 use libc::{AT_FDCWD, EINVAL, O_APPEND, O_CREAT, O_EXCL, O_RDWR, O_TRUNC, O_WRONLY};
 
-use super::paths::{create_folder, open_at};
+use super::paths::{create_folder, is_change_for_host, may_change, open_at};
 use super::refused::is_real_file;
 use super::{Nullable, Path, check_pointer, on_files, on_host};
 use crate::simulation::os::current::is_in_host;
@@ -23,22 +23,22 @@ const PLACEHOLDER: &[u8] = b"XXXXXX";
 
 functions! {
     fn [fopen, fopen64](path: Path, mode: *const c_char) -> Nullable,
-        if is_in_host() => to_flags(CStr::from_ptr(mode))
+        if is_in_host() || (is_for_writing(mode) && is_change_for_host(path)) => to_flags(CStr::from_ptr(mode))
             .and_then(|flags| open_at(AT_FDCWD, path, flags, 0o666))
             .and_then(|fd| open_stream(fd, mode).inspect_err(|_| _ = libc::close(fd)));
     fn fdopen(fd: c_int, mode: *const c_char) -> Nullable,
         if is_file(fd) || is_real_file(fd) => open_stream(fd, mode);
 
     fn [mkstemp, mkstemp64](template: *mut c_char) -> c_int,
-        if is_in_host() => create_file(template, 0, 0);
+        if is_change_for_host(template) => create_file(template, 0, 0);
     fn [mkostemp, mkostemp64](template: *mut c_char, flags: c_int) -> c_int,
-        if is_in_host() => create_file(template, 0, flags);
+        if is_change_for_host(template) => create_file(template, 0, flags);
     fn [mkstemps, mkstemps64](template: *mut c_char, suffix_length: c_int) -> c_int,
-        if is_in_host() => create_file(template, suffix_length, 0);
+        if is_change_for_host(template) => create_file(template, suffix_length, 0);
     fn [mkostemps, mkostemps64](template: *mut c_char, suffix_length: c_int, flags: c_int) -> c_int,
-        if is_in_host() => create_file(template, suffix_length, flags);
+        if is_change_for_host(template) => create_file(template, suffix_length, flags);
     fn mkdtemp(template: *mut c_char) -> Nullable,
-        if is_in_host() =>
+        if is_change_for_host(template) =>
             try_names(template, 0, || create_folder(AT_FDCWD, template, 0o700)).and(Ok(template.cast()));
 }
 
@@ -54,6 +54,11 @@ struct StreamFunctions {
 // SAFETY: the signature is that of the C library.
 unsafe extern "C" {
     fn fopencookie(cookie: *mut c_void, mode: *const c_char, functions: StreamFunctions) -> Nullable;
+}
+
+unsafe fn is_for_writing(mode: *const c_char) -> bool {
+    // SAFETY: the mode is a string of C.
+    to_flags(unsafe { CStr::from_ptr(mode) }).is_ok_and(may_change)
 }
 
 fn to_flags(mode: &CStr) -> Errno<c_int> {

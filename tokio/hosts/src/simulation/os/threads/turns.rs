@@ -28,6 +28,10 @@ const MAX_BLOCKED_STEPS: u64 = 200_000;
 const STEPS_PER_BUSY_TIME: u64 = 64;
 const BUSY_TIME: Span = Span::from_millis(1);
 
+/// Later steps take the time for which the tasks have blocked, divided by this number, if that is longer.
+/// [`MAX_BLOCKED_TIME`] then passes just within [`MAX_BLOCKED_STEPS`].
+const BLOCKED_TIME_DIVISOR: u64 = 800;
+
 /// How the wait of a blocked task has ended.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Unblocked {
@@ -105,7 +109,8 @@ fn take_step(kernel: &mut Kernel, deadline: Option<Time>) -> Option<Step> {
     if let Some(timeout) = timeout
         && threads.blocked_step_count.is_multiple_of(STEPS_PER_BUSY_TIME)
     {
-        let until = timeout.min(threads.now + BUSY_TIME);
+        let length = Span::from_nanos(threads.blocked_time.as_nanos() / BLOCKED_TIME_DIVISOR);
+        let until = timeout.min(threads.now + length.max(BUSY_TIME));
         return Some(wait_until(kernel, until));
     }
 
