@@ -17,7 +17,7 @@ fn the_examples_include_every_file_that_the_manual_uses() {
 
     let mut count = 0;
     for page in support::manual::manual_pages() {
-        if page.starts_with("docs/measurements/") || page == "docs/changing.md" {
+        if page.starts_with("docs/measurements/") {
             continue;
         }
 

@@ -9,8 +9,15 @@ use support::{find_usage_error, skip_without};
 const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
 
 fn all_pages() -> Vec<String> {
-    let others =
-        ["ARCHITECTURE", "CHANGELOG", "CONTRIBUTING", "SECURITY", "contrib/README", "examples/README"];
+    let others = [
+        "ARCHITECTURE",
+        "CHANGELOG",
+        "CHANGING",
+        "CONTRIBUTING",
+        "SECURITY",
+        "contrib/README",
+        "examples/README",
+    ];
     let pages = [manual_pages(), list_pages("xtask/results")].concat();
     pages.into_iter().chain(others.map(|name| format!("{name}.md"))).collect()
 }
@@ -107,7 +114,7 @@ fn every_code_block_is_tested() {
         }
     }
 
-    assert!(gaps.is_empty(), "{gaps}docs/changing.md says how to test a block");
+    assert!(gaps.is_empty(), "{gaps}CHANGING.md says how to test a block");
 }
 
 #[test]

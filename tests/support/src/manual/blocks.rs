@@ -1,6 +1,6 @@
 //! Finds the pages of the manual and their code blocks.
 //!
-//! A comment in the line above a block can say how it is tested. docs/changing.md explains these comments.
+//! A comment in the line above a block can say how it is tested. CHANGING.md explains these comments.
 
 use std::ops::Range;
 

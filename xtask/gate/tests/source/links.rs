@@ -10,7 +10,15 @@ fn list_pages(folder: &str) -> Vec<String> {
 }
 
 fn all_pages() -> Vec<String> {
-    let others = ["ARCHITECTURE", "CHANGELOG", "CONTRIBUTING", "README", "SECURITY", "tests/released/README"];
+    let others = [
+        "ARCHITECTURE",
+        "CHANGELOG",
+        "CHANGING",
+        "CONTRIBUTING",
+        "README",
+        "SECURITY",
+        "tests/released/README",
+    ];
     let pages =
         ["docs", "contrib", "examples", "linux/src", "src", "xtask/results"].into_iter().flat_map(list_pages);
     pages.chain(others.map(|name| format!("{name}.md"))).collect()
@@ -84,7 +92,7 @@ fn the_index_links_to_every_page() {
 /// All files that the pages name exist.
 #[test]
 fn files_named_in_the_pages_exist() {
-    for page in ["ARCHITECTURE.md", "README.md", "docs/changing.md", "docs/tutorials/rust.md"] {
+    for page in ["ARCHITECTURE.md", "README.md", "CHANGING.md", "docs/tutorials/rust.md"] {
         let text = std::fs::read_to_string(root().join(page)).unwrap();
         let quoted = text.split('`').skip(1).step_by(2);
         let paths = quoted.filter(|it| {
