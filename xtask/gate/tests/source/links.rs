@@ -19,8 +19,8 @@ fn all_pages() -> Vec<String> {
         "SECURITY",
         "tests/released/README",
     ];
-    let pages =
-        ["docs", "contrib", "examples", "linux/src", "src", "xtask/results"].into_iter().flat_map(list_pages);
+    let folders = ["docs", "benches", "contrib", "examples", "linux/src", "src", "xtask/results"];
+    let pages = folders.into_iter().flat_map(list_pages);
     pages.chain(others.map(|name| format!("{name}.md"))).collect()
 }
 

@@ -1,5 +1,5 @@
 //! Five published crates, each in a correct system (`right`) and in one with a bug (`planted`).
-//! The `planted` tests are meant to fail. docs/measurements/hosts.md has the verdicts.
+//! The `planted` tests are meant to fail. benches/trials/README.md has the verdicts.
 
 mod busrt;
 mod jsonrpsee;
