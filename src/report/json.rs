@@ -1,4 +1,4 @@
-//! The report as one JSON object. docs/reference/formats.md describes its keys.
+//! The report as one JSON object. `json.md` beside this file describes its keys.
 
 use rumormill_engine::internal::{Forgiven, count_forgiven};
 use serde::Serialize;
