@@ -137,6 +137,19 @@ pub trait Node: Sized + 'static {
     /// With `#[serde(default, deny_unknown_fields)]`, settings have defaults, and misspelt keys are errors.
     type Config: Data;
     /// A message between nodes.
+    ///
+    /// It is an enum whose variants have named fields, or none. It must survive a round trip through JSON:
+    ///
+    /// | does not work | because | instead |
+    /// |---|---|---|
+    /// | `#[serde(tag = "type")]` or `#[serde(untagged)]` on the enum | the message has a `type` key already | remove the attribute |
+    /// | `Tell(Value)`, `Tell(Value, u32)` | a JSON object needs names | `Tell { message: Value, hops: u32 }` |
+    /// | a field called `type`, `msg_id` or `in_reply_to` | every line has these keys | another name |
+    /// | `#[serde(skip)]` on a field | the receiver gets the default value | remove the attribute or the field |
+    /// | `f64` | floats have no `Hash` | an integer in a small unit, or `Span` for a duration |
+    /// | a map whose keys are pairs, structs or `Value`s | the keys of a JSON object are strings | a list of pairs |
+    /// | `#[serde(flatten)]`, `#[serde(deny_unknown_fields)]` | every line has more keys | write the fields out, and remove the attribute |
+    /// | a variant that serde names `init`, `init_ok`, `topology`, `topology_ok` or `error`, as `rename_all = "snake_case"` does with `Error` | Maelstrom reserves these types | another name |
     type Message: Data;
     /// The key of a timer. At most one timer is pending for each value.
     type Timer: Copy + Eq + Hash + Debug;

@@ -105,6 +105,9 @@ impl<'a, N: Node> Context<'a, N> {
     /// The sequence of numbers stays the same in all future versions. The generator also implements the
     /// traits of `rand`: after `use rumormill_node::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)`
     /// works.
+    ///
+    /// A new version of `rand` may change what its traits return, and so your runs. Prefer the generator's
+    /// own methods, such as `below(6)`.
     pub fn rng(&mut self) -> &mut Stream {
         let env = &mut self.env;
         self.stream.get_or_insert_with(|| env.stream())
@@ -134,6 +137,8 @@ impl<'a, N: Node> Context<'a, N> {
     ///
     /// Otherwise it draws random node ids, about one for each pick, and skips those that it cannot pick.
     /// So removing a node from the cluster does not change the other picks.
+    ///
+    /// The peers come from the whole cluster, and not only from the node's neighbours.
     pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
         self.sample_peers(k, except, picked, 0);
     }
@@ -178,7 +183,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// Sends a message to a node.
     ///
     /// A message to this node itself does not use the network: it arrives after the handler, without delay,
-    /// and no fault of the network affects it.
+    /// and no fault of the network affects it. Events that are already due come first.
     ///
     /// # Panics
     /// If `to` is no node of the cluster.
@@ -239,6 +244,15 @@ impl<'a, N: Node> Context<'a, N> {
     /// Sends a request to a service. [`on_answer`](Node::on_answer) gets the answer together with `question`,
     /// an id of your choice. Services always answer, even during a partition. The answer is lost only if the
     /// node crashes before it arrives.
+    ///
+    /// The service may still execute a request whose answer is lost. A test with `Solo` has no services, so
+    /// respond yourself with `node.answer(question, answer)`.
+    ///
+    /// Keys and values are `Value`s: `Value::from_serialize(&data)` converts your own data, and
+    /// `value.read()` converts it back.
+    ///
+    /// A read of `seq-kv` may stay stale forever. To get the latest state, first write a value that the store
+    /// has never had, which forces it to catch up. `engine/src/protocol/kv_counter.rs` is an example.
     ///
     /// # Panics
     /// If the service does not support the request.

@@ -17,7 +17,8 @@ pub enum Durability {
     OnSync,
     /// Like `OnSync`, but each field of a struct, or each key of a map, is a separate file. A crash may keep
     /// the new version of one file and the old version of another. If a file is a list that has only grown,
-    /// it may keep only the first new elements. A list deeper in a file is never torn.
+    /// it may keep only the first new elements. A list deeper in a file is never torn, and neither is a
+    /// string, a map, or a list that was also shortened or edited.
     FilesOnSync,
 }
 
@@ -61,6 +62,7 @@ impl<N: Node> Context<'_, N> {
     ///
     /// The timer is set only when the sync finishes. So `cancel_timer` during a sync has no effect, and two
     /// syncs with equal timers fire twice, unless the node is blocked or paused until both have finished.
+    /// Put a number into the timer to tell syncs apart.
     pub fn start_sync(&mut self, state: &N::Durable, timer: N::Timer) {
         let () = Self::CAN_SYNC;
         self.outbox.push_sync(state.clone(), Some(timer));

@@ -79,6 +79,10 @@ impl Root {
     }
 
     /// Makes this the root of all threads that have no other one. Call it in the `main` of a real server.
+    ///
+    /// A server on tokio needs this, because [`run`](Root::run) sets the root only for the calling thread,
+    /// whereas tasks run on the workers of tokio, and `spawn_blocking` on further threads. Keep this call out
+    /// of the code that a test starts, because each simulated node already has its own folder.
     pub fn set_default(self) {
         *DEFAULT.lock().unwrap_or_else(PoisonError::into_inner) = Some(self);
     }

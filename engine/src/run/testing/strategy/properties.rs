@@ -82,6 +82,11 @@ impl Storms {
     /// such a storm only if there are too many of them for a pass.
     ///
     /// The seeds in a file `proptest-regressions` draw other storms with this call than without it.
+    ///
+    /// Use it as the input of a test in a `proptest!` block, where it draws the same storms as
+    /// `assert_pass_within`. Without it, the test gets every run, also one without a verdict. `storm.run()`
+    /// returns the summary of the run, so begin with `prop_assert_eq!(storm.run().verdict, Verdict::Pass)`.
+    /// If only your own assertion fails, the run is saved in `failures/.property/`.
     #[must_use]
     pub fn with_walks(self) -> Storms {
         Storms { has_walks: true, ..self }
