@@ -1,5 +1,7 @@
 //! Turns the options of a hunt of nodes in Rust into scenarios, for the plan that it shares with property
 //! tests.
+//!
+//! Besides walks, such a hunt uses the strategies "failovers", "lasting outages" and "nemesis".
 
 use std::sync::Arc;
 

@@ -2,6 +2,22 @@
 //!
 //! The engines record which faults met no message, input, sync or stall.
 //! Warnings, reports and `regress` all ask this module.
+//!
+//! | fault | takes effect if |
+//! |---|---|
+//! | `partition`, `cut`, `hold`, a cut of clients | it drops or holds a message |
+//! | `link` (`flaky`, `slow`) | a node sends a message over one of its links. Clients do not use them |
+//! | `pause`, `suspend`, `busy`, a pause of one client | an input has to wait. In real time it is enough that the fault begins |
+//! | `disk`, `stall` | one of its nodes syncs, or a thread stalls |
+//! | `aimed` | it takes a node down |
+//! | `reset`, `silent_drop`, `kill_child`, `stop` | it finds a connection, a child, or a running server |
+//! | `split` | data arrives on one of its connections |
+//! | `full_disk` | a call is cut short or refused, or the program asks how much space is free |
+//! | `lookups` | the name server is asked about another host |
+//! | `new_address` | a node starts with another address |
+//! | `clock_step` | a traced program runs after the step. For other nodes it is enough that the fault begins |
+//! | `action` | its command exits with status 0 |
+//! | any other | it begins before the run ends |
 
 use super::Summary;
 use crate::base::id::{Members, NodeSet};

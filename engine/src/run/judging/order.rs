@@ -3,6 +3,10 @@
 //! Replicas with a wrong merge often agree in the end, because gossip goes on until they do so by chance. So
 //! a run that has passed is repeated with two *ends*. In both, all messages are held from the last update on.
 //! Then the nodes get their turns to be heard, in opposite orders. This module knows no node type.
+//!
+//! Messages are held until all faults are over. The turns go from n0 upwards in one end, and from the last
+//! node downwards in the other, and together last for `settle`. A node may apply an update only after it has
+//! acknowledged it, so a difference must show again with long waits before the turns and after them.
 
 use serde_json::Value as Json;
 

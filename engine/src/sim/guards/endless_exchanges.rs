@@ -4,6 +4,14 @@
 //! in turn. The check for livelocks needs a million events at one instant. That takes too long if handlers
 //! merge documents, and never happens if messages have a latency. This check follows causes instead, which
 //! slows every message down. So only replicas have it throughout their runs, and other nodes after the end.
+//!
+//! | the run fails if | unless |
+//! |---|---|
+//! | a message and its answer recur 64 times in one exchange, or an exchange has more than 5,000 messages and another 10 for each request and link | its messages take time and do not multiply, and either the nodes keep an exchange going even without requests, as with a token, or it has not yet had 2 s without faults |
+//! | more than 4 long exchanges for each link are under way at once. A long one repeats itself, or has more hops than twice the sum of 64, the nodes and the requests | |
+//! | a long exchange is still under way after another 1,000,000 events | the nodes keep an exchange going even without requests |
+//!
+//! Only the first two rules apply during a run.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

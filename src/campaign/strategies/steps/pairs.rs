@@ -3,6 +3,17 @@
 //!
 //! A fault of a node begins right after its step.
 //! A fault of a message or of a write must begin before the step, so an earlier one triggers it.
+//!
+//! | in a report's row `steps` | the fault | its kind in `--nemesis` |
+//! |---|---|---|
+//! | pauses, stops, kills, crashes | hits the node right after its step. Between two calls on files, only kills and crashes do | `pause`, `stop`, `kill`, `crash` |
+//! | cuts | isolates a replica right after its step | `partition` |
+//! | client pauses | pauses a client right after it has received a packet | `one-client` |
+//! | resets | resets the connection on which a node sends a message | `reset` |
+//! | delays | holds a message back | `partition` |
+//! | duplicates | delivers the datagrams or messages of that link twice | `flaky` |
+//! | full disks | lets the write fail if it makes its file longer | `full-disk` |
+//! | clock steps | steps the wall clock right after a read of it, by 2 s or by one to nine hours | `clock-step` |
 
 use rumormill_engine::internal::script::{
     Absence, Arrival, Cue, Effect, Line, Step, StepEvent, TICK, Target, Transport, UsualTask, scale,

@@ -1,6 +1,9 @@
 //! Runs every check of a system file, and repeats those that fail for as long as more time may help.
 //!
 //! It knows what a check demands only through `demands` and `output`.
+//!
+//! The first attempt of a check may itself have changed the system, for example by emptying a queue. So a
+//! late pass is confirmed by repeating the whole run without the earlier attempts.
 
 use rumormill_engine::internal::{ProblemKind, Retries, WarningKind, WarningTopic, describe_delay};
 

@@ -2,6 +2,11 @@
 //!
 //! The history of a run cannot tell: a node that has served and is then silent may be dead, or a former
 //! leader. A new cluster also gives the same result whichever faults and requests the shrinker removes.
+//!
+//! In a workload of the user, the check sends a duplicate of the last request of each type. If the workload
+//! has a final request, it does so only if some node has refused that type, or has left it unanswered. The
+//! new cluster gets the duplicate after other requests and many times in a row, which shows whether it may
+//! block.
 
 use super::course::Course;
 use super::erased::{CheckedCluster, Probe, Reply};

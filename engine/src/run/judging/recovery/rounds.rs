@@ -1,5 +1,9 @@
 //! Sends the requests of the check in rounds, with longer and longer pauses and timeouts, and decides when
 //! the nodes have had their time. It does not know which replies are enough.
+//!
+//! A node that still answers timed-out requests at the deadline may be overloaded. Clients then send nothing,
+//! so that its backlog can shrink, and ask again. If it now serves, or has sent answers while the clients
+//! sent nothing, it causes only a warning. One overloaded node does not excuse other silent nodes.
 
 use super::erased::{Attempt, CheckedCluster, PlannedRequest, Probe, Reply};
 use super::{PastFaults, RECOVERY_TIME};

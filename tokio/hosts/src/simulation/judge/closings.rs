@@ -3,6 +3,9 @@
 //!
 //! The end that has connected is the client. A connection that is closed right after its only exchange, or
 //! by its client right after any, was no longer needed.
+//!
+//! After half a second of idleness, hanging up on a request counts as such a closing, too. A closing no
+//! longer counts once the other end has dropped the connection, and has got data from that host again.
 
 use std::collections::BTreeMap;
 

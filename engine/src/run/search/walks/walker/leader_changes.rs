@@ -3,7 +3,10 @@
 //! A turn takes the leader away, waits until other replicas begin to talk, and lets a few more packets
 //! arrive. So no time passes in a stable cluster, and no timeout has to be known. Requests go on throughout.
 //!
-//! It was tuned on `three-simulators`, `hosts-raft` and `hosts-primary` in `benches/trials`.
+//! Walks read no bytes of the packets. A replica seems to lead if it is the first to send after a silence, or
+//! if it takes part in most packets.
+//!
+//! This was tuned on `three-simulators`, `hosts-raft` and `hosts-primary` in `benches/trials`.
 
 use std::ops::ControlFlow;
 

@@ -25,6 +25,7 @@ const MIN_LAG: Span = Span::from_nanos(100_000);
 const LAST_TIMEOUTS: u32 = 16;
 
 /// Of so many wake-ups that may release a lock, one ends the turn of its thread.
+/// A waiter then gets the lock, even if that thread takes it again at once.
 const WAKES_PER_HANDOVER: u64 = 4;
 
 #[derive(Clone, Copy, PartialEq)]

@@ -1,4 +1,11 @@
 //! The work that the hosts of a test hand to threads outside them, and the real time that those get for it.
+//!
+//! A host cannot tell in advance which thread will end its wait, so it first waits in real time. A test does
+//! that in vain for at most 0.2 s, or for 3 s once an outside thread has worked for it. If an outside thread
+//! ends a wait after that, the test is refused, too.
+//!
+//! Virtual time does not wait for such a thread. So before a failure is saved, its run is repeated with up to
+//! 3 s of real pauses. If the thread answers in them, the test is refused, and does not fail.
 
 use std::backtrace::Backtrace;
 use std::sync::atomic::{AtomicBool, Ordering};
