@@ -267,6 +267,9 @@ impl<A: AsyncNode> Host<A> {
 
     /// Begins a sync at once, and returns a future that waits until all changes so far are on disk.
     /// Other tasks go on, and can read those changes before they are safe.
+    ///
+    /// A node runs at most two syncs at a time. Further calls are combined, so that a slow disk builds no
+    /// backlog.
     pub fn sync(&self) -> impl Future<Output = ()> + use<A> {
         let (sender, synced) = oneshot::channel();
         self.push(Effect::Sync(sender));

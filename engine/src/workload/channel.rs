@@ -3,6 +3,10 @@
 //!
 //! A node passes [`Message::to_bytes`] to its library, and what the library delivers to an [`Inbox`]. The
 //! judge demands nothing across connections. `docs/reference/workloads.md` has the rules.
+//!
+//! Some transports never retransmit while new traffic keeps resetting their timer, and a quiet end of the run
+//! would hide that bug. So if a message is still missing at the time limit, its client keeps sending short
+//! messages.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,9 @@
 //! Prepares the diagram of a failure of replicas: it shows each update, and what each step changes in the
 //! view that a client would read. The durable state of a replica is often a list of bytes, which tells
 //! nothing.
+//!
+//! For that, the run is repeated with a read after each handler. A durable state that has encoded bytes is
+//! not shown next to a view.
 
 use super::protocol::Protocol;
 use super::protocol::options::RunOptions;
