@@ -1,36 +1,23 @@
-//! The event loop of a node on stdin and stdout: a real clock, a thread that reads the input, and output that
-//! is flushed after each event.
+//! The event loop of a node on stdin and stdout: a real clock, and output that is flushed after each event.
 //!
 //! This module does not parse the lines.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, Read, Write};
 use std::ops::ControlFlow;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Instant;
 
+use super::input::{Input, InputEvent};
 use super::sleeper::{InputWaker, SleepOffers};
-use super::{LONGEST_LINE, Output, Stdio, Storage};
+use super::{Output, Stdio, Storage};
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::node::data_folder::{DataError, DataFolder};
 use crate::node::wall_clock::WallClock;
 use crate::node::wire::NotSerializable;
 
-/// Maximum number of lines that the reader thread has read and the node has not handled yet.
-const MAX_UNREAD_LINES: usize = 32;
-
 /// Maximum time for which a node with tasks may finish its open requests after the end of the input.
 const MAX_DRAIN_TIME: Span = Span::from_secs(5);
-
-/// An event from the reader thread.
-enum ReaderEvent {
-    Line(Vec<u8>),
-    TooLong,
-    Failed(io::Error),
-    Ended,
-}
 
 /// An error that ends [`serve`].
 #[derive(Debug, thiserror::Error)]
@@ -112,32 +99,23 @@ pub fn serve(
     }
 
     host.wall_clock = WallClock::System;
-    let (sender, receiver) = sync_channel(MAX_UNREAD_LINES);
     let waker = InputWaker::default();
     let offers = SleepOffers::open(waker.clone());
-    // This sender stays, so that the loop can still wait for timers after the end of the input.
-    let of_reader = sender.clone();
     // All handlers run on the current thread.
-    let reader = std::thread::Builder::new().spawn(move || {
-        // A reader that panics has ended, too.
-        _ = catch_unwind(AssertUnwindSafe(|| read_lines(input, &of_reader, &waker)));
-        _ = of_reader.send(ReaderEvent::Ended);
-        waker.wake();
-    });
-    reader.map_err(Failure::NoThread)?;
+    let mut input = Input::spawn(input, waker).map_err(Failure::NoThread)?;
 
     let clock = Clock::start();
     let mut stop_at = None;
     loop {
         let deadline = host.next_timer().into_iter().chain(stop_at).min();
-        let event = wait_for_event(&mut host, &receiver, &offers, &clock, deadline);
+        let event = wait_for_event(&mut host, &mut input, &offers, &clock, deadline);
         let now = clock.read(&host);
         match event {
-            Some(ReaderEvent::Line(line)) => host.line(&line, now),
-            Some(ReaderEvent::TooLong) => host.skip_long_line(),
-            Some(ReaderEvent::Failed(error)) => return Err(error.into()),
-            Some(ReaderEvent::Ended) if offers.accepted().is_some() => stop_at = Some(now + MAX_DRAIN_TIME),
-            Some(ReaderEvent::Ended) => stop_at = Some(now),
+            Some(InputEvent::Line(line)) => host.line(&line, now),
+            Some(InputEvent::TooLong) => host.skip_long_line(),
+            Some(InputEvent::Failed(error)) => return Err(error.into()),
+            Some(InputEvent::Ended) if offers.accepted().is_some() => stop_at = Some(now + MAX_DRAIN_TIME),
+            Some(InputEvent::Ended) => stop_at = Some(now),
             None => {}
         }
 
@@ -163,32 +141,29 @@ pub fn serve(
     Ok(())
 }
 
-/// Returns the next event of the reader, or `None` if timers may be due first.
+/// Returns the next event of the input, or `None` if timers may be due first.
 fn wait_for_event(
     host: &mut Stdio,
-    receiver: &Receiver<ReaderEvent>,
+    input: &mut Input,
     offers: &SleepOffers,
     clock: &Clock,
     deadline: Option<Time>,
-) -> Option<ReaderEvent> {
+) -> Option<InputEvent> {
     if let Some(sleep) = offers.accepted() {
         let now = clock.read(host);
         let limit = deadline.unwrap_or(Time::MAX).since(now);
-        let event = receiver.try_recv().ok();
+        let event = input.poll();
         let was_idle = host.node.sleep_if_idle(now, &mut || {
             if event.is_none() && !limit.is_zero() {
                 sleep(limit);
             }
         });
         if was_idle || event.is_some() {
-            return event.or_else(|| receiver.try_recv().ok());
+            return event.or_else(|| input.poll());
         }
     }
 
-    match deadline {
-        None => receiver.recv().ok(),
-        Some(due) => receiver.recv_timeout(due.since(clock.read(host)).into()).ok(),
-    }
+    input.wait(deadline.map(|due| due.since(clock.read(host)).into()))
 }
 
 /// Performs the pending stores, and writes all output. Returns `Break` if `output` is closed.
@@ -239,28 +214,4 @@ fn store_and_write(host: &mut Stdio, last_lines: &[u8], output: &mut dyn Write) 
     }
     output.write_all(last_lines)?;
     Ok(output.flush()?)
-}
-
-/// Reads lines and sends them to the event loop, until the input ends or the event loop has ended.
-fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>, waker: &InputWaker) {
-    let mut input = BufReader::with_capacity(1 << 16, input);
-    loop {
-        let mut line = Vec::new();
-        // Read one byte more than a line may have. If no newline comes by then, discard the rest of the line.
-        let event = match input.by_ref().take(LONGEST_LINE as u64 + 1).read_until(b'\n', &mut line) {
-            Ok(0) => return,
-            Ok(_) if line.len() > LONGEST_LINE && !line.ends_with(b"\n") => match input.skip_until(b'\n') {
-                Ok(_) => ReaderEvent::TooLong,
-                Err(error) => ReaderEvent::Failed(error),
-            },
-            Ok(_) => ReaderEvent::Line(line),
-            Err(error) => ReaderEvent::Failed(error),
-        };
-
-        let failed = matches!(event, ReaderEvent::Failed(_));
-        if sender.send(event).is_err() || failed {
-            return;
-        }
-        waker.wake();
-    }
 }
