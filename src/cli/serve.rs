@@ -38,6 +38,10 @@ pub(super) struct Args {
     /// --data, except a built-in one that gets it back from its peers, such as gossip.
     #[arg(long, conflicts_with = "data")]
     memory: bool,
+    /// Keep the state of --data although `init` names further nodes. A protocol with quorums may then lose
+    /// what it has acknowledged.
+    #[arg(long, requires = "data")]
+    grow: bool,
     /// Seed for all random numbers of the node, for tests (default: a random one).
     #[arg(long, value_name = "N", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     seed: Option<u64>,
@@ -68,6 +72,7 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     let node = (protocol.serve)(&config, seed).map_err(Failure::usage)?;
     let node =
         if protocol.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
+    let node = if args.grow { node.allow_growth() } else { node };
 
     let repairs_lost_disk = !protocol.runs_own_nodes() && protocol.survives.contains(&FaultClass::Wipe);
     let input = Box::new(io::stdin());

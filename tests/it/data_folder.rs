@@ -9,13 +9,14 @@ use support::{BASIC_TRACING, CommandOutput, TIMEOUT, Workspace, example, fixed_c
 const FORMAT_1: &str = r#"{"format":1,"crc32":1185195447,"data":{"protocol":"gossip","node":"n0","nodes":["n0"],"created_ns":1767225600000000000,"starts":1,"state":[42]}}"#;
 
 /// Serves the first of `nodes` from the workspace's folder, with one request after `init`.
+/// Options may follow the name of the protocol.
 fn serve(workspace: &Workspace, protocol: &str, nodes: &[&str], mut request: Value) -> CommandOutput {
     request["msg_id"] = json!(2);
     let init = json!({ "type": "init", "msg_id": 1, "node_id": nodes[0], "node_ids": nodes });
     let lines =
         [init, request].map(|body| format!("{}\n", json!({ "src": "c0", "dest": nodes[0], "body": body })));
     let mut command = workspace.command();
-    command.args(["serve", protocol, "--data", "."]).write_stdin(lines.concat());
+    command.args(["serve", "--data", "."]).args(protocol.split(' ')).write_stdin(lines.concat());
     CommandOutput::new(command.output().unwrap())
 }
 
@@ -46,6 +47,16 @@ fn one_folder_serves_all_nodes_of_a_cluster() {
 }
 
 #[test]
+fn a_cluster_that_may_grow_keeps_its_state_but_never_shrinks() {
+    let workspace = Workspace::with("state.json", FORMAT_1);
+    let read = |protocol, nodes| serve(&workspace, protocol, nodes, json!({ "type": "read" }));
+    for protocol in ["gossip --grow", "gossip"] {
+        support::assert_says(&read(protocol, &["n0", "n1"]), 0, &["[42]"]);
+    }
+    support::assert_says(&read("gossip --grow", &["n0"]), 74, &["the cluster n0 n1, not of"]);
+}
+
+#[test]
 fn a_node_that_its_peers_do_not_repair_needs_a_folder_or_memory() {
     let workspace = Workspace::new();
     support::assert_says(&workspace.run(["serve", "caspaxos"]), 64, &["--data", "--memory"]);
@@ -62,7 +73,8 @@ fn a_file_that_cannot_be_used_is_explained_and_kept() {
         (r#"{"format":2}"#, "gossip", &["n0"], "cannot read format 2"),
         (FORMAT_1, "plumtree", &["n0"], "the state of the protocol gossip, not of plumtree"),
         (FORMAT_1, "gossip", &["n1"], "the state of n0 in the cluster n0, not of n1"),
-        (FORMAT_1, "gossip", &["n0", "n1"], "not of n0 in the cluster n0 n1"),
+        (FORMAT_1, "gossip", &["n0", "n1"], "a cluster without n1; if the protocol is safe"),
+        (FORMAT_1, "gossip --grow", &["n0", "a"], "not of n0 in the cluster a n0"),
     ] {
         let workspace = Workspace::with("state.json", file);
         let output = serve(&workspace, protocol, nodes, broadcast(7));

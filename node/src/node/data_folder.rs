@@ -41,6 +41,7 @@ pub struct DataFolder {
     is_loaded: bool,
     /// Whether `record` is known to be on disk, which it is not after a failed write.
     is_synced: bool,
+    may_grow: bool,
     _lock: File,
 }
 
@@ -76,7 +77,7 @@ impl DataFolder {
             });
         }
 
-        Ok(DataFolder { path, record, is_loaded: false, is_synced: false, _lock: lock })
+        Ok(DataFolder { path, record, is_loaded: false, is_synced: false, may_grow: false, _lock: lock })
     }
 
     /// Opens the folder of `node` inside `parent`, so that all nodes of a cluster can be given the same path.
@@ -93,11 +94,20 @@ impl DataFolder {
         }
     }
 
+    /// Lets [`load`](DataFolder::load) accept further members after the stored ones, which keep their ids.
+    ///
+    /// A majority of the new list need not overlap one of the old list, so this can make a protocol with
+    /// quorums lose what it has acknowledged.
+    pub fn allow_growth(&mut self) {
+        self.may_grow = true;
+    }
+
     /// Returns the state from which `node` starts: the one that it stored last, or the default in a new
     /// folder. Call it once for each start.
     ///
     /// `nodes` names all members in the order of their ids.
-    /// `node` and `nodes` must be the same at every start, because a state refers to nodes by their ids.
+    /// `node` and `nodes` must be the same at every start, because a state refers to nodes by their ids. Only
+    /// after [`allow_growth`](DataFolder::allow_growth) may `nodes` be longer.
     ///
     /// # Errors
     /// If the state belongs to another node or cluster, or is not a `D`; the file then stays as it is.
@@ -112,13 +122,18 @@ impl DataFolder {
             record.nodes = nodes.to_vec();
         }
 
-        if record.node != node || record.nodes != nodes {
+        if record.node != node || !nodes.starts_with(&record.nodes) {
             let stored = format!("{} in the cluster {}", record.node, record.nodes.join(" "));
             let given = format!("{node} in the cluster {}", nodes.join(" "));
             return Err(DataError::OtherOwner { file, stored, given });
         }
+        let added = &nodes[record.nodes.len()..];
+        if !added.is_empty() && !self.may_grow {
+            return Err(DataError::HasGrown { file, added: added.join(" ") });
+        }
 
         let state = decode_state(&record.state).map_err(|reason| DataError::OtherType { file, reason })?;
+        record.nodes.extend_from_slice(added);
 
         // The write also makes the state durable, in case the last process was killed between its rename and
         // its sync.

@@ -29,6 +29,11 @@ pub enum DataError {
     /// The state is that of another protocol, node or cluster.
     #[error("{file}: this is the state of {stored}, not of {given}; choose another folder")]
     OtherOwner { file: PathBuf, stored: String, given: String },
+    /// The cluster has new members, and the node was not told that it may grow.
+    #[error(
+        "{file}: this is the state of a cluster without {added}; if the protocol is safe with new members, allow them with `serve --grow`, or in Rust with `allow_growth`"
+    )]
+    HasGrown { file: PathBuf, added: String },
     /// The file is intact, but the type of the state has changed.
     #[error(
         "{file}: the state does not fit the node's type `Durable` ({reason}); give renamed fields #[serde(alias)], and new ones #[serde(default)]"
