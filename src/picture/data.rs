@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::columns::ColumnHeader;
 use super::initial_view::{InitialView, Opening};
 use super::log_excerpt::{LogExcerpt, select_activity};
-use super::moments::key_moments;
 use super::node_order::{Network, Shape, cluster_areas, partition_groups};
 use super::report_data::ReportData;
 use super::run::RunDescription;
@@ -60,6 +59,8 @@ struct PageData<'a> {
     why: Vec<(u64, f64)>,
     moments: Vec<MomentData<'a>>,
     failure: Option<FailureData<'a>>,
+    /// The beginning and the end of each period in which the table `messages` is complete.
+    message_periods: Vec<[u64; 2]>,
     /// The first and the last time at which the table `logs` has the last line of each node.
     log_period: [u64; 2],
     /// The same for the table `states`.
@@ -89,12 +90,15 @@ pub(super) enum Subject {
 type NodeRanges = Vec<[u32; 2]>;
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct FaultData {
     from: u64,
     until: u64,
     text: String,
     /// `None` if the fault cuts no links. Empty for a ring, which has no sides.
     groups: Option<Vec<NodeRanges>>,
+    /// Whether it cuts only the links from the first group to the second.
+    is_one_way: bool,
 }
 
 #[derive(Serialize)]
@@ -155,7 +159,7 @@ pub(super) fn page_data(
     let periods = &thinned.periods;
     let unit = TimeUnit::for_run(run);
     let Network { links, shape } = Network::in_use(view, subject, about.topology, about.topology_seed);
-    let focus = opening.time().unwrap_or(view.stretch.until);
+    let focus = opening.time(view).unwrap_or(view.stretch.until);
     let logs = LogExcerpt::around(view.run, focus);
     let mut columns = event_columns(view, run, periods, &links, unit);
     add_logs(&mut columns, &logs, run.ended, unit);
@@ -166,7 +170,6 @@ pub(super) fn page_data(
     let mut bodies = body_columns(run);
     add_steps(&mut bodies, view.run, focus, unit);
     let (body_columns, packed_bodies) = bodies.pack();
-    let moments = key_moments(view, subject, periods);
     let latencies = || run.messages.iter().map(|message| unit.between(message.passage.sent, message.at));
     let mut sample: Vec<u64> = latencies().take(LATENCY_SAMPLE).filter(|latency| *latency > 0).collect();
     sample.sort_unstable();
@@ -174,7 +177,14 @@ pub(super) fn page_data(
     // A node may panic at its start, but the time axis needs a length.
     let end = unit.time(run.ended).max(1);
     let moment_data =
-        moments.iter().map(|moment| MomentData { at: unit.time(moment.time), text: &moment.text });
+        opening.moments.iter().map(|moment| MomentData { at: unit.time(moment.time), text: &moment.text });
+    let message_periods = match &thinned.windows {
+        Some(windows) => {
+            windows.iter().map(|window| [unit.time(window.start), unit.time(window.end)]).collect()
+        }
+        None => vec![[0, end]],
+    };
+
     let data = PageData {
         format: FORMAT,
         report,
@@ -200,10 +210,11 @@ pub(super) fn page_data(
             text: &failure.text,
             line: failure.fatal_line.as_deref(),
         }),
+        message_periods,
         log_period: [*logs.period.start(), *logs.period.end()].map(|time| unit.time(time)),
         state_period: view.run.states.period(run.ended).map(|time| unit.time(time)),
         state_comparison: opening.failure.and_then(|failure| view.run.states.last.compare(failure.node)),
-        open: InitialView::choose(view, subject, opening, &moments, unit),
+        open: InitialView::choose(view, subject, opening, unit),
         moments: moment_data.collect(),
         columns,
         body_columns,
@@ -223,12 +234,14 @@ fn fault_data(view: &RunView<'_>, fault: &RecordedFault, unit: TimeUnit) -> Faul
         (0..count.min(MAX_GROUPS)).map(nodes_of).collect()
     };
 
-    let is_ring = matches!(fault.fault.cut(view.members), Some(Cut::Ring { .. }));
+    let cut = fault.fault.cut(view.members);
+    let is_ring = matches!(cut, Some(Cut::Ring { .. }));
     FaultData {
         from: unit.time(fault.from),
         until: unit.time(view.fault_end(fault)),
         text: describe_fault(&fault.fault),
         groups: if is_ring { Some(Vec::new()) } else { partition_groups(fault, view.members).map(to_ranges) },
+        is_one_way: matches!(cut, Some(Cut::OneWay(..))),
     }
 }
 

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::data::{Subject, TimeUnit};
 use super::failure::Failure;
-use super::moments::Moment;
+use super::moments::{Moment, find_worst_time};
 use super::{RunView, TimeRange};
 use crate::base::time::{Span, Time};
 use crate::watch::recording::spread::ValueSpread;
@@ -23,6 +23,8 @@ pub(super) struct Opening<'a> {
     pub(super) failure: Option<&'a Failure>,
     /// Whether the page opens at the failure. It marks the failure in any case.
     pub(super) is_failure_wanted: bool,
+    /// The key moments of the run.
+    pub(super) moments: &'a [Moment],
 }
 
 impl Opening<'_> {
@@ -31,9 +33,19 @@ impl Opening<'_> {
         self.failure.filter(|_| self.is_failure_wanted)
     }
 
-    /// Returns the time at which the page opens, unless that is left to the page.
-    pub(super) fn time(&self) -> Option<Time> {
-        self.cursor.or(self.wanted_failure().map(|failure| failure.at))
+    /// Returns the time at which the page opens: the one that the user wants, or else that of the failure, or
+    /// else the worst one of the selected value or of the run.
+    /// Returns `None` if there is no such time, or if it is left to a page that shows only a part of the run.
+    pub(super) fn time(&self, view: &RunView<'_>) -> Option<Time> {
+        let wanted = self.cursor.or(self.wanted_failure().map(|failure| failure.at));
+        if wanted.is_some() || !view.shows_full_run() {
+            return wanted;
+        }
+
+        match self.value {
+            Some(value) => find_worst_time(view, value),
+            None => self.moments.iter().find(|moment| moment.is_worst).map(|moment| moment.time),
+        }
     }
 }
 
@@ -57,11 +69,9 @@ impl InitialView {
         view: &RunView<'_>,
         subject: Subject,
         opening: &Opening<'_>,
-        moments: &[Moment],
         unit: TimeUnit,
     ) -> InitialView {
         let is_full_run = view.shows_full_run();
-        let value = opening.value;
         let failure = opening.wanted_failure();
         let is_crowded = subject == Subject::Requests && view.run.operations.len() > MAX_REQUESTS_IN_VIEW;
 
@@ -78,14 +88,13 @@ impl InitialView {
             Some(_) | None => TimeRange::new(Time::ZERO, busy_until(view, subject)),
         };
 
-        let worst = moments.iter().find(|moment| moment.is_worst && is_full_run && value.is_none());
         InitialView {
-            value,
+            value: opening.value,
             operation: failure.and_then(|failure| failure.operation),
             node: failure
                 .filter(|failure| failure.operation.is_none())
                 .and_then(|failure| Some(failure.node?.0)),
-            at: opening.time().or(worst.map(|moment| moment.time)).map(|time| unit.time(time)),
+            at: opening.time(view).map(|time| unit.time(time)),
             from: unit.time(from),
             until: unit.time(until),
             is_stretched: is_full_run && has_steep_curves(view, until),

@@ -9,6 +9,7 @@ use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
 use super::words::{describe_fault, format_duration};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
+use crate::watch::recording::spread::ValueSpread;
 use crate::watch::recording::{Operation, Outcome, RecordedFault};
 
 const MAX_MOMENTS: usize = 4;
@@ -43,6 +44,38 @@ pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Perio
     moments.truncate(MAX_MOMENTS);
     moments.sort_by_key(|moment| moment.time);
     moments
+}
+
+/// Returns the time at which a value does worst, or `None` if no node ever has it.
+///
+/// That is the end of the last fault during its spread. Without such a fault, it is the last attempt to send
+/// a value that is lost, or the time at which half of the nodes have any other value.
+/// `script/value.js` has the same rule, for the values that the reader selects.
+pub(super) fn find_worst_time(view: &RunView<'_>, value: usize) -> Option<Time> {
+    let run = view.run;
+    let ValueSpread { holders, acknowledged, is_forgiven, .. } = view.spread.values.get(value)?;
+    let (start, _) = *holders.first()?;
+    let (last_change, final_count) = *holders.last()?;
+    let node_count = view.members.present_count();
+    let is_lost = final_count < node_count && acknowledged.is_some() && !is_forgiven;
+
+    let end = if is_lost { run.ended } else { last_change };
+    let fault_ends = run.faults.values().map(|fault| view.fault_end(fault));
+    if let Some(until) =
+        fault_ends.filter(|until| start < *until && *until <= end && *until < run.ended).max()
+    {
+        return Some(just_before(until, start));
+    }
+
+    if is_lost {
+        let attempts = run.missed.iter().filter(|(_, missed)| *missed as usize == value);
+        let send_times = attempts.map(|(message, _)| run.messages[*message as usize].passage.sent);
+        return Some(send_times.fold(last_change, Time::max));
+    }
+
+    // In a cluster of up to three nodes, the start of a value says more.
+    let half = holders.iter().find(|(_, count)| node_count > 3 && 2 * count >= node_count);
+    Some(half.map_or(start, |(time, _)| *time))
 }
 
 /// Returns 1 µs (the page's coarsest time unit) before `until`, but no earlier than `from`.

@@ -38,6 +38,7 @@ pub(super) const RUN_SCRIPTS: &[&str] = &[
     include_str!("script/playback.js"),
     include_str!("script/details.js"),
     include_str!("script/causes.js"),
+    include_str!("script/obstacles.js"),
     include_str!("script/value.js"),
     include_str!("script/input.js"),
     include_str!("script/address.js"),
@@ -83,10 +84,26 @@ impl Page<'_> {
 }
 
 /// Removes indentation, blank lines and comment lines from a script.
-/// The script must not contain multi-line string literals.
+/// The script must not contain multi-line string literals, and no line of code may begin like a line of a
+/// comment.
 fn strip_comments(script: &str) -> String {
-    let is_code = |line: &&str| !line.is_empty() && !line.starts_with("//");
+    let is_code =
+        |line: &&str| !line.is_empty() && !["//", "/**", "*"].iter().any(|start| line.starts_with(start));
     script.lines().map(str::trim_start).filter(is_code).map(|line| line.to_owned() + "\n").collect()
+}
+
+/// Escapes a sentence of a report, and marks as code what it has between backticks.
+/// A backtick without a partner stays as it is.
+pub(super) fn prose_html(text: &str) -> String {
+    let mut html = String::new();
+    let mut rest = text;
+    while let Some((before, after_opening)) = rest.split_once('`')
+        && let Some((code, after)) = after_opening.split_once('`')
+    {
+        _ = write!(html, "{}<code>{}</code>", escaped(before), escaped(code));
+        rest = after;
+    }
+    html + &escaped(rest)
 }
 
 /// Serializes data as JSON that is safe inside a `<script>` element.
@@ -94,4 +111,18 @@ pub(super) fn json(data: &impl Serialize) -> String {
     // In JSON, these characters can only occur inside strings, where the escapes are equivalent.
     let json = serde_json::to_string(data).expect("data can be written as JSON");
     json.replace('<', "\\u003c").replace('\u{fffe}', "\\ufffe").replace('\u{ffff}', "\\uffff")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::prose_html;
+
+    #[test]
+    fn text_between_backticks_is_code_and_never_markup() {
+        assert_eq!(
+            prose_html("`a < b` and `<i>` fail"),
+            "<code>a &lt; b</code> and <code>&lt;i&gt;</code> fail"
+        );
+        assert_eq!(prose_html("`a` has one ` <b>"), "<code>a</code> has one ` &lt;b&gt;");
+    }
 }

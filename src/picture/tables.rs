@@ -92,7 +92,15 @@ pub(super) fn add_states(columns: &mut Columns, run: &Recording, unit: TimeUnit)
 /// Adds the tables `steps`, `causes` and `stepAnswers`, with the causes of the events around a time.
 /// The diagram of a system follows its calls instead.
 pub(super) fn add_steps(columns: &mut Columns, run: &Recording, around: Time, unit: TimeUnit) {
-    let steps = if run.timeline.has_clients() { Vec::new() } else { run.timeline.link_steps(around) };
+    let mut steps = if run.timeline.has_clients() { Vec::new() } else { run.timeline.link_steps(around) };
+    // Once a timeline is full, it keeps only requests and faults. Without the messages, their causes would
+    // mislead, and the page does better with its own table of messages.
+    if !run.timeline.is_complete() && !run.messages.is_empty() {
+        let last_message = steps.iter().rposition(|step| step.sender.is_some());
+        let last_message = last_message.filter(|row| steps[*row].at >= around);
+        steps.truncate(last_message.map_or(0, |row| row + 1));
+    }
+
     if steps.is_empty() {
         return;
     }

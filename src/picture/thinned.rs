@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use super::RunView;
-use super::periods::{Period, PeriodKind, all_periods};
+use super::periods::{Period, PeriodKind};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -20,19 +20,37 @@ pub(super) const MAX_PAGE_EVENTS: usize = 100_000;
 pub(super) struct ThinnedRun<'a> {
     pub(super) run: Cow<'a, Recording>,
     pub(super) periods: Vec<Period>,
+    /// The times in which `run` has all messages, or `None` if it has all of the whole run.
+    pub(super) windows: Option<Vec<Range<Time>>>,
 }
 
-/// Thins the recording to about `max_events` messages and timers. `cursor` is the selected time.
+/// Thins the recording to about `max_events` messages and timers.
 ///
+/// `cursor` is the selected time or that of the failure, and gets a window of its own. Without one,
+/// `opening`, the time at which the page opens, gets a window if no other includes it.
 /// Messages that carry values or lie in the selected time range are always kept.
-pub(super) fn thin_run<'a>(view: &RunView<'a>, cursor: Option<Time>, max_events: usize) -> ThinnedRun<'a> {
+pub(super) fn thin_run<'a>(
+    view: &RunView<'a>,
+    periods: Vec<Period>,
+    cursor: Option<Time>,
+    opening: Option<Time>,
+    max_events: usize,
+) -> ThinnedRun<'a> {
     let run = view.run;
-    let periods = all_periods(view);
     if run.messages.len() + run.firings.len() <= max_events {
-        return ThinnedRun { run: Cow::Borrowed(run), periods };
+        return ThinnedRun { run: Cow::Borrowed(run), periods, windows: None };
     }
-    let windows = detail_windows(view, cursor, max_events);
-    ThinnedRun { run: Cow::Owned(thin_events(run, &windows)), periods: merge_suspicions(periods, &windows) }
+
+    let mut windows = detail_windows(view, cursor, max_events);
+    if cursor.is_none() && opening.is_some_and(|time| !windows.iter().any(|window| window.contains(&time))) {
+        windows = detail_windows(view, opening, max_events);
+    }
+
+    ThinnedRun {
+        run: Cow::Owned(thin_events(run, &windows)),
+        periods: merge_suspicions(periods, &windows),
+        windows: Some(windows),
+    }
 }
 
 /// Merges adjacent periods in which the same member is suspected.
@@ -241,8 +259,8 @@ mod tests {
             why: &[],
         };
 
-        assert!(matches!(thin_run(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
-        let reduced = thin_run(&view, None, 300).run;
+        assert!(matches!(thin_run(&view, Vec::new(), None, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
+        let reduced = thin_run(&view, Vec::new(), None, None, 300).run;
         let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
         let kept = reduced.messages.len();
         let all = run.messages.len();
@@ -254,6 +272,10 @@ mod tests {
             run.messages.iter().filter(|message| (from..until).contains(&message.at)).count()
         };
         assert!(near_crash(&run) > 0 && near_crash(&reduced) == near_crash(&run));
+
+        let opening = Time::from_nanos(25_000_000_000);
+        let windows = thin_run(&view, Vec::new(), None, Some(opening), 300).windows.unwrap();
+        assert!(windows.iter().any(|window| window.contains(&opening)), "{windows:?}");
 
         // Each value still came with the same message.
         let arrivals = |run: &Recording| -> Vec<(NodeId, Time, Option<Time>)> {

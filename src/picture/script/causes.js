@@ -1,4 +1,7 @@
-// Finds the steps that have led to an event, in the tables `steps` and `causes`. It draws nothing.
+// Finds what has led to an event. It draws nothing.
+//
+// `Causes` follows the tables `steps` and `causes`, which cover only a part of a long run. `Inputs` needs
+// only the messages and the requests, so it works at any time, but does not know what a handler has changed.
 
 /**
  * @typedef {object} Tables The columns of a run that are needed. src/picture/page-data.md describes them.
@@ -7,6 +10,16 @@
  * @property {Record<"step" | "number", number[]>} stepAnswers
  * @property {Record<"at" | "src" | "dst", number[]>} messages
  */
+
+/**
+ * @param {number[]} times A column in ascending order.
+ * @param {number} time
+ */
+function listRowsAt(times, time) {
+  const rows = [];
+  for (let row = times.indexOf(time); times[row] === time; row++) rows.push(row);
+  return rows;
+}
 
 class Causes {
   /** @param {Tables} tables */
@@ -24,8 +37,8 @@ class Causes {
   listTwins(at, src, dst) {
     const { messages, steps } = this.tables;
     return {
-      messages: [...messages.at.keys()].filter((row) => messages.at[row] === at && messages.src[row] === src && messages.dst[row] === dst),
-      steps: [...steps.at.keys()].filter((row) => steps.at[row] === at && steps.sender[row] === src && steps.node[row] === dst),
+      messages: listRowsAt(messages.at, at).filter((row) => messages.src[row] === src && messages.dst[row] === dst),
+      steps: listRowsAt(steps.at, at).filter((row) => steps.sender[row] === src && steps.node[row] === dst),
     };
   }
 
@@ -89,5 +102,98 @@ class Causes {
   }
 }
 
-// Other scripts of the page use this class.
-Object.assign(globalThis, { Causes });
+/**
+ * @typedef {object} Traffic
+ * @property {Record<"at" | "sent" | "src" | "dst" | "delivery", number[]>} messages
+ *   A delivery of 0 is an arrival.
+ * @property {Record<"at" | "node", number[]>} operations
+ *
+ * @typedef {{ at: number, message?: number, operation?: number }} Input A message, or else a request.
+ */
+
+// Number of a node's latest inputs that are listed, and maximum length of the chain that ends with each.
+const LATEST_INPUTS = 4;
+const MAX_CHAIN = 3;
+
+class Inputs {
+  /** @param {Traffic} traffic */
+  constructor(traffic) {
+    this.traffic = traffic;
+  }
+
+  /**
+   * Returns the input that the sender of a message got in the instant in which it sent the message.
+   * @param {number} message
+   * @returns {Input | undefined} Nothing if a timer has sent it.
+   */
+  findTrigger(message) {
+    const { messages: { at, sent, src, dst, delivery }, operations } = this.traffic;
+    const time = sent[message];
+    const arrivals = listRowsAt(at, time).filter((row) => dst[row] === src[message] && delivery[row] === 0);
+    const trigger = arrivals.filter((row) => row < message).pop();
+    if (trigger !== undefined) return { at: time, message: trigger };
+
+    const operation = listRowsAt(operations.at, time).find((row) => operations.node[row] === src[message]);
+    return operation === undefined ? undefined : { at: time, operation };
+  }
+
+  /**
+   * @param {Input} last
+   * @param {number} count
+   * @returns {Input[]} The input, its trigger, the trigger of that, and so on.
+   */
+  listChain(last, count) {
+    const trigger = last.message !== undefined && count > 1 && this.findTrigger(last.message);
+    return trigger ? [last, ...this.listChain(trigger, count - 1)] : [last];
+  }
+
+  /**
+   * @param {number} node
+   * @param {number} time
+   * @returns {Input[]} The last requests and messages to the node, also dropped ones, the latest first.
+   */
+  listLatest(node, time) {
+    const { messages, operations } = this.traffic;
+    /** @type {(times: number[], nodes: number[]) => number[]} */
+    const listRows = (times, nodes) => {
+      const rows = [];
+      for (let row = times.length - 1; row >= 0 && rows.length < LATEST_INPUTS; row--) {
+        if (nodes[row] === node && times[row] <= time) rows.push(row);
+      }
+      return rows;
+    };
+
+    const inputs = [
+      ...listRows(messages.at, messages.dst).map((message) => ({ at: messages.at[message], message })),
+      ...listRows(operations.at, operations.node).map((operation) => ({ at: operations.at[operation], operation })),
+    ];
+    return inputs.sort((one, other) => other.at - one.at).slice(0, LATEST_INPUTS);
+  }
+
+  /**
+   * @param {number} node
+   * @param {number} time
+   * @returns {Input[]} The latest inputs of the node with their chains, the latest first.
+   */
+  listByNode(node, time) {
+    const inputs = this.listLatest(node, time).flatMap((input) => this.listChain(input, MAX_CHAIN));
+    const distinct = new Map(inputs.map((input) => [`${input.message} ${input.operation}`, input]));
+    return [...distinct.values()].sort((one, other) => other.at - one.at);
+  }
+
+  /**
+   * Returns the chain that ends with a message. If a timer has begun it, that node's earlier inputs follow.
+   * @param {number} message
+   * @returns {Input[]}
+   */
+  listByMessage(message) {
+    const { at, sent, src } = this.traffic.messages;
+    const chain = this.listChain({ at: at[message], message }, LATEST_INPUTS * MAX_CHAIN);
+    const first = chain[chain.length - 1].message;
+    if (first === undefined || this.findTrigger(first)) return chain;
+    return [...chain, ...this.listLatest(src[first], sent[first] - 1)];
+  }
+}
+
+// Other scripts of the page use these classes.
+Object.assign(globalThis, { Causes, Inputs });

@@ -21,12 +21,12 @@ function easedOpenness(cut, at) {
   return cut.openness = playing ? clamp(goal, last - 0.07, last + 0.07) : goal;
 }
 
-// Draws the state of a run, and returns the layout of its nodes. Messages stay visible for `glow` after their end, so that fast ones can be
-// seen.
+// Draws the state of a run. Returns the layout of its nodes, and as `marks` the lines of the messages.
+// Messages stay visible for `glow` after their end, so that fast ones can be seen.
 function paintCluster(canvas, state, { value, node: selected = null, message = null, kind = null, glow, isSmall = false }) {
   const opennessOf = (cut) => (isSmall ? +isActive(cut, state.at) : easedOpenness(cut, state.at));
   const { run } = state, layout = partitionedLayout(run, canvas, opennessOf), { points } = layout;
-  const drawing = { canvas, run, state, ...layout, value, kind, glow, isSmall, isDense: run.present.length > MAX_CIRCLES };
+  const drawing = { canvas, run, state, ...layout, value, kind, glow, isSmall, isDense: run.present.length > MAX_CIRCLES, marks: [] };
   for (const { nodes } of layout.sides) paintSide(drawing, nodes);
   for (const { name, nodes } of layout.areas) {
     const edge = layout.radius + (isSmall ? 2 : 6), xs = nodes.map((node) => points[node][0]), ys = nodes.map((node) => points[node][1]);
@@ -44,7 +44,7 @@ function paintCluster(canvas, state, { value, node: selected = null, message = n
   for (const node of run.present) paintNode(drawing, node, node === selected ? colours.ink : waiting.includes(node) ? colours.lost : null);
   if (showsLines(run) && !isSmall) for (const node of run.present) paintLastLine(drawing, node);
   if (run.failure && state.at >= run.failure.at) paintFailure(drawing, run.failure);
-  return layout;
+  return { ...layout, marks: drawing.marks };
 }
 
 /**
@@ -101,20 +101,24 @@ function paintLinks({ canvas, run: { faults, links }, state, points }) {
 }
 
 // Draws the way that the selected value has taken so far.
-function paintPaths({ canvas, run: { updates, messages, arrivalsOf, present }, state, points, value, isSmall }) {
+function paintPaths({ canvas, run: { updates, messages, arrivalsOf, present }, state, points, value, isSmall, marks }) {
   const arrivals = arrivalsOf(value).filter((update) => updates.at[update] <= state.at && updates.message[update] !== NONE);
   const lines = arrivals.map((update) => [points[messages.src[updates.message[update]]], points[updates.node[update]]]);
   canvas.lines(lines, colours.told, { width: isSmall ? 1 : 1.5, alpha: Math.min(0.5, 40 / present.length) });
+  lines.forEach(([from, to], index) => marks.push({ selection: { message: updates.message[arrivals[index]] }, from, to }));
 }
 
-// Draws the last message that should have brought the selected value to each node that still lacks it.
-function paintFailedAttempts({ canvas, run: { messages: { src, dst, sent, delivery }, attemptsOf }, state, points, value }) {
+// Draws the messages that should have brought the selected value to each node that still lacks it.
+function paintFailedAttempts({ canvas, run: { messages: { src, dst, sent, delivery }, attemptsOf }, state, points, value, marks }) {
   const attempts = attemptsOf(value).filter((message) => sent[message] <= state.at && !state.knows(dst[message], value));
-  const last = new Map(attempts.map((message) => [dst[message], message])), alpha = Math.min(1, 20 / last.size);
-  for (const [node, message] of last) {
-    const from = points[src[message]], end = between(from, points[node], 0.5), colour = dropColour(delivery[message]);
+  // Messages on the same link would cover each other, so the last one stands for all.
+  const byLink = new Map(attempts.map((message) => [`${src[message]} ${dst[message]}`, message]));
+  const alpha = clamp(20 / byLink.size, 0.05, 1);
+  for (const message of byLink.values()) {
+    const from = points[src[message]], end = between(from, points[dst[message]], 0.5), colour = dropColour(delivery[message]);
     canvas.lines([[from, end]], colour, { width: 1.5, alpha });
     canvas.dropMark(end, 5, colour, wasLost(delivery[message]), alpha);
+    marks.push({ selection: { message }, from, to: end });
   }
 }
 
@@ -132,26 +136,29 @@ function paintMessages(drawing) {
   }
 }
 
-function paintMessage({ canvas, run, state, points, radius, glow, isSmall, isDense }, message, strength, colour) {
+function paintMessage({ canvas, run, state, points, radius, glow, isSmall, isDense, marks }, message, strength, colour) {
   const { src, dst, sent, at, delivery, brought } = run.messages, from = points[src[message]], to = points[dst[message]];
   const hasArrived = delivery[message] === ARRIVED;
   const share = state.at < at[message] ? (state.at - sent[message]) / (at[message] - sent[message]) : 1;
   const fading = clamp(1 - (state.at - at[message]) / glow, 0, 1), end = between(from, to, hasArrived ? share : Math.min(share, 0.5));
   const shade = hasArrived ? colour : dropColour(delivery[message]), alpha = fading * strength;
   canvas.lines([[from, end]], shade, { width: isSmall || strength < 0.5 ? 1 : 2, alpha });
+  if (fading > 0.1) marks.push({ selection: { message }, from, to: end });
   if (!hasArrived) canvas.dropMark(end, isSmall ? 2 : 4, shade, wasLost(delivery[message]), alpha);
   else if (share < 1 && !isSmall) canvas.circle(end, strength < 0.5 ? 2 : 3.5, shade, { alpha });
   else if (!isSmall && brought[message] !== KNOWN && strength > 0.5 && !isDense) canvas.circle(to, radius + 5, shade, { alpha: 0.35 * fading });
 }
 
-// Returns the colour of a node, how full it is, and a sign that says what is wrong with it.
+// Returns the colour of a node, how full it is, a sign that says what is wrong with it, and the tint of its
+// empty part.
 function appearance({ run, state, radius, value }, node, troubles) {
   const others = run.present.length - 1;
   if (troubles[DOWN]) return { colour: colours.down, share: value !== null ? +state.knows(node, value) : troubles[REMOVED] / others, sign: "✕" };
   if (troubles[REMOVED]) return { colour: colours.cut, share: 1 - troubles[REMOVED] / others, sign: `−${troubles[REMOVED]}` };
   if (troubles[SUSPECTED]) return { colour: colours.lost, share: 1 - troubles[SUSPECTED] / others, sign: `?${troubles[SUSPECTED]}` };
   if (troubles[PAUSED]) return { colour: colours.down, share: value !== null ? +state.knows(node, value) : 1, sign: "‖" };
-  if (value !== null) return state.knows(node, value) ? { colour: colours.told, share: 1 } : { colour: colours.quiet, share: 0 };
+  if (value !== null && state.knows(node, value)) return { colour: colours.told, share: 1 };
+  if (value !== null) return state.isOld(value) ? { colour: colours.lost, share: 0, tint: colours.stale } : { colour: colours.quiet, share: 0 };
   if (troubles[STALE]) return { colour: colours.lost, share: 0.5, sign: radius < 10 ? "−" : `−${state.missing(node)}` };
   return { colour: colours.told, share: 1 };
 }
@@ -168,12 +175,14 @@ function hasNamesBelow(run, radius) {
 
 function paintNode(drawing, node, ring) {
   const { canvas, run, state, radius, isSmall, isDense } = drawing, point = drawing.points[node], [x, y] = point;
-  const troubles = state.troubles(node), { colour, share, sign } = appearance(drawing, node, troubles), isAway = colour === colours.down;
+  const troubles = state.troubles(node), { colour, share, sign, tint } = appearance(drawing, node, troubles), isAway = colour === colours.down;
   if (hasSquares(run, drawing)) {
     // A square has no room for a sign, so a node that is down has a colour of its own.
-    canvas.box(x - radius, y - radius, 2 * radius, 2 * radius, troubles[DOWN] ? colours.ink : colour, share === 0 && !isAway ? 0.25 : 1);
+    const isPale = share === 0 && !isAway && !tint;
+    canvas.box(x - radius, y - radius, 2 * radius, 2 * radius, troubles[DOWN] ? colours.ink : tint ?? colour, isPale ? 0.25 : 1);
   } else {
     canvas.circle(point, radius, colours.paper);
+    if (tint) canvas.circle(point, radius, tint, { alpha: 0.5 });
     canvas.circle(point, radius, colour, { share, alpha: isAway ? 0.35 : 0.9 });
     canvas.circle(point, radius, colour, { width: radius > 8 ? 2 : 1 });
   }

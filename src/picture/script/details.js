@@ -7,37 +7,55 @@ const timeLink = (at) => link(seconds(at), { at });
 const valueLink = (value) => link(shortened(run.values.label[value], 40), { value });
 const messageLink = (message) => link(messageText(message), { message, at: run.messages.at[message] });
 const requestLink = (operation) => link(requestText(operation), { operation });
-const failureNote = () => element("p", { id: "wrong" }, "✗ The run fails here:", element("br"), run.failure.text);
+const failureNote = () => element("p", { id: "wrong" }, "✗ The run fails here:", element("br"), withCode(run.failure.text));
 // The node whose log the details show: the selected one, or the one that handled the selected request.
 const handlerOf = (operation) => (operation === run.failure?.operation ? run.failure.node : responderOf(operation));
 const loggedNode = () => view.node ?? (view.operation === null ? null : handlerOf(view.operation));
 
 function showDetails() {
   const describe = (key, about) => (view[key] === null ? [] : about(view[key]));
-  const details = [describe("message", aboutMessage), describe("operation", aboutOperation), describe("node", aboutNode)];
   const back = button("← whole run", () => setView(NOTHING), { class: "back" }), logs = element("div", { id: "logs" });
   const states = run.states ? [view.message === null ? stateComparison() : [], element("div", { id: "node-state" })] : [];
-  const hasCauses = (view.message !== null || loggedNode() !== null) && run.bodyColumns.some(([table]) => table === "steps");
+  // The diagram of a system follows its calls instead.
+  const knowsCauses = run.bodyColumns.some(([table]) => table === "steps") || !run.names && run.messages.at.length > 0;
+  const hasCauses = knowsCauses && (view.message !== null || loggedNode() !== null);
   const causes = hasCauses ? element("div", { id: "causes" }) : [];
+  // The causes of a message follow it, and not the node that may be selected, too.
+  const [messageCauses, otherCauses] = view.message === null ? [[], causes] : [causes, []];
+  const details = [describe("message", aboutMessage), messageCauses, describe("operation", aboutOperation), describe("node", aboutNode)];
   // The details of a value are long, so they follow a log that belongs to the selection.
-  const rest = loggedNode() === null ? [causes, states, describe("value", aboutValue), logs] : [states, logs, causes, describe("value", aboutValue)];
+  const value = describe("value", aboutValue);
+  const rest = loggedNode() === null ? [otherCauses, states, value, logs] : [states, logs, otherCauses, value];
   const isSelected = Object.keys(NOTHING).some((key) => view[key] !== null);
   byId("details").replaceChildren(...(isSelected ? [back, details, rest] : [aboutRun(), logs]).flat(Infinity));
+  byId("details").scrollTop = 0;
   byId("value").value = run.values.label[view.value] ?? "";
   setTimeout(paintThumbnails, 100);
 }
 
+// Scrolls the window if the beginning of the details is outside it.
+function revealDetails() {
+  const { top } = byId("details").getBoundingClientRect();
+  const lowestTop = innerHeight - 160;
+  if (top < 0 || top > lowestTop) scrollBy(0, top < 0 ? top - 8 : top - lowestTop);
+}
+
+// Returns the first items of a list with commas between them, and the number of the others.
+function listItems(items, max, show) {
+  const shown = items.slice(0, max).map((item, index) => [index === 0 ? "" : ", ", show(item)]);
+  return [shown, items.length > max ? ` and ${items.length - max} more` : ""];
+}
+
 // Returns a line with a title and the first items of a list, or nothing if the list is empty.
 function listLine(title, items, max, show) {
-  const shown = items.slice(0, max).map((item, index) => [index === 0 ? " " : ", ", show(item)]);
-  return items.length === 0 ? [] : paragraph(title, shown, items.length > max ? ` and ${items.length - max} more` : "");
+  return items.length === 0 ? [] : paragraph(title, " ", listItems(items, max, show));
 }
 
 // Returns small pictures of the cluster, which `paintThumbnails` draws. A click goes to their times.
 function thumbnails(moments) {
   const isShort = moments.length > 1 && (moments.at(-1).at - moments[0].at) * run.unit < 2e9;
   return element("div", { class: "pictures" }, moments.map(({ at, text }) => {
-    const caption = element("span", {}, element("b", {}, seconds(at, isShort ? 4 : 2)), ` ${text}`);
+    const caption = element("span", {}, element("b", {}, seconds(at, isShort ? 4 : 2)), " ", withCode(text));
     return button([element("canvas", { "aria-hidden": "true", "data-at": at }), caption], () => jump({ at }));
   }));
 }
@@ -64,6 +82,7 @@ function aboutNode(node) {
     heading(`Node ${nodeName(node)}`),
     run.failure?.node === node && run.failure.operation === null ? failureNote() : [],
     element("p", { id: "status" }),
+    run.shows === "values" && view.message === null ? element("div", { id: "lacks" }) : [],
     paragraph(`In the whole run it sent ${counted(traffic.sent[node], "message")} and received ${traffic.received[node]}; `,
       `${traffic.dropped[node]} to it were dropped. Clients sent it ${counted(rowsWith(operations.node, node).length, "request")}.`),
     listLine("Changes:", rowsWith(lifecycle.node, node), 12, (row) => [timeLink(lifecycle.at[row]), ` it ${describeChange(row)}`]),
@@ -113,38 +132,89 @@ function showNodeState() {
   panel.replaceChildren(title, element("pre", {}, json[rows.at(-1)] ?? missing), element("ul", { class: "changes" }, items));
 }
 
-/**
- * Lists what has led to the selected message, to the answer to the selected request, or to the last step of the selected node.
- * @returns {Promise<void>}
- */
+// Lists what has led to the selected message, to the answer to the selected request, or to the last step of
+// the selected node. Where the page has no steps, it lists the messages and requests.
 async function showCauses() {
   const tables = byId("causes") && await run.readBodies();
-  if (!tables?.steps || !byId("causes")) return;
-  const causes = new Causes({ ...tables, messages: run.messages }), { at, node, sender, text } = tables.steps;
-  const step = view.message !== null ? causes.findByMessage(view.message)
-    : view.operation !== null ? causes.findByRequest(run.operations.number[view.operation]) : causes.findByNode(view.node, view.at);
+  if (!tables || !byId("causes")) return;
+
+  const { message, operation } = view;
+  const time = operation === null ? view.at : run.operations.at[operation] + run.operations.took[operation];
+  const inputs = new Inputs(run);
+  const node = operation === null ? view.node : handlerOf(operation);
+  const latest = message === null ? inputs.listByNode(node, time) : inputs.listByMessage(message);
+  const content = stepList(tables, latest[0]?.at ?? 0) ?? inputList(tables, latest, time);
+  byId("causes").replaceChildren(element("h3", {}, "What led to it, the latest first"), ...content);
+}
+
+// Returns the list of the steps that have led to the selection, or null if the page lacks the last of them.
+// `lastInputAt` is the time of the last message or request to the selected node.
+function stepList(tables, lastInputAt) {
+  if (!tables.steps) return null;
+  const causes = new Causes({ ...tables, messages: run.messages });
+  const { at, node, sender, text } = tables.steps;
+  let step;
+  if (view.message !== null) {
+    step = causes.findByMessage(view.message);
+  } else if (view.operation !== null) {
+    step = causes.findByRequest(run.operations.number[view.operation]);
+  } else if (lastInputAt <= at.at(-1)) {
+    step = causes.findByNode(view.node, view.at);
+  }
+  if (step === undefined) return null;
+
   const item = (row) => {
     const place = sender[row] === NONE ? nodeName(node[row]) : `${nodeName(sender[row])} → ${nodeName(node[row])}`;
     const message = causes.findMessage(row), selection = message === undefined ? { node: node[row] } : { message };
-    return element("li", {}, link(`${seconds(at[row], 3)} ${place}`, { ...NOTHING, ...selection, at: at[row] }), ` ${text[row]}`);
+    return causeItem(at[row], place, selection, text[row]);
   };
-  const hint = `Nothing that the page knows. It has the steps from ${seconds(at[0])} to ${seconds(at.at(-1))}; for another time, use --until.`;
-  const content = step === undefined ? paragraph(hint) : element("ul", { class: "changes" }, causes.list(step, 12).reverse().map(item));
-  byId("causes").replaceChildren(element("h3", {}, "What led to it, the latest first"), content);
+  return [element("ul", { class: "changes" }, causes.list(step, 12).reverse().map(item))];
+}
+
+// Returns the list of these messages and requests, and says what the page leaves out at this time.
+function inputList({ bodies }, inputs, time) {
+  const { src, dst, kind, delivery } = run.messages;
+  const item = ({ at, message, operation }) => {
+    if (message === undefined) {
+      const name = functionText(operation);
+      return causeItem(at, requestText(operation), { operation }, `request ${name} ${bodyText(bodies.requests[operation], name)}`);
+    }
+
+    const name = run.kinds[kind[message]];
+    const text = `${name} ${shortened(bodyText(bodies.messages[message - run.firstBody], name), 60)}`.trim();
+    const gains = valuesIn(message, NEW, REPAIR).map((value) => run.values.label[value]).join(", ");
+    const effect = delivery[message] !== ARRIVED ? ` (${deliveryText(message)})` : gains && ` ⇒ gains ${shortened(gains, 60)}`;
+    return causeItem(at, `${nodeName(src[message])} → ${nodeName(dst[message])}`, { message }, text + effect);
+  };
+
+  const isComplete = run.messagePeriods.some(([from, until]) => from <= time && time <= until);
+  if (isComplete && inputs.length === 0) return [paragraph("No message or request has been sent to it so far.")];
+  const hint = isComplete ? "The page has no timers and no changes of state for this time."
+    : "The page has only some of the messages of this time. For all, choose it with --from and --until.";
+  return [element("ul", { class: "changes" }, inputs.map(item)), element("p", { class: "quiet" }, hint)];
+}
+
+function causeItem(at, place, selection, text) {
+  return element("li", {}, link(`${seconds(at)} ${place}`, { ...NOTHING, ...selection, at }), ` ${text}`);
+}
+
+// Returns the values of a message whose updates are of these kinds.
+function valuesIn(message, ...kinds) {
+  const { updates } = run;
+  return rowsWith(updates.message, message).filter((update) => kinds.includes(updates.kind[update])).map((update) => updates.value[update]);
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.
 function aboutMessage(message) {
-  const { messages: { src, dst, sent, at, delivery }, updates, missed } = run, carried = rowsWith(updates.message, message);
+  const { messages: { src, dst, sent, at, delivery }, missed } = run;
   // Messages are in the order of their arrival, also within one instant.
   const triggers = (cause, effect) => cause < effect && dst[cause] === src[effect] && delivery[cause] === ARRIVED;
-  const valuesThat = (...kinds) => carried.filter((update) => kinds.includes(updates.kind[update])).map((update) => updates.value[update]);
   return [
     heading(messageText(message)),
     paragraph(`Sent at ${seconds(sent[message], 6)}. It ${deliveryText(message)}.`),
-    listLine("New values:", valuesThat(NEW, REPAIR), 20, valueLink),
-    listLine("Known values:", valuesThat(KNOWN), 20, valueLink),
-    listLine("Values that no later read returned:", valuesThat(MISSING), 20, valueLink),
+    listLine("New values:", valuesIn(message, NEW, REPAIR), 20, valueLink),
+    listLine("Known values:", valuesIn(message, KNOWN), 20, valueLink),
+    listLine("Values that no later read returned:", valuesIn(message, MISSING), 20, valueLink),
     listLine("Values that the receiver lacked:", rowsWith(missed.message, message).map((row) => missed.value[row]), 20, valueLink),
     listLine(`${nodeName(src[message])} had just received`, rowsWith(at, sent[message]).filter((other) => triggers(other, message)), 3, messageLink),
     listLine(`In response, ${nodeName(dst[message])} sent`, rowsWith(sent, at[message]).filter((other) => triggers(message, other)), 6, messageLink),

@@ -18,11 +18,26 @@ const KEYS = {
   e: () => setView({ isStretched: !view.isStretched }), f: () => run.failure && showFailure(), Escape: () => setView(NOTHING),
 };
 
+// Whether the focus was last moved by the pointer, as opposed to the Tab key.
+let isFocusByPointer = false;
+
+// Returns whether a key is meant for the control that has the focus. A text field gets all keys. Other
+// controls get those that operate them, unless a click has left the focus there.
+function isForControl({ target, key }) {
+  if (target.matches?.("input:not([type=range])")) return true;
+  if (isFocusByPointer || !target.matches) return false;
+  if (target.matches("input")) return /^(Arrow|Page|Home|End)/.test(key);
+  return target.matches("select") || key === " " && target.matches("button, summary, a");
+}
+
 function listen() {
+  addEventListener("pointerdown", () => { isFocusByPointer = true; }, { capture: true });
   onkeydown = (event) => {
-    const isUsed = event.target.closest?.("input, select") || event.key === " " && event.target.closest?.("button, summary, a");
-    if (isUsed || event.ctrlKey || event.metaKey || event.altKey || !(event.key in KEYS)) return;
+    if (event.key === "Tab") isFocusByPointer = false;
+    if (isForControl(event) || event.ctrlKey || event.metaKey || event.altKey || !(event.key in KEYS)) return;
     event.preventDefault();
+    // Otherwise a button could still act when the key is released.
+    if (isFocusByPointer) event.target.blur?.();
     KEYS[event.key]();
   };
   onclick = ({ target }) => {
@@ -33,11 +48,27 @@ function listen() {
   byId("kind").onchange = ({ target }) => setView({ kind: indexOrNull(run.kinds, target.value) });
   byId("order").onchange = ({ target }) => setView({ order: target.value });
   byId("value").onchange = ({ target }) => selectValue(indexOrNull(run.values.label, target.value.trim()));
-  byId("map").onclick = ({ offsetX, offsetY }) => {
-    const node = nearest(run.present, (node) => layout.points[node], [offsetX, offsetY], layout.radius + 8);
-    setView({ node: node === view.node ? null : node });
-  };
+  byId("value").onkeyup = ({ target, key }) => { if (key === "Enter" || key === "Escape") target.blur(); };
+  listenToCluster(byId("map"));
   listenToTimeline(byId("time"), byId("range"));
+}
+
+// Returns the node or the message at a position in the cluster. A node covers the messages below it.
+function selectionInCluster({ offsetX, offsetY }) {
+  const position = [offsetX, offsetY];
+  const nodeWithin = (margin) => nearest(run.present, (node) => layout.points[node], position, layout.radius + margin);
+  const mark = nodeWithin(2) === null ? nearestMark(layout.marks, position) : null;
+  return mark?.selection ?? { node: nodeWithin(8) };
+}
+
+// A click selects a node or a message. A second click on a node clears the selection.
+function listenToCluster(map) {
+  map.onpointermove = (event) => { map.title = tooltipText(selectionInCluster(event)); };
+  map.onclick = (event) => {
+    const { node, message } = selectionInCluster(event);
+    if (message !== undefined) jump({ message }); else setView({ node: node === view.node && view.message === null ? null : node });
+    if (view.message !== null || view.node !== null) revealDetails();
+  };
 }
 
 // Goes to a row in a drawing of the failure, and selects its request if it has one.
@@ -53,14 +84,19 @@ function nearest(items, pointOf, [x, y], maxDistance) {
   return items[distances.indexOf(distances.reduce((min, distance) => Math.min(min, distance), maxDistance))] ?? null;
 }
 
-// Returns the message or the request nearest to the pointer if one is near, or the node whose name it points at.
-function selectionAt({ clientX, clientY }) {
-  const box = byId("rows").getBoundingClientRect(), x = clientX - box.left, y = clientY - box.top;
+// Returns the mark whose line is nearest to a position, or null if none is near.
+function nearestMark(marks, [x, y]) {
   const nearestPoint = ({ from, to }) => {
     const right = to[0] - from[0], down = to[1] - from[1];
     return between(from, to, clamp(((x - from[0]) * right + (y - from[1]) * down) / (right * right + down * down || 1), 0, 1));
   };
-  return nearest(rows.marks, nearestPoint, [x, y], 7)?.selection ?? (x < gutter() && rows.nodeAt(y) >= 0 ? { node: rows.nodeAt(y) } : {});
+  return nearest(marks, nearestPoint, [x, y], 7);
+}
+
+// Returns the message or the request near the pointer, or else the node whose name it points at.
+function selectionAt({ clientX, clientY }) {
+  const box = byId("rows").getBoundingClientRect(), x = clientX - box.left, y = clientY - box.top;
+  return nearestMark(rows.marks, [x, y])?.selection ?? (x < gutter() && rows.nodeAt(y) >= 0 ? { node: rows.nodeAt(y) } : {});
 }
 
 // A drag moves the cursor, or selects a time range with Shift. A click also selects what is below it.
@@ -83,7 +119,11 @@ function listenToTimeline(timeline, range) {
   timeline.onpointerup = (event) => {
     if (!press) return;
     const isClick = Math.abs(event.clientX - press.clientX) < 4, [from, until] = [press, event].map(timeAt).sort(ascending);
-    if (isClick && !press.shiftKey) setView(selectionAt(event));
+    const selection = isClick && !press.shiftKey ? selectionAt(event) : {};
+    if (Object.keys(selection).length > 0) {
+      setView(selection);
+      revealDetails();
+    }
     if (!isClick && press.shiftKey) setView({ from, until, at: from });
   };
   timeline.onlostpointercapture = () => { [press, range.style.width] = [null, 0]; };

@@ -1,6 +1,6 @@
 // What the reader selects, and how the page shows it: the cursor, the visible time, a value, a node, a message or a request.
 
-const COLOURS = ["paper", "shade", "ink", "quiet", "line", "told", "repair", "lost", "cut", "down", "info"];
+const COLOURS = ["paper", "shade", "ink", "quiet", "line", "told", "repair", "lost", "cut", "down", "stale", "info"];
 const NOTHING = { value: null, node: null, message: null, operation: null };
 
 const page = document.documentElement, view = { at: 0, from: 0, until: 1, ...NOTHING, kind: null, order: "fault", isStretched: false };
@@ -41,7 +41,7 @@ function paint() {
   state.seek(view.at);
   // The text first, because the drawing gets the rest of the room.
   byId("now").textContent = nowText();
-  byId("clock").textContent = seconds(view.at, view.until - view.from < 1e9 / run.unit ? 6 : 3);
+  byId("clock").textContent = clockText();
   byId("pace").textContent = paceText(currentPace());
   byId("play").firstChild.data = playing ? "❚❚ pause" : "▶ play";
   byId("status")?.replaceChildren(statusText(view.node));
@@ -53,6 +53,7 @@ function paint() {
   byId("cursor").style.transform = `translateX(${timeAxis().x(view.at)}px)`;
   paintTimeline(run, colours, byId("time").clientWidth, JSON.stringify({ ...view, at: 0 }));
   if (run.shows === "requests") showRequests();
+  showLacks(byId("lacks"), view.at);
   showActivity();
   showNodeState();
   showCauses();

@@ -68,10 +68,15 @@ class State {
     return troubles;
   }
 
+  // Returns whether a value should have reached all nodes by now.
+  isOld(value) {
+    const { values: { ackedAt, forgivenAt }, grace } = this.run;
+    return ackedAt[value] + grace <= this.at && this.at < forgivenAt[value];
+  }
+
   // Returns how many old values a node lacks.
   missing(node) {
-    const { values: { ackedAt, forgivenAt }, grace } = this.run;
-    return ackedAt.filter((at, value) => at + grace <= this.at && this.at < forgivenAt[value] && !this.knows(node, value)).length;
+    return this.run.values.label.filter((_, value) => this.isOld(value) && !this.knows(node, value)).length;
   }
 
   // Returns the latest requests so far, the newest first.

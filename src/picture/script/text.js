@@ -20,7 +20,11 @@ function element(tag, attributes = {}, ...children) {
   return created;
 }
 
+// Marks as code what a sentence of the report has between backticks, as src/picture/page.rs does.
+const withCode = (text) => text.split(/`([^`]*)`/).map((part, index) => (index % 2 === 0 ? part : element("code", {}, part)));
+
 const seconds = (at, digits = 3) => `${(at * run.unit / 1e9).toFixed(digits)} s`;
+const clockText = () => seconds(view.at, view.until - view.from < 1e9 / run.unit ? 6 : 3);
 const nodeName = (node) => run.names?.[node] ?? `n${node}`;
 const longestName = () => Math.max(...(run.names ?? [nodeName(run.nodes - 1)]).map((name) => name.length));
 const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;

@@ -1,4 +1,9 @@
-// The details of a value: how far it came, which nodes lack it and why, and the tree of messages by which it spread.
+// The details of a value: how far it came, which nodes lack it and why, and the tree of messages by which it
+// spread. Also the reverse: which values a node lacks, and why.
+
+// Maximum number of reasons in a list, and of dropped messages in a reason before the others are folded.
+const MAX_REASONS = 8;
+const MAX_MISSED = 3;
 
 function aboutValue(value) {
   const { updates, operations, values } = run, request = operations.value.indexOf(value), toAll = values.toAll[value];
@@ -12,13 +17,14 @@ function aboutValue(value) {
     paragraph(`In the end, ${first.size} of ${run.present.length} nodes received it${repairs > 0 ? `, ${repairs} of them by a repair` : ""}.`,
       toAll === NONE ? "" : ` Time to all nodes: ${duration(toAll)}.`),
     values.forgivenAt[value] === NONE ? [] : paragraph("The only node that had it lost its disk, so no protocol could keep it."),
-    run.spreads[value].count.at(-1) === run.present.length ? [] : whyLacking(value, first),
+    run.spreads[value].count.at(-1) === run.present.length ? [] : lackingNodes(value),
     thumbnails(momentsOf(value)),
     first.size > 1 ? [element("h3", {}, "How it spread"), treeOf(value, first)] : [],
   ];
 }
 
 // Returns the moments of a value in the order of time: its start, the fault that held it up, how it spread, and its end.
+// src/picture/moments.rs has the same rule for the worst of them.
 function momentsOf(value) {
   if (!run.spreads[value]?.at.length) return [];
   const { at, count, isLost } = run.spreads[value], all = run.present.length, end = isLost ? run.end : at.at(-1), moments = [];
@@ -42,24 +48,122 @@ function momentsOf(value) {
   return sorted.filter((moment, index) => moment.at !== sorted[index + 1]?.at);
 }
 
-function whyLacking(value, first) {
-  const { updates, messages } = run, end = new State(run).seek(run.end), lacking = run.present.filter((node) => !end.knows(node, value));
-  const attempts = new Map(run.attemptsOf(value).map((message) => [messages.dst[message], message]));
-  const missing = run.updatesOf(value).filter((update) => updates.kind[update] === MISSING);
-  const lacks = new Map(missing.map((update) => [updates.node[update], update]));
-  const reason = (node) => {
-    const lack = lacks.get(node), message = attempts.get(node);
-    if (updates.message[lack] === NONE) return ` had it, but a read at ${seconds(updates.at[lack])} lacks it`;
-    if (first.has(node)) return " had it, but lost it when it went down";
-    if (lacks.has(node)) return [" received it with ", messageLink(updates.message[lack]), ", but no read returned it"];
-    return [": ", messageLink(message), ` ${deliveryText(message)} at ${seconds(messages.at[message])}`];
+const historyOf = memoized((run) => {
+  const { at, length, kind } = run.periods;
+  const toOutage = (row) => ({ from: at[row], until: at[row] + length[row], kind: kind[row] === DOWN ? "down" : "paused" });
+  const outagesOf = (node) => run.periodsOf(node).filter((row) => kind[row] === DOWN || kind[row] === PAUSED).map(toOutage);
+  return { faults: run.faults, end: run.end, changes: run.changes, changesOf: indexBy(run.changes.value), outagesOf };
+});
+
+// Returns the updates of a value and the dropped messages with it, each by their nodes.
+const trafficOf = memoized((run, value) => ({
+  updatesAt: Map.groupBy(run.updatesOf(value), (update) => run.updates.node[update]),
+  attemptsTo: Map.groupBy(run.attemptsOf(value), (message) => run.messages.dst[message]),
+}));
+
+// Returns why a node lacks a value at a time: the update with which it had the value (`past`), the fault in
+// its way (`obstacle`), the dropped messages with the value (`missed`), and one that is on its way
+// (`inFlight`).
+function explainLack(obstacles, node, value, time) {
+  const { updates, messages } = run;
+  const { updatesAt, attemptsTo } = trafficOf(run, value);
+  const own = updatesAt.get(node) ?? [];
+  const next = own.find((update) => updates.at[update] > time && updates.kind[update] <= REPAIR);
+  return {
+    node,
+    value,
+    past: own.findLast((update) => updates.at[update] <= time && updates.kind[update] !== KNOWN) ?? null,
+    isGone: obstacles.listHolders(value, time).size === 0,
+    obstacle: obstacles.find(node, value, time) ?? null,
+    missed: (attemptsTo.get(node) ?? []).filter((message) => messages.sent[message] <= time),
+    inFlight: messages.sent[updates.message[next]] <= time ? updates.message[next] : null,
   };
-  const isTried = (node) => attempts.has(node) || first.has(node) || lacks.has(node), tried = lacking.filter(isTried);
+}
+
+// Returns whether nothing explains a lack, except that no node has sent the value to this one.
+const isUntried = ({ past, isGone, obstacle, missed, inFlight }) => past === null && !isGone && !obstacle && missed.length === 0 && inFlight === null;
+
+// Says why a node lacks a value that it has had or received. `them` stands for the value or the values.
+function lossText(update, them) {
+  const { kind, message, at } = run.updates;
+  if (kind[update] !== MISSING) return `It had ${them}, but lost its disk.`;
+  if (message[update] === NONE) return `It had ${them}, but a read at ${seconds(at[update])} lacks ${them}.`;
+  return `It received ${them} with ${messageText(message[update])} at ${seconds(at[update])}, but no read returned ${them}.`;
+}
+
+function obstacleText({ outage, cuts, hasAbsentHolders, endedAt }, them) {
+  const isOver = endedAt !== undefined;
+  if (outage && isOver) return `It was ${outage.kind} from ${seconds(outage.from)} to ${seconds(endedAt)}.`;
+  if (outage) return `It has been ${outage.kind} since ${seconds(outage.from)}.`;
+  if (cuts.length === 0 && isOver) return `Until ${seconds(endedAt)}, all nodes that had ${them} were down or paused.`;
+  if (cuts.length === 0) return `All nodes that have ${them} are down or paused.`;
+
+  const names = cuts.map((cut) => `“${shortened(cut.text, 60)}”`).join(" and ");
+  const [noun, verb] = cuts.length === 1 ? ["fault", "separates"] : ["faults", "separate"];
+  const holders = hasAbsentHolders ? "all running nodes" : "all nodes";
+  if (isOver) return `Until ${seconds(endedAt)}, the ${noun} ${names} separated it from ${holders} that had ${them}.`;
+  return `The ${noun} ${names} ${verb} it from ${holders} that have ${them}.`;
+}
+
+// Returns the sentences about a lack. They are empty if its messages are the whole reason.
+function reasonText(lack, them) {
+  if (isUntried(lack)) return `No message with ${them} has been sent to it.`;
+  const loss = lack.past === null ? "" : lossText(lack.past, them);
+  const barrier = lack.isGone ? `No node has ${them}.` : lack.obstacle ? obstacleText(lack.obstacle, them) : "";
+  return `${loss} ${barrier}`.trim();
+}
+
+// Returns the item that explains one or more lacks of a node, which have the same reason.
+function reasonItem(subject, lacks) {
+  const reason = reasonText(lacks[0], lacks.length === 1 ? "the value" : "them");
+  const missed = [...new Set(lacks.flatMap((lack) => lack.missed))].sort((one, other) => run.messages.sent[one] - run.messages.sent[other]);
+  const inFlight = [...new Set(lacks.map((lack) => lack.inFlight))].filter((message) => message !== null);
+  const line = (message, text) => element("div", {}, `${seconds(run.messages.sent[message])}: `, messageLink(message), ` ${text}`);
+  const missedLine = (message) => line(message, deliveryText(message));
+  const flightLine = (message) => line(message, "is still in flight");
+  const folded = missed.slice(MAX_MISSED);
+  const fold = () => element("details", {}, element("summary", {}, counted(folded.length, "more dropped message")), folded.map(missedLine));
+  const lines = [missed.slice(0, MAX_MISSED).map(missedLine), folded.length > 0 ? fold() : [], inFlight.slice(0, MAX_MISSED).map(flightLine)];
+  return element("li", {}, subject, `: ${reason}`, lines);
+}
+
+// Lists the values that the selected node lacks at the cursor, grouped by their reasons. The selected value
+// comes first. The arguments are the key of the cache, so that a fold stays open while the view stays.
+const showLacks = memoized((panel, time) => {
+  if (!panel) return;
+  const { node } = view;
+  const exists = (value) => Math.min(run.spreads[value].at[0] ?? NONE, run.values.ackedAt[value]) <= time;
+  const values = [...run.spreads.keys()].filter((value) => exists(value) && !state.knows(node, value));
+  if (values.length === 0) return panel.replaceChildren();
+
+  values.sort((one, other) => (other === view.value) - (one === view.value));
+  const obstacles = new Obstacles(historyOf(run));
+  const lacks = values.map((value) => explainLack(obstacles, node, value, time));
+  // Without a fault, the messages are the reason, so values share an item only if they share those.
+  const keyOf = (lack) => reasonText(lack, "them") || `${lack.missed} ${lack.inFlight}`;
+  const groups = [...Map.groupBy(lacks, keyOf).values()];
+  const item = (group) => reasonItem(listItems(group, 20, (lack) => valueLink(lack.value)), group);
+  const others = groups.slice(MAX_REASONS).flat();
+  const oldCount = state.missing(node);
+  panel.replaceChildren(...[
+    element("h3", {}, `Why it lacks ${counted(values.length, "value")}${oldCount === values.length ? "" : `, ${oldCount || "none"} of them old`}`),
+    element("ul", { class: "trouble" }, groups.slice(0, MAX_REASONS).map(item)),
+    listLine("For the reason of another value, select it:", others, 40, (lack) => valueLink(lack.value)),
+  ].flat());
+});
+
+// Lists the nodes that lack a value at the end of the run, with their reasons.
+function lackingNodes(value) {
+  const obstacles = new Obstacles(historyOf(run));
+  const holders = obstacles.listHolders(value, run.end);
+  const lacks = run.present.filter((node) => !holders.has(node)).map((node) => explainLack(obstacles, node, value, run.end));
+  const explained = lacks.filter((lack) => !isUntried(lack)).sort((one, other) => other.missed.length - one.missed.length);
+  const toLink = (lack) => nodeLink(lack.node);
   return [
-    element("p", { class: "bad" }, `${counted(lacking.length, "node")} ${lacking.length === 1 ? "lacks" : "lack"} the value at the end:`),
-    element("ul", { class: "trouble" }, tried.slice(0, 8).map((node) => element("li", {}, nodeLink(node), reason(node)))),
-    tried.length > 8 ? paragraph(`and ${tried.length - 8} more`) : [],
-    listLine("No message with the value was sent to", lacking.filter((node) => !isTried(node)), 20, nodeLink),
+    element("p", { class: "bad" }, `${counted(lacks.length, "node")} ${lacks.length === 1 ? "lacks" : "lack"} the value at the end:`),
+    element("ul", { class: "trouble" }, explained.slice(0, MAX_REASONS).map((lack) => reasonItem(toLink(lack), [lack]))),
+    listLine("For the reason of another node, select it:", explained.slice(MAX_REASONS), 20, toLink),
+    listLine("No message with the value was sent to", lacks.filter(isUntried), 20, toLink),
   ];
 }
 
