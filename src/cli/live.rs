@@ -1,7 +1,7 @@
 //! `view --live`: serves the page of a scenario on 127.0.0.1, and runs the scenario again for each change on
 //! that page.
 //!
-//! A request can move the sliders and replace the faults.
+//! A request can move the sliders, and replace the faults and the deviations.
 //! It cannot name a program, a file or an address, and the server writes no files.
 
 use std::io::Write;

@@ -8,9 +8,13 @@ use super::RunView;
 use super::page::{Page, RUN_SCRIPTS, json};
 use super::run::{RunDescription, StaticDrawings, build_page};
 use super::svg::escaped;
-use crate::base::text::truncate_chars;
+use crate::base::id::abbreviate_nodes;
+use crate::base::text::{format_count, truncate_chars};
+use crate::scenario::Scenario;
+use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::watch::descriptions::fault_without_index;
+use crate::watch::recording::Recording;
 
 /// A setting that the page can change.
 #[derive(Debug, Serialize)]
@@ -51,6 +55,10 @@ impl Slider {
 pub(crate) struct Controls<'a> {
     sliders: Vec<ListedSlider<'a>>,
     faults: Vec<ListedFault<'a>>,
+    deviations: Vec<ListedDeviation<'a>>,
+    /// Sentences about what shapes the run, although it has no control.
+    #[serde(skip)]
+    fixed: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -68,8 +76,16 @@ struct ListedFault<'a> {
     at_ns: u64,
 }
 
+#[derive(Debug, Serialize)]
+struct ListedDeviation<'a> {
+    entry: &'a Deviation,
+    text: String,
+    /// False if another change has moved the message or the input at which it is injected.
+    took_effect: bool,
+}
+
 impl<'a> Controls<'a> {
-    pub(crate) fn new(sliders: &'a [Slider], faults: &'a [Fault]) -> Controls<'a> {
+    pub(crate) fn new(sliders: &'a [Slider], scenario: &'a Scenario, run: &Recording) -> Controls<'a> {
         let list_slider = |slider: &'a Slider| ListedSlider {
             slider,
             texts: slider.steps.iter().map(|step| slider.text(step)).collect(),
@@ -79,9 +95,39 @@ impl<'a> Controls<'a> {
             let text = format!("{} {}", truncate_chars(&fault_without_index(fault), 60), fault_times(fault));
             ListedFault { entry: fault, text, at_ns: fault.at.as_nanos() }
         };
-        let faults = faults.iter().map(list_fault).collect();
-        Controls { sliders: sliders.iter().map(list_slider).collect(), faults }
+
+        let list_deviation = |deviation: &'a Deviation| ListedDeviation {
+            entry: deviation,
+            text: deviation.to_string(),
+            took_effect: run.deviations.iter().any(|(_, injected)| injected == deviation),
+        };
+
+        Controls {
+            sliders: sliders.iter().map(list_slider).collect(),
+            faults: scenario.faults.iter().map(list_fault).collect(),
+            deviations: scenario.deviations.iter().map(list_deviation).collect(),
+            fixed: describe_fixed_parts(scenario),
+        }
     }
+}
+
+/// Describes what has no control: listed nodes and requests, as in a shrunk failure, and the nemesis.
+fn describe_fixed_parts(scenario: &Scenario) -> Vec<String> {
+    let mut sentences = Vec::new();
+    if !scenario.absent.is_empty() {
+        let nodes: Vec<_> = scenario.members().iter().collect();
+        let count = format_count(nodes.len() as u64, "node");
+        sentences.push(format!("The run has {count}: {}.", abbreviate_nodes(&nodes)));
+    }
+
+    if let Some(operations) = &scenario.operations {
+        sentences.push(format!("The scenario lists {}.", format_count(operations.len() as u64, "request")));
+    }
+
+    if scenario.nemesis.is_some() {
+        sentences.push("The nemesis adds faults, which depend on the seed.".to_owned());
+    }
+    sentences
 }
 
 /// Returns the start and the duration of a fault as a scenario file has them, such as "at 5s for 4s".
@@ -95,7 +141,8 @@ fn fault_times(fault: &Fault) -> String {
 pub(crate) fn page(view: &RunView<'_>, about: &RunDescription<'_>, controls: &Controls<'_>) -> String {
     let mut page = build_page(view, about, StaticDrawings::Included);
     let sliders: String = controls.sliders.iter().map(|listed| listed.slider.html()).collect();
-    page.body.insert_str(0, &include_str!("script/live.html").replace("SLIDERS", &sliders));
+    let panel = include_str!("script/live.html").replace("SLIDERS", &sliders);
+    page.body.insert_str(0, &panel.replacen("FIXED", &escaped(&controls.fixed.join(" ")), 1));
     page.data.push(("controls", json(controls)));
     let scripts =
         &[RUN_SCRIPTS, &[include_str!("script/comparison.js"), include_str!("script/live.js")]].concat();

@@ -213,6 +213,7 @@ fn only_sliders_and_faults_can_change() {
                 "faults.0.at: 25.000s is not before the workload's time limit",
             ),
             (json!({ "faults": vec![crash("1s"); 102] }), "a page can add at most 100 faults"),
+            (json!({ "deviations": [{}] }), "a page cannot add deviations"),
         ],
     ) {
         for path in ["run", "save"] {

@@ -140,7 +140,7 @@ impl Job {
             // Live pages show no expectations, not even the default one that the run passes.
             report.unmet.clear();
             let recording = observer.recorder.finish();
-            let controls = Controls::new(&settings.sliders, &scenario.faults);
+            let controls = Controls::new(&settings.sliders, scenario, &recording);
             let annotations = Annotations { grace: grace.get().copied(), ..Annotations::default() };
             let page = RunPage { annotations, ..RunPage::new(scenario, &recording, &report) };
             Ok(page.render(&|view, description| {

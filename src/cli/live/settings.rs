@@ -28,6 +28,7 @@ pub(super) struct Settings {
     pub(super) sliders: Vec<Slider>,
     base: Document,
     max_faults: usize,
+    max_deviations: usize,
 }
 
 /// The body of a request: all differences from the scenario on the command line.
@@ -38,17 +39,20 @@ pub(super) struct Changes {
     settings: BTreeMap<String, String>,
     /// The faults that replace those of the scenario.
     faults: Option<Vec<Json>>,
+    /// The deviations that replace those of the scenario.
+    deviations: Option<Vec<Json>>,
 }
 
 impl Settings {
     pub(super) fn new(subject: Subject, scenario: &Scenario) -> Settings {
         let max_faults = scenario.faults.len() + MAX_ADDED_FAULTS;
+        let max_deviations = scenario.deviations.len();
         let base = to_document_without_expect(scenario);
-        let mut settings = Settings { subject, sliders: Vec::new(), base, max_faults };
+        let mut settings = Settings { subject, sliders: Vec::new(), base, max_faults, max_deviations };
         settings.add_slider("seed", "seed", number_steps(scenario.seed, (0..=100).collect()));
 
-        // `regions` and `edges` name specific nodes, so the cluster size is fixed if either is set.
-        if scenario.regions.is_none() && scenario.edges.is_none() {
+        // `regions`, `edges` and `absent` name specific nodes, so the cluster size is fixed if one is set.
+        if scenario.regions.is_none() && scenario.edges.is_none() && scenario.absent.is_empty() {
             let max = if scenario.program.is_some() { 25 } else { 500 };
             settings.add_slider("nodes", "nodes", number_steps(scenario.nodes.into(), round_numbers(1, max)));
         }
@@ -65,7 +69,7 @@ impl Settings {
             settings.add_sliders("network.latency", "latency");
         }
 
-        settings.add_sliders("network.loss", "message loss");
+        settings.add_sliders("network.loss", "random message loss");
         if scenario.operations.is_none() {
             settings.add_sliders(&format!("workload.{}.rate", scenario.workload.name), "requests/s");
         }
@@ -89,6 +93,13 @@ impl Settings {
                 return Err(format!("a page can add at most {MAX_ADDED_FAULTS} faults"));
             }
             assignments.push(format!("faults={}", json!(faults)));
+        }
+
+        if let Some(deviations) = &changes.deviations {
+            if deviations.len() > self.max_deviations {
+                return Err("a page cannot add deviations".to_owned());
+            }
+            assignments.push(format!("deviations={}", json!(deviations)));
         }
 
         self.parse_with(&assignments).map_err(|error| {

@@ -22,9 +22,9 @@ addEventListener("painted", ({ detail: { height, glow } }) => {
   const scale = run.unit / before.run.unit, value = sameValueIn(before.run), [oldCaption, caption] = byId("maps").querySelectorAll("h3");
   paintCluster(new Canvas(byId("before").lastChild, height), before.seek(view.at * scale), { value, node: view.node, glow: glow * scale });
   const describe = (title, own, other, value) => [
-    [title, ...own.run.settings.filter((text) => !other.run.settings.includes(text)).slice(0, 1)].join(": "),
+    element("b", {}, [title, ...own.run.settings.filter((text) => !other.run.settings.includes(text)).slice(0, 1)].join(": ")),
     element("span", {}, summaryText(own, value)),
   ];
-  oldCaption.replaceChildren(...describe(value === null ? "Before" : "Before (dashed in the chart below)", before, state, value));
+  oldCaption.replaceChildren(...describe(value === null ? "Before" : "Before (dashed line)", before, state, value));
   caption.replaceChildren(...describe("Now", state, before, view.value));
 });

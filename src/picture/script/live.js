@@ -3,16 +3,19 @@
 // Milliseconds after which the page says that it waits, and a newer change cancels a run instead of waiting for it.
 const SLOW_RUN = 300;
 const controls = JSON.parse(byId("controls").textContent), settings = {};
-let faults = controls.faults.map((fault) => fault.entry), shownFaults = faults;
+// The `faults` and the `deviations` for the next run, and those of the run that is shown.
+let schedule = { faults: controls.faults.map(({ entry }) => entry), deviations: controls.deviations.map(({ entry }) => entry) };
+let shownSchedule = schedule;
 // `baseline` is the state of the run at the start of a change, so a whole drag is compared with one run.
 let baseline = null, isDragging = false, latestId = 0, sentId = 0, pending = null;
 
-const cursorNanos = () => Math.floor(view.at * run.unit / 1e6) * 1e6;
+// Returns the time that the clock shows.
+const cursorNanos = () => Math.round(parseFloat(clockText()) * 1e9);
 const showProgress = (text, className = "quiet") => Object.assign(byId("progress"), { textContent: text, className });
 const settingTexts = () => Array.from(byId("sliders").children, (label) => label.textContent);
 
 async function post(path) {
-  const request = { method: "POST", headers: { "X-Token": location.pathname.split("/")[1] }, body: JSON.stringify({ settings, faults }) };
+  const request = { method: "POST", headers: { "X-Token": location.pathname.split("/")[1] }, body: JSON.stringify({ settings, ...schedule }) };
   const response = await fetch(path, request).catch(() => { throw new Error("the server does not answer; start view --live again"); });
   if (!response.ok) throw new Error(await response.text());
   return response.json();
@@ -26,7 +29,7 @@ async function rerun() {
 }
 
 async function fetchRun(id) {
-  const startedAt = performance.now(), elapsed = () => Math.round(performance.now() - startedAt), texts = settingTexts(), sent = faults;
+  const startedAt = performance.now(), elapsed = () => Math.round(performance.now() - startedAt), texts = settingTexts(), sent = schedule;
   const { classList } = document.body, timer = setInterval(() => {
     if (id !== sentId) return;
     classList.add("outdated");
@@ -37,14 +40,14 @@ async function fetchRun(id) {
     const update = await post("run"), next = await readRun((name) => update[name]);
     if (id !== sentId) return;
     replaceText(update.html);
-    replaceRun(next, sent === shownFaults);
-    listFaults(JSON.parse(update.controls).faults, sent, texts);
+    replaceRun(next, sent === shownSchedule);
+    listFaults(JSON.parse(update.controls), sent, texts);
     classList.remove("outdated");
     showProgress(`Ran again in ${elapsed()} ms`);
   } catch (error) {
     if (id !== sentId) return;
     // A rejected fault is undone. A slider stays where it is, so the page no longer matches it.
-    if (faults === sent) faults = shownFaults;
+    if (schedule === sent) schedule = shownSchedule;
     classList.toggle("outdated", texts.some((text) => !run.settings.includes(text)));
     showProgress(`Not run: ${error.message}`, "bad");
   } finally {
@@ -89,25 +92,43 @@ function slide({ target: slider }) {
   rerun();
 }
 
-function setFaults(changed) {
-  [baseline, faults] = [state, changed];
+// Replaces the list `faults` or `deviations`, and runs the scenario again.
+function setList(key, entries) {
+  [baseline, schedule] = [state, { ...schedule, [key]: entries }];
   rerun();
 }
 
-function listFaults(listed, entries, texts) {
-  shownFaults = entries;
-  run.settings = [...texts, ...listed.map((fault) => fault.text)];
-  byId("faults").replaceChildren(...listed.map(({ text, at_ns: start }, index) => {
-    const replace = (...others) => setFaults(faults.flatMap((entry) => (entry === entries[index] ? others : [entry])));
-    const heal = () => replace({ ...entries[index], for: `${cursorNanos() - start}ns` });
-    return element("li", {}, element("span", {}, text), button("heal", heal, { title: "end it at the cursor", "data-start": start }),
-      button("✕", () => replace(), { title: "remove it", "aria-label": "remove" }));
-  }));
+// Adds a fault at the time that the clock shows, unless it is there already, as after a double click.
+function addFault(fault) {
+  const entry = { at: `${cursorNanos()}ns`, for: "3s", fault };
+  if (schedule.faults.some((other) => JSON.stringify(other) === JSON.stringify(entry))) return;
+  // The clock rounds, so the cursor could be just before the fault.
+  setView({ at: cursorNanos() / run.unit });
+  setList("faults", [...schedule.faults, entry]);
+}
+
+// Lists the faults and the deviations of a run. `sent` has the entries of the request, in the same order.
+function listFaults({ faults, deviations }, sent, texts) {
+  shownSchedule = sent;
+  run.settings = [...texts, ...[...faults, ...deviations].map(({ text }) => text)];
+  const replace = (key, index, ...others) => setList(key, schedule[key].flatMap((entry) => (entry === sent[key][index] ? others : [entry])));
+  const removeButton = (key, index) => button("✕", () => replace(key, index), { title: "remove it", "aria-label": "remove" });
+
+  const faultItem = ({ text, at_ns: start }, index) => {
+    const heal = () => replace("faults", index, { ...sent.faults[index], for: `${cursorNanos() - start}ns` });
+    const healButton = button("heal", heal, { title: "end it at the cursor", "data-start": start });
+    return element("li", {}, element("span", {}, text), healButton, removeButton("faults", index));
+  };
+  const deviationItem = ({ text, took_effect: tookEffect }, index) => {
+    const label = element("span", {}, text, tookEffect ? "" : " (no effect in this run)");
+    return element("li", { class: tookEffect ? "" : "idle" }, label, removeButton("deviations", index));
+  };
+  byId("faults").replaceChildren(...faults.map(faultItem), ...deviations.map(deviationItem));
 }
 
 // Offers faults for the selected node. The buttons stay while the cursor moves, so they can be clicked while the run plays.
 const offerFaults = memoized((selected) => {
-  const add = (text, fault) => button(text, () => setFaults([...faults, { at: `${cursorNanos()}ns`, for: "3s", fault }]));
+  const add = (text, fault) => button(text, () => addFault(fault));
   const cutOff = (name) => add(`cut ${name} off`, { partition: [[name], ["rest"]] }), node = `n${selected}`;
   const regions = layout.areas.filter(({ nodes }) => nodes.includes(selected)).map(({ name }) => name);
   const buttons = selected === null ? [add("cut the cluster in two", { partition: "halves" }), "or click a node to crash it"]
@@ -129,7 +150,7 @@ async function save() {
 
 started.then(() => {
   Object.assign(byId("sliders"), { oninput: slide, onchange: () => { isDragging = false; } });
-  listFaults(controls.faults, faults, settingTexts());
+  listFaults(controls, schedule, settingTexts());
   byId("save").addEventListener("click", () => save().catch((error) => showProgress(`Not saved: ${error.message}`, "bad")));
   setView({});
 });
