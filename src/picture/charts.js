@@ -11,4 +11,7 @@ for (const chart of document.querySelectorAll(".chart")) {
     URL.revokeObjectURL(href);
   });
 }
+// A long table scrolls, and should begin with its chosen row in view.
+const chosen = document.querySelector(".chosen"), table = chosen?.closest(".tall");
+if (chosen) table.scrollTop = chosen.offsetTop - table.clientHeight / 2;
 document.documentElement.dataset.painted = Math.round(performance.now());

@@ -7,7 +7,7 @@ use rumormill_engine::internal::{format_percentage, parse_percentage};
 
 use super::charts::over_seeds::{SeedValues, caption, line_chart, strip_chart};
 use super::charts::{CostPoint, cost_chart, heat_map, rate_chart};
-use super::page::Page;
+use super::page::{Page, prose_html};
 use super::run::text_lines;
 use super::words::figure_label;
 use crate::base::figure::{Metric, Unit};
@@ -17,7 +17,7 @@ use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::scenario::document::{Document, Raw};
 use crate::scenario::expect::valid_bounds;
 use crate::sweep::columns::Column;
-use crate::sweep::findings::{COST, Findings, LATENCY};
+use crate::sweep::findings::{COST, Findings, INTERVAL_HEADING, LATENCY, Standing};
 use crate::sweep::survey::Row;
 use crate::sweep::vary::{Point, format_unquoted, label, last_segment};
 
@@ -172,7 +172,7 @@ pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], c
 /// `command` repeats the runs.
 pub(super) fn header_html(badge: &str, answer: &str, conditions: &str, command: &str) -> String {
     let (heading, details) = answer.split_at(answer.find(". ").map_or(answer.len(), |index| index + 1));
-    let [heading, details, conditions] = [heading, details.trim_start(), conditions].map(escaped);
+    let [heading, details, conditions] = [heading, details.trim_start(), conditions].map(prose_html);
     let mut html = format!(
         "<header>\n<h1>{badge}{heading}</h1>\n<p>{details}</p>\n<p class=\"quiet\">{conditions}</p>\n"
     );
@@ -409,25 +409,49 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
     body.push_str("</table></div>\n</details>\n");
 }
 
+/// Explains the columns of the table of points, and the marks that occur in it.
+fn explain_table(findings: &Findings<'_>, standings: &[Standing]) -> String {
+    let mut text = "Each figure has its median run (50 %) and its worst run.".to_owned();
+    if standings.contains(&Standing::Chosen) {
+        text += " →: the chosen setting.";
+    }
+
+    if standings.contains(&Standing::RuledOut) {
+        let or_late = findings.within.map(|limit| format!(" or exceeded {limit}")).unwrap_or_default();
+        _ = write!(text, " ✕: a run failed{or_late}.");
+    }
+    text
+}
+
 /// Adds a table with a row for each combination of the varied settings.
 fn add_table(body: &mut String, findings: &Findings<'_>) {
-    let table = findings.table();
-    body.push_str(
-        "<section>\n<h2>All points</h2>\n<div class=\"wide tall\"><table id=\"points\">\n<thead><tr>",
+    // The answer states the bound on the failure rate. The interval of a single row would seem to contradict
+    // it, because it has two sides, and does not allow for the choice among several settings.
+    let table = findings.table().without_column(INTERVAL_HEADING);
+    let standings = findings.list_standings();
+    _ = write!(
+        body,
+        "<section>\n<h2>All points</h2>\n<p class=\"quiet\">{}</p>\n\
+         <div class=\"wide tall\"><table id=\"points\">\n<thead><tr><th></th>",
+        explain_table(findings, &standings)
     );
 
     for (name, span) in &table.groups {
         _ = write!(body, "<th class=\"number\" colspan=\"{span}\">{}</th>", escaped(name));
     }
 
-    body.push_str("</tr>\n<tr>");
+    body.push_str("</tr>\n<tr><th></th>");
     for head in &table.head {
         _ = write!(body, "<th class=\"number\">{}</th>", escaped(head));
     }
 
     body.push_str("</tr>\n</thead>\n");
-    for cells in table.cells() {
-        body.push_str("<tr>");
+    for (cells, standing) in table.cells().zip(standings) {
+        body.push_str(match standing {
+            Standing::Chosen => "<tr class=\"chosen\"><td>→</td>",
+            Standing::RuledOut => "<tr><td class=\"bad\">✕</td>",
+            Standing::Open => "<tr><td></td>",
+        });
         for cell in cells {
             _ = write!(body, "<td class=\"number\">{}</td>", escaped(cell));
         }
