@@ -186,6 +186,27 @@ impl Chrome {
         mouse("mouseReleased", to, 0);
     }
 
+    /// Presses and releases a key. Unlike a script's event, it also operates the focused control.
+    pub(crate) fn press(&mut self, key: &str) {
+        let (code, text) = match key {
+            "Tab" => (9, ""),
+            "Enter" => (13, "\r"),
+            "ArrowRight" => (39, ""),
+            _ => (key.to_ascii_uppercase().as_bytes()[0], key),
+        };
+        for kind in ["keyDown", "keyUp"] {
+            let event = json!({ "type": kind, "key": key, "text": text, "windowsVirtualKeyCode": code });
+            self.call("Input.dispatchKeyEvent", event);
+        }
+    }
+
+    /// Loads the page again from its present address.
+    pub(crate) fn reload(&mut self) {
+        let address = self.eval("location.href");
+        self.new_page();
+        self.open_url(address.as_str().unwrap());
+    }
+
     /// Returns a screenshot of the top of the page, as PNG in Base64.
     pub(crate) fn picture(&mut self, width: u32, height: u32) -> String {
         self.resize(width, height);

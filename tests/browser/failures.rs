@@ -105,6 +105,15 @@ pub(crate) fn crash(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(!text(chrome, "#logs").contains("RuntimeError"), "the log ends at the cursor");
 }
 
+pub(crate) fn code(workspace: &Workspace, chrome: &mut Chrome) {
+    workspace.rumormill("view quickstart --set max_events=500 --set expect={} -o endless.html");
+    open(workspace, chrome, "endless.html");
+    assert_eq!(text(chrome, "h1 code"), "rumor");
+    for part in ["header", "#details"] {
+        assert!(!text(chrome, part).contains('`'), "{part}");
+    }
+}
+
 pub(crate) fn proofs(workspace: &Workspace, chrome: &mut Chrome) {
     let evidence = open_failure(workspace, chrome, "txn-rw-register", "txn-rw-register");
     let proof = text(chrome, "#proof");

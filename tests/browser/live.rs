@@ -5,7 +5,7 @@ use std::process::{Child, Stdio};
 
 use serde_json::{Value as Json, json};
 
-use crate::{Chrome, Workspace, position, text};
+use crate::{Chrome, Workspace, assert_shows, click, click_node, text};
 
 /// A server that stops when it is dropped.
 pub(crate) struct Server(Child);
@@ -55,10 +55,12 @@ fn press(chrome: &mut Chrome, label: &str) {
     );
 }
 
-#[track_caller]
-fn assert_shows(chrome: &mut Chrome, selector: &str, expected: &str) {
-    let shown = text(chrome, selector);
-    assert!(shown.contains(expected), "{shown}");
+/// Does something that changes the scenario, and waits until the new run is painted.
+fn wait_for_run(chrome: &mut Chrome, act: impl FnOnce(&mut Chrome)) {
+    chrome.eval("showProgress('')");
+    act(chrome);
+    let has_run = |_| text(chrome, "#progress").starts_with("Ran");
+    assert!((0..300).any(has_run), "{}", text(chrome, "#progress"));
 }
 
 pub(crate) fn sliders(workspace: &Workspace, chrome: &mut Chrome) {
@@ -91,8 +93,7 @@ pub(crate) fn sliders(workspace: &Workspace, chrome: &mut Chrome) {
 
 pub(crate) fn faults(workspace: &Workspace, chrome: &mut Chrome) {
     let _server = open(workspace, chrome, "quickstart");
-    let node = position(chrome, "map", ["layout.points[7][0]", "layout.points[7][1]"]);
-    chrome.drag([node, node], false);
+    click_node(chrome, 7);
     for (second, label, expected) in
         [(1, "crash n7", "crash n7"), (10, "pause n7", "pause n7"), (14, "cut n7 off", "partition n7")]
     {
@@ -118,6 +119,67 @@ pub(crate) fn faults(workspace: &Workspace, chrome: &mut Chrome) {
 
     let report: Json = serde_json::from_slice(&workspace.rumormill(&format!("run {file} --json"))).unwrap();
     assert_shows(chrome, "footer", report["digest"].as_str().unwrap());
+}
+
+pub(crate) fn keys(workspace: &Workspace, chrome: &mut Chrome) {
+    let _server = open(workspace, chrome, "quickstart");
+    chrome.resize(1_280, 800);
+    chrome.eval("jump({ at: 11999700 })");
+    assert_eq!(text(chrome, "#clock"), "12.000 s");
+    click_node(chrome, 6);
+    assert_shows(chrome, "#actions", "crash n6");
+    wait_for_run(chrome, |chrome| click(chrome, "byId('actions').firstChild"));
+    assert_shows(chrome, "#faults", "crash n6 at 12s for 3s");
+    assert_shows(chrome, "#status", "It is down at 12.000 s");
+
+    // A second click at the same time adds nothing, and Space is not another click.
+    click(chrome, "byId('actions').firstChild");
+    chrome.press(" ");
+    assert_shows(chrome, "#play", "pause");
+    assert_eq!(chrome.eval("schedule.faults.length"), 2, "the partition and one crash");
+
+    wait_for_run(chrome, |chrome| click(chrome, "document.getElementsByName('seed')[0]"));
+    let seed = chrome.eval("settings.seed");
+    let before = chrome.eval("view.at").as_f64();
+    chrome.press("ArrowRight");
+    assert!(chrome.eval("view.at").as_f64() > before, "the key moves the cursor");
+    assert_eq!(chrome.eval("settings.seed"), seed);
+
+    // With Tab, a slider gets the arrows, and the page the other keys.
+    chrome.press("Tab");
+    chrome.eval("document.getElementsByName('seed')[0].focus()");
+    wait_for_run(chrome, |chrome| chrome.press("ArrowRight"));
+    assert_ne!(chrome.eval("settings.seed"), seed);
+    chrome.press("s");
+    assert_eq!(chrome.eval("byId('before').hidden"), true);
+}
+
+pub(crate) fn shrunk(workspace: &Workspace, chrome: &mut Chrome) {
+    workspace.rumormill("shrink lossy-without-repair");
+    let _server = open(workspace, chrome, "lossy-without-repair.small.json");
+    assert_eq!(text(chrome, "#fixed"), "The run has 2 nodes: n2, n23. The scenario lists 1 request.");
+    assert_eq!(chrome.eval("document.getElementsByName('nodes').length"), 0);
+    assert_shows(chrome, "#faults", "lose n2 -> n23");
+    assert!(!text(chrome, "#faults").contains("no effect"));
+
+    // The message is not sent at all.
+    slide(chrome, "protocol.gossip.fanout", "0");
+    assert_shows(chrome, "#faults", "(no effect in this run)");
+    slide(chrome, "protocol.gossip.fanout", "2");
+    press(chrome, "✕");
+    assert_eq!(text(chrome, "#faults"), "");
+    assert_shows(chrome, "h1", "PASS");
+}
+
+pub(crate) fn heavy_loss(workspace: &Workspace, chrome: &mut Chrome) {
+    let _server = open(workspace, chrome, "quickstart");
+    chrome.resize(1_280, 800);
+    slide(chrome, "network.loss", "0.9");
+    assert_shows(chrome, "h1", "the random loss of");
+
+    let are_above = "[...document.querySelectorAll('#maps h3')].map((caption) => \
+        caption.getBoundingClientRect().bottom <= caption.nextSibling.getBoundingClientRect().top)";
+    assert_eq!(chrome.eval(are_above), json!([true, true]));
 }
 
 pub(crate) fn waiting(workspace: &Workspace, chrome: &mut Chrome) {

@@ -17,8 +17,11 @@ use serde_json::Value as Json;
 use tempfile::TempDir;
 
 mod chrome;
+mod explanations;
 mod failures;
+mod input;
 mod live;
+mod sweeps;
 
 use chrome::Chrome;
 
@@ -61,6 +64,15 @@ fn main() {
         ("each key does what the page says", keys),
         ("a click or a drag selects what is below it", pointer),
         ("a link shows the same again", links),
+        ("input: a click on a message shows it in the window", input::messages),
+        ("input: the address has the selected message", input::address),
+        ("input: a control keeps only the keys that are meant for it", input::focus),
+        ("explanation: a node in a partition says what it lacks, and why", explanations::partition),
+        ("explanation: each kind of obstacle is named", explanations::obstacles),
+        ("explanation: all messages that a node has missed are listed", explanations::missed),
+        ("explanation: a passing run has causes at any moment", explanations::causes),
+        ("explanation: a node is yellow once it should have the value", explanations::colours),
+        ("failure: code in a heading is shown as code", failures::code),
         ("a small failure begins with its sequence diagram", failure),
         ("failure: the page opens at it and marks it, for every workload", failures::every_workload),
         ("failure: a crash opens at its traceback", failures::crash),
@@ -79,6 +91,11 @@ fn main() {
         ("live: a slider changes the sentence, beside the run before", live::sliders),
         ("live: faults by click, and a saved scenario with the same digest", live::faults),
         ("live: a slow or stopped server", live::waiting),
+        ("live: keys work after a click, and a fault begins at the time of the clock", live::keys),
+        ("live: the controls of a shrunk failure describe its run", live::shrunk),
+        ("live: the heading names the loss, and captions are above the nodes", live::heavy_loss),
+        ("sweep: the heading names its bounds, and the table marks its choice", sweeps::choice),
+        ("sweep: values that never arrive are drawn at never", sweeps::never),
         ("charts of sweeps and comparisons", charts),
         ("labels neither overlap nor leave their drawing", labels),
         ("how long pages take", times),
@@ -124,6 +141,12 @@ fn open(workspace: &Workspace, chrome: &mut Chrome, page: &str) -> String {
 fn text(chrome: &mut Chrome, selector: &str) -> String {
     chrome.eval("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done, 50))))");
     chrome.eval(&format!("document.querySelector('{selector}').textContent")).as_str().unwrap().to_owned()
+}
+
+#[track_caller]
+fn assert_shows(chrome: &mut Chrome, selector: &str, expected: &str) {
+    let shown = text(chrome, selector);
+    assert!(shown.contains(expected), "{shown}");
 }
 
 /// Returns the brightness of a pixel just below the name of a node, from 0 to 765.
@@ -215,6 +238,23 @@ fn position(chrome: &mut Chrome, id: &str, [x, y]: [&str; 2]) -> (f64, f64) {
     (position[0].as_f64().unwrap(), position[1].as_f64().unwrap())
 }
 
+/// Clicks the middle of an element, which is given as a JavaScript expression.
+fn click(chrome: &mut Chrome, element: &str) {
+    let at = chrome.eval(&format!(
+        "(() => {{ const it = {element}; it.scrollIntoView({{ block: 'nearest' }}); \
+         const box = it.getBoundingClientRect(); return [box.left + box.width / 2, box.top + box.height / 2]; }})()"
+    ));
+    let at = (at[0].as_f64().unwrap(), at[1].as_f64().unwrap());
+    chrome.drag([at, at], false);
+}
+
+/// Clicks a node in the cluster.
+fn click_node(chrome: &mut Chrome, node: u32) {
+    let [x, y] = [0, 1].map(|axis| format!("layout.points[{node}][{axis}]"));
+    let at = position(chrome, "map", [&x, &y]);
+    chrome.drag([at, at], false);
+}
+
 fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
     open(workspace, chrome, "quickstart.html#from=6&to=6.4");
     // A message in the rows: its text and its body.
@@ -228,8 +268,7 @@ fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(text(chrome, "#tip").contains("sent at"));
 
     // A node in the cluster, and a node in the rows.
-    let at = position(chrome, "map", ["layout.points[7][0]", "layout.points[7][1]"]);
-    chrome.drag([at, at], false);
+    click_node(chrome, 7);
     assert!(text(chrome, "#details").contains("Node n7It runs at"));
     let at = position(chrome, "rows", ["10", "12"]);
     chrome.drag([at, at], false);
@@ -448,7 +487,7 @@ fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
 
     assert_eq!(chrome.eval("document.title.startsWith('<script>') && document.images.length"), 0);
     // Three with data, and the scripts of the page.
-    assert_eq!(chrome.eval("document.scripts.length"), 20);
+    assert_eq!(chrome.eval("document.scripts.length"), 21);
 }
 
 fn other_media(workspace: &Workspace, chrome: &mut Chrome) {

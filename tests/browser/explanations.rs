@@ -1,0 +1,131 @@
+//! What the page says about a node: which values it lacks and why, and what has led to its state.
+
+use serde_json::json;
+
+use crate::{Chrome, Workspace, assert_shows, click_node, open, text};
+
+/// Selects a node at a time in seconds, and returns why it lacks values.
+fn explain(chrome: &mut Chrome, node: u32, seconds: f64) -> String {
+    chrome.eval(&format!("jump({{ ...NOTHING, node: {node}, at: Math.round({seconds} * 1e9 / run.unit) }})"));
+    text(chrome, "#lacks")
+}
+
+pub(crate) fn partition(workspace: &Workspace, chrome: &mut Chrome) {
+    chrome.resize(1_280, 800);
+    open(workspace, chrome, "quickstart.html#at=8&value=27");
+    click_node(chrome, 13);
+    assert_shows(chrome, "#lacks h3", "Why it lacks 15 values, 12 of them old");
+    assert_shows(
+        chrome,
+        "#lacks li",
+        "27, 28, 29, 30, 31, 32, 33, 34, 45, 46, 47: \
+         The fault “partition n0..n11 | the rest” separates it from all nodes that have them.",
+    );
+
+    assert_shows(chrome, "#lacks li", "rumor n4 → n13 was stopped by partition");
+    assert_shows(chrome, "#lacks li + li", "41, 42, 43, 44: No message with them has been sent to it.");
+    assert!(
+        explain(chrome, 13, 9.3)
+            .contains("Until 9.000 s, the fault “partition n0..n11 | the rest” separated")
+    );
+    assert_eq!(explain(chrome, 13, 19.0), "");
+
+    // At any time, each value that a node lacks is named once, and no other.
+    let wrong = "run.present.flatMap((node) => [3e6, 6e6, 8e6, 10e6, 16e6].filter((at) => { \
+        jump({ ...NOTHING, node, at }); state.seek(at); showLacks(byId('lacks'), at); \
+        const named = [...byId('lacks').querySelectorAll('li > .link, p > .link')].map((link) => link.textContent); \
+        const lacked = run.values.label.filter((_, value) => state.holders[value] > 0 && !state.knows(node, value)); \
+        return named.sort().join() !== lacked.sort().join(); }).map((at) => `n${node} at ${at}`))";
+    assert_eq!(chrome.eval(wrong), json!([]));
+}
+
+pub(crate) fn obstacles(workspace: &Workspace, chrome: &mut Chrome) {
+    let broadcast = |at: &str, value: u32| json!({ "at": at, "node": "n0", "request": { "type": "broadcast", "message": value } });
+    let scenario = json!({
+        "name": "obstacles", "nodes": 3, "topology": "total",
+        "protocol": { "gossip": { "fanout": 2, "anti_entropy": null } },
+        "network": { "latency": { "constant": "100ms" } },
+        "workload": { "broadcast": { "time_limit": "12s" } },
+        "operations": [broadcast("1s", 1), broadcast("3s", 2), broadcast("6s", 3)],
+        "faults": [
+            { "at": "2s", "for": "2s", "fault": { "crash": ["n1"] } },
+            { "at": "5s", "for": "2s", "fault": { "cut": { "from": ["n0"], "to": ["n1", "n2"] } } },
+            { "at": "8s", "for": "1s", "fault": { "pause": ["n0"] } },
+            { "at": "10s", "for": "1s", "fault": { "wipe": ["n0"] } },
+        ],
+    });
+    std::fs::write(workspace.file("obstacles.json"), scenario.to_string()).unwrap();
+    workspace.rumormill("view obstacles.json");
+    open(workspace, chrome, "obstacles.html");
+
+    for (node, seconds, expected) in [
+        (1, 1.05, "1: 1.000 s: rumor n0 → n1 is still in flight"),
+        (1, 3.5, "2: It has been down since 2.000 s.3.000 s: rumor n0 → n1 found the receiver down"),
+        (1, 4.5, "2: It was down from 2.000 s to 4.000 s."),
+        (2, 6.5, "separates it from all nodes that have the value."),
+        // The cut does not stop what n2 sends.
+        (1, 6.5, "2: It was down from 2.000 s to 4.000 s."),
+        (2, 8.5, "3: All nodes that have the value are down or paused."),
+        (0, 11.5, "3: It had the value, but lost its disk. No node has the value."),
+    ] {
+        let reasons = explain(chrome, node, seconds);
+        assert!(reasons.contains(expected), "n{node} at {seconds} s: {reasons}");
+    }
+}
+
+pub(crate) fn missed(workspace: &Workspace, chrome: &mut Chrome) {
+    workspace.rumormill("view lossy-without-repair -o lossy.html");
+    open(workspace, chrome, "lossy.html#value=1");
+    let both =
+        "1.118 s: rumor n20 → n8 was lost by the network1.168 s: rumor n19 → n8 was lost by the network";
+    assert_shows(chrome, "#details", &format!("n8: {both}"));
+    let drawn = "new Set(layout.marks.map(({ selection }) => selection.message).filter((it) => run.messages.dst[it] === 8)).size";
+    assert_eq!(chrome.eval(drawn), 2);
+
+    click_node(chrome, 8);
+    assert_shows(chrome, "#lacks li", &format!("1: {both}"));
+}
+
+pub(crate) fn causes(workspace: &Workspace, chrome: &mut Chrome) {
+    // The failure detector has too many events for the table of steps, and for the table of messages.
+    let members = r#"{ "name": "detector", "nodes": 200, "protocol": { "swim": {} }, "workload": { "membership": { "time_limit": "200s" } },
+        "faults": [{ "at": "170s", "for": "ever", "fault": { "crash": ["n60"] } }] }"#;
+    std::fs::write(workspace.file("detector.json"), members).unwrap();
+    workspace.rumormill("view detector.json");
+    workspace.rumormill("view thousand-nodes");
+
+    for (page, has_steps) in
+        [("quickstart.html", true), ("thousand-nodes.html", true), ("detector.html", false)]
+    {
+        open(workspace, chrome, page);
+        assert_eq!(chrome.eval("view.value === null || worstTime(view.value) === view.at"), true, "{page}");
+        click_node(chrome, 13);
+        assert_shows(chrome, "#causes", "→ n13 ");
+        assert_eq!(!text(chrome, "#causes").contains("no timers"), has_steps, "{page}");
+        assert!(!text(chrome, "#causes").contains("only some"), "{page}");
+
+        chrome.eval("jump({ message: lowerBound(run.messages.at, view.at) - 1 })");
+        text(chrome, "#causes");
+        assert!(chrome.eval("byId('causes').querySelectorAll('li').length").as_u64() > Some(1), "{page}");
+    }
+
+    open(workspace, chrome, "detector.html#at=140&node=n13");
+    assert_shows(chrome, "#causes", "The page has only some of the messages of this time.");
+
+    // After the last step that the page has, the list goes on with the messages.
+    open(workspace, chrome, "quickstart.html#at=19&node=n13");
+    assert_shows(chrome, "#causes li", "18.891 s n19 → n13 digest");
+    assert_shows(chrome, "#causes", "18.486 s c6 → n6 request broadcast");
+}
+
+pub(crate) fn colours(workspace: &Workspace, chrome: &mut Chrome) {
+    let is_yellow = "(() => { const pen = document.createElement('canvas').getContext('2d', { willReadFrequently: true }); \
+        const [x, y] = layout.points[24]; pen.drawImage(byId('map'), -Math.round(x), -Math.round(y + layout.radius * 0.6)); \
+        const [red, green, blue] = pen.getImageData(0, 0, 1, 1).data; return Math.min(red, green) > blue + 50; })()";
+
+    // The value is acknowledged at 5.2 s, and is old 500 ms later.
+    for (address, expected) in [("value=27&at=5.5", false), ("value=27&at=8", true), ("at=8", true)] {
+        open(workspace, chrome, &format!("quickstart.html#{address}"));
+        assert_eq!(chrome.eval(is_yellow), expected, "{address}");
+    }
+}
