@@ -50,7 +50,7 @@ fn assert_well_formed(drawing: &str) {
     assert_eq!(open, [""; 0]);
     for entity in drawing.split('&').skip(1) {
         let name = entity.split(';').next().unwrap();
-        assert!(["amp", "lt", "gt", "quot", "#39"].contains(&name), "&{name}");
+        assert!(["amp", "lt", "gt", "quot", "apos"].contains(&name), "&{name}");
     }
 }
 
