@@ -287,8 +287,10 @@ pub(super) fn cost_chart(
     times.extend(limit.map(|limit| limit.as_nanos() as f64));
     let x_scale = Scale::around(costs.into_iter());
     let y_scale = choose_scale(latency_column, &times);
+    // A wide gap keeps "never" from looking like a near miss.
+    let gap = if times.iter().all(|time| time.is_finite()) { 40 } else { 110 };
     let y = |value: f64| {
-        if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - 40) } else { 8 }
+        if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - gap) } else { 8 }
     };
 
     let x = |value: f64| LEFT + x_scale.position(value, RIGHT - LEFT - 300);
@@ -336,7 +338,7 @@ pub(super) fn cost_chart(
     for index in order {
         let CostPoint { name, is_cheapest, .. } = &points[index];
         let (class, prefix) = match is_cheapest {
-            true if limit.is_some() => ("name strong", "cheapest within the limit: "),
+            true if limit.is_some() => ("name strong", "cheapest that passes in time: "),
             true => ("name strong", "cheapest: "),
             false => ("name", ""),
         };
