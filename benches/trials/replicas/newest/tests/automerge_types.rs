@@ -151,16 +151,20 @@ fn write(doc: &mut AutoCommit, edit: &types::MapEdit) {
 fn read_conflicts(doc: &AutoCommit, heads: &[ChangeHash]) -> BTreeMap<String, BTreeSet<i64>> {
     let map = open(doc, "map");
     let read = |key: &str| {
-        doc.get_all_at(&map, key, heads).unwrap().iter().map(|(value, _)| value.to_i64().unwrap()).collect()
+        doc.get_all_at(&map, key, heads).unwrap().iter().map(|(value, _)| value.as_i64().unwrap()).collect()
     };
     doc.keys_at(&map, heads).map(|key| (key.clone(), read(&key))).collect()
 }
 
 fn to_json(value: &Hydrated) -> Value {
     match value {
-        Hydrated::Scalar(scalar) => scalar.to_i64().into(),
-        Hydrated::Map(map) => map.iter().map(|(key, entry)| (key.clone(), to_json(entry.value()))).collect(),
-        Hydrated::List(list) => list.iter().map(|entry| to_json(entry.value())).collect(),
+        Hydrated::Scalar(scalar) => scalar.as_i64().into(),
+        Hydrated::Map(map) => map.keys().map(|key| (key.clone(), to_json(map.get(key).unwrap()))).collect(),
+        Hydrated::List(list) => {
+            // Its `get` needs a mutable list.
+            let mut list = list.clone();
+            (0..list.len()).map(|index| to_json(list.get(index).unwrap())).collect()
+        }
         Hydrated::Text(text) => text.to_string().into(),
     }
 }
