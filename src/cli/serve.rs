@@ -38,8 +38,8 @@ pub(super) struct Args {
     /// --data, except a built-in one that gets it back from its peers, such as gossip.
     #[arg(long, conflicts_with = "data")]
     memory: bool,
-    /// Keep the state of --data although `init` names further nodes. A protocol with quorums may then lose
-    /// what it has acknowledged.
+    /// Keep the state of --data although `init` names further nodes. A protocol with quorums or shards may
+    /// then lose what it has acknowledged.
     #[arg(long, requires = "data")]
     grow: bool,
     /// Seed for all random numbers of the node, for tests (default: a random one).

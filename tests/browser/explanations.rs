@@ -19,11 +19,15 @@ pub(crate) fn partition(workspace: &Workspace, chrome: &mut Chrome) {
         chrome,
         "#lacks li",
         "27, 28, 29, 30, 31, 32, 33, 34, 45, 46, 47: \
-         The fault “partition n0..n11 | the rest” separates it from all nodes that have them.",
+         The fault “partition n0..n11 | the rest” cuts its links to all nodes that have them.",
     );
 
     assert_shows(chrome, "#lacks li", "rumor n4 → n13 was stopped by partition");
-    assert_shows(chrome, "#lacks li + li", "41, 42, 43, 44: No message with them has been sent to it.");
+    assert_shows(
+        chrome,
+        "#lacks li + li",
+        "41, 42, 43, 44: No message with them has been sent to it, unless it has ignored one.",
+    );
     assert!(
         explain(chrome, 13, 9.3)
             .contains("Until 9.000 s, the fault “partition n0..n11 | the rest” separated")
@@ -62,7 +66,7 @@ pub(crate) fn obstacles(workspace: &Workspace, chrome: &mut Chrome) {
         (1, 1.05, "1: 1.000 s: rumor n0 → n1 is still in flight"),
         (1, 3.5, "2: It has been down since 2.000 s.3.000 s: rumor n0 → n1 found the receiver down"),
         (1, 4.5, "2: It was down from 2.000 s to 4.000 s."),
-        (2, 6.5, "separates it from all nodes that have the value."),
+        (2, 6.5, "cuts its links to all nodes that have the value."),
         // The cut does not stop what n2 sends.
         (1, 6.5, "2: It was down from 2.000 s to 4.000 s."),
         (2, 8.5, "3: All nodes that have the value are down or paused."),

@@ -333,7 +333,7 @@ fn lost(workspace: &Workspace, chrome: &mut Chrome) {
         "{story}"
     );
 
-    assert!(story.contains("No message with the value was sent to"), "{story}");
+    assert!(story.contains("These were sent no message with the value"), "{story}");
     workspace.rumormill("why two-losses --set deviations=[] --set network.loss=0.3 --seed 2 --html why.html");
     open(workspace, chrome, "why.html");
     assert_eq!(

@@ -124,17 +124,18 @@ class Inputs {
   /**
    * Returns the input that the sender of a message got in the instant in which it sent the message.
    * @param {number} message
-   * @returns {Input | undefined} Nothing if a timer has sent it.
+   * @returns {Input | undefined} Nothing if a timer has sent it, or if several inputs may have.
    */
   findTrigger(message) {
     const { messages: { at, sent, src, dst, delivery }, operations } = this.traffic;
     const time = sent[message];
     const arrivals = listRowsAt(at, time).filter((row) => dst[row] === src[message] && delivery[row] === 0);
-    const trigger = arrivals.filter((row) => row < message).pop();
-    if (trigger !== undefined) return { at: time, message: trigger };
-
-    const operation = listRowsAt(operations.at, time).find((row) => operations.node[row] === src[message]);
-    return operation === undefined ? undefined : { at: time, operation };
+    const requests = listRowsAt(operations.at, time).filter((row) => operations.node[row] === src[message]);
+    const inputs = [
+      ...arrivals.filter((row) => row < message).map((row) => ({ at: time, message: row })),
+      ...requests.map((operation) => ({ at: time, operation })),
+    ];
+    return inputs.length === 1 ? inputs[0] : undefined;
   }
 
   /**

@@ -188,7 +188,7 @@ function inputList({ bodies }, inputs, time) {
   };
 
   const isComplete = run.messagePeriods.some(([from, until]) => from <= time && time <= until);
-  if (isComplete && inputs.length === 0) return [paragraph("No message or request has been sent to it so far.")];
+  if (isComplete && inputs.length === 0) return [paragraph("No message or request has reached it so far.")];
   const hint = isComplete ? "The page has no timers and no changes of state for this time."
     : "The page has only some of the messages of this time. For all, choose it with --from and --until.";
   return [element("ul", { class: "changes" }, inputs.map(item)), element("p", { class: "quiet" }, hint)];

@@ -68,7 +68,7 @@ function explainLack(obstacles, node, value, time) {
   const { updates, messages } = run;
   const { updatesAt, attemptsTo } = trafficOf(run, value);
   const own = updatesAt.get(node) ?? [];
-  const next = own.find((update) => updates.at[update] > time && updates.kind[update] <= REPAIR);
+  const next = own.find((update) => updates.at[update] > time && messages.sent[updates.message[update]] <= time);
   return {
     node,
     value,
@@ -76,11 +76,11 @@ function explainLack(obstacles, node, value, time) {
     isGone: obstacles.listHolders(value, time).size === 0,
     obstacle: obstacles.find(node, value, time) ?? null,
     missed: (attemptsTo.get(node) ?? []).filter((message) => messages.sent[message] <= time),
-    inFlight: messages.sent[updates.message[next]] <= time ? updates.message[next] : null,
+    inFlight: next === undefined ? null : updates.message[next],
   };
 }
 
-// Returns whether nothing explains a lack, except that no node has sent the value to this one.
+// Returns whether nothing explains a lack: no node has sent the value to this one, or it has ignored that.
 const isUntried = ({ past, isGone, obstacle, missed, inFlight }) => past === null && !isGone && !obstacle && missed.length === 0 && inFlight === null;
 
 // Says why a node lacks a value that it has had or received. `them` stands for the value or the values.
@@ -99,15 +99,15 @@ function obstacleText({ outage, cuts, hasAbsentHolders, endedAt }, them) {
   if (cuts.length === 0) return `All nodes that have ${them} are down or paused.`;
 
   const names = cuts.map((cut) => `“${shortened(cut.text, 60)}”`).join(" and ");
-  const [noun, verb] = cuts.length === 1 ? ["fault", "separates"] : ["faults", "separate"];
+  const [noun, verb] = cuts.length === 1 ? ["fault", "cuts"] : ["faults", "cut"];
   const holders = hasAbsentHolders ? "all running nodes" : "all nodes";
-  if (isOver) return `Until ${seconds(endedAt)}, the ${noun} ${names} separated it from ${holders} that had ${them}.`;
-  return `The ${noun} ${names} ${verb} it from ${holders} that have ${them}.`;
+  if (isOver) return `Until ${seconds(endedAt)}, the ${noun} ${names} cut its links to ${holders} that had ${them}.`;
+  return `The ${noun} ${names} ${verb} its links to ${holders} that have ${them}.`;
 }
 
 // Returns the sentences about a lack. They are empty if its messages are the whole reason.
 function reasonText(lack, them) {
-  if (isUntried(lack)) return `No message with ${them} has been sent to it.`;
+  if (isUntried(lack)) return `No message with ${them} has been sent to it, unless it has ignored one.`;
   const loss = lack.past === null ? "" : lossText(lack.past, them);
   const barrier = lack.isGone ? `No node has ${them}.` : lack.obstacle ? obstacleText(lack.obstacle, them) : "";
   return `${loss} ${barrier}`.trim();
@@ -163,7 +163,7 @@ function lackingNodes(value) {
     element("p", { class: "bad" }, `${counted(lacks.length, "node")} ${lacks.length === 1 ? "lacks" : "lack"} the value at the end:`),
     element("ul", { class: "trouble" }, explained.slice(0, MAX_REASONS).map((lack) => reasonItem(toLink(lack), [lack]))),
     listLine("For the reason of another node, select it:", explained.slice(MAX_REASONS), 20, toLink),
-    listLine("No message with the value was sent to", lacks.filter(isUntried), 20, toLink),
+    listLine("These were sent no message with the value, or have ignored it:", lacks.filter(isUntried), 20, toLink),
   ];
 }
 

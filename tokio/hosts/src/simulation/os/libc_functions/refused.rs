@@ -8,6 +8,7 @@ use libc::{EPERM, mode_t, nfds_t, off_t, pollfd};
 use rumormill_engine::internal::write_without_lock;
 
 use super::paths::is_change_for_host;
+use super::streams::is_for_writing;
 use super::{Nullable, Opaque, Path, is_ours, on_files, refuse};
 use crate::simulation::os::current::{is_in_host, with_kernel};
 use crate::simulation::os::file_system::is_file;
@@ -78,7 +79,8 @@ functions! {
     fn [tmpfile, tmpfile64]() -> Nullable,
         if is_in_host() => refuse(RareFileCall("`tmpfile`")).and(Ok(null_mut()));
     fn [freopen, freopen64](path: Path, mode: Path, stream: Opaque) -> Nullable,
-        if is_in_host() => refuse(RareFileCall("`freopen`")).and(Ok(null_mut()));
+        if is_in_host() || (is_for_writing(mode) && is_change_for_host(path)) =>
+            refuse(RareFileCall("`freopen`")).and(Ok(null_mut()));
     fn chroot(path: Path) -> c_int,
         if is_in_host() => refuse(RareFileCall("another root folder (`chroot`)"));
     fn sync() -> (),

@@ -56,7 +56,7 @@ unsafe extern "C" {
     fn fopencookie(cookie: *mut c_void, mode: *const c_char, functions: StreamFunctions) -> Nullable;
 }
 
-unsafe fn is_for_writing(mode: *const c_char) -> bool {
+pub(super) unsafe fn is_for_writing(mode: *const c_char) -> bool {
     // SAFETY: the mode is a string of C.
     to_flags(unsafe { CStr::from_ptr(mode) }).is_ok_and(may_change)
 }
