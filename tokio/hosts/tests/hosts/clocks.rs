@@ -94,6 +94,6 @@ fn a_loop_that_waits_for_the_clock_is_refused() {
         while start.elapsed() < super::SECOND {}
         Ok(())
     });
-    let parts = ["REFUSED  app reads the clock 2,000,000 times", "a_loop_that_waits_for_the_clock", "sleep"];
+    let parts = ["REFUSED  app reads the clock 2,000,000 times", "::a_loop_that_waits_for_the", "sleep"];
     super::assert_says(message.as_deref(), &parts);
 }
