@@ -208,7 +208,7 @@ fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
 
     let page =
         page(&RunView { run: recording, members: &members, spread: &spread, stretch, why: &[] }, &about);
-    assert_eq!(page.matches("<script").count(), 20, "{}", scenario.name);
+    assert_eq!(page.matches("<script").count(), 21, "{}", scenario.name);
 }
 
 /// Runs a scenario, and prints it in all ways.
