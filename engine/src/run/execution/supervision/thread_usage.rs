@@ -12,6 +12,7 @@ const TICK_MILLIS: u64 = 10;
 /// The smallest size of a page, in bytes. With larger pages, memory is underestimated.
 const PAGE_BYTES: u64 = 4_096;
 
+const SIGTRAP: u32 = 5;
 const SIGABRT: u32 = 6;
 const SIGSEGV: u32 = 11;
 
@@ -126,6 +127,15 @@ fn is_parked(folder: &Path) -> Option<bool> {
     Some(number == futex_syscall && timeout == "0x0")
 }
 
+/// Returns whether a thread that blocks the signals of this mask is in the handler of a signal.
+///
+/// A signal is blocked while its handler runs. But the C library blocks all, SIGTRAP among them, while it
+/// starts or ends a thread.
+fn shows_handler(mask: u64, signal: u32) -> bool {
+    let is_blocked = |signal: u32| mask & (1 << (signal - 1)) != 0;
+    is_blocked(signal) && !is_blocked(SIGTRAP)
+}
+
 impl NodeThread {
     pub(super) fn current() -> Arc<NodeThread> {
         thread_local! {
@@ -153,10 +163,8 @@ impl NodeThread {
         let helper = awaited.clone().or(self.abort_context.read().thread);
         let helper_stat = helper.and_then(|thread| Stat::read(&thread.0.get()?.join("stat")));
 
-        // A signal is blocked while its handler runs.
-        let blocked_signals = stat.number(BLOCKED_SIGNALS_FIELD)?
-            | helper_stat.and_then(|stat| stat.number(BLOCKED_SIGNALS_FIELD)).unwrap_or(0);
-        let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
+        let masks = [Some(&stat), helper_stat.as_ref()].map(|stat| stat?.number(BLOCKED_SIGNALS_FIELD));
+        let is_handling = |signal| masks.iter().flatten().any(|mask| shows_handler(*mask, signal));
         Some(Usage {
             cpu_time: stat.cpu_time()?,
             memory_bytes: stat.number(RESIDENT_PAGES_FIELD)? * PAGE_BYTES,
@@ -166,5 +174,16 @@ impl NodeThread {
             is_aborting: is_handling(SIGABRT),
             has_faulted: is_handling(SIGSEGV),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thread_that_blocks_all_signals_handles_none() {
+        assert!(shows_handler(0x420, SIGABRT) && shows_handler(0x420, SIGSEGV));
+        assert!(!shows_handler(0x20, SIGSEGV) && !shows_handler(0x7ffb_feff, SIGABRT));
     }
 }
