@@ -99,7 +99,10 @@ fn a_panic_in_the_standard_library_names_its_caller() {
         db.step("work", async |(), _| Ok(tokio::task::spawn_blocking(|| compact_log(&mut vec![1])).await?));
     });
     for message in [in_task, in_closure] {
-        assert_says(find_row(&message, "  in      "), &["compact_log"]);
+        assert_says(Some(&message), &["db panicked", "range end index 50"]);
+        if crate::has_names() {
+            assert_says(find_row(&message, "  in      "), &["compact_log"]);
+        }
     }
 }
 

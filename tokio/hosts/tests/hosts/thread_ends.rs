@@ -89,7 +89,10 @@ fn kills_leave_neither_threads_nor_memory() {
         println!("threads: {first_threads}, then {threads}; KiB: {first_kilobytes}, then {kilobytes}");
         // A thread that has had its last turn may not have left Linux yet.
         assert!(threads < first_threads + 20, "{first_threads} threads have become {threads}");
-        assert!(kilobytes < first_kilobytes + 4_000, "{first_kilobytes} KiB have become {kilobytes}");
+        // mimalloc keeps freed memory.
+        if !cfg!(mimalloc) {
+            assert!(kilobytes < first_kilobytes + 4_000, "{first_kilobytes} KiB have become {kilobytes}");
+        }
     }
 }
 
