@@ -97,7 +97,7 @@ impl DataFolder {
     /// Lets [`load`](DataFolder::load) accept further members after the stored ones, which keep their ids.
     ///
     /// A majority of the new list need not overlap one of the old list, so this can make a protocol with
-    /// quorums lose what it has acknowledged.
+    /// quorums lose what it has acknowledged. So can one that places its data by the list of members.
     pub fn allow_growth(&mut self) {
         self.may_grow = true;
     }

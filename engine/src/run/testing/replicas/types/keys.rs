@@ -37,7 +37,7 @@ pub struct AddWinsSet;
 /// An edit of a [`LastWriterMap`] or a [`MultiValueMap`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MapEdit {
-    /// Sets a key, such as `"a"`, to a positive value. That is new, unless the key has it already.
+    /// Sets a key, such as `"a"`, to a positive value. It is new in the run, or the key's present one.
     Put(String, i64),
     /// Removes a key that the view has.
     Remove(String),
