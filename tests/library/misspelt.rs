@@ -54,7 +54,7 @@ const ALTERNATIVES: [(&str, &str); 26] = [
 ];
 
 /// Changes to `everything.json` for other protocols and workloads. A null removes the key.
-const OTHERS: [&str; 22] = [
+const OTHERS: [&str; 23] = [
     r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
          "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash"] },
          "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "strict_disk": true, "separate_changes": true,
@@ -68,7 +68,7 @@ const OTHERS: [&str; 22] = [
                     { "at": "2s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "requests" } } },
                     { "at": "3s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "responses" } } }] }"#,
     r#"{ "protocol": { "command": {} }, "workload": { "command": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
-         "tested_program": { "server": "./db", "ready": "./ping", "setup": "./create", "client": "./check", "disk": { "model": "ordered" } } }"#,
+         "tested_program": { "server": "./db", "ready": "./ping", "setup": "./create", "client": "./check", "real_files": true, "disk": { "model": "ordered" } } }"#,
     r#"{ "protocol": { "gossipsub": { "d": 6, "d_low": 5, "d_high": 12, "d_lazy": 6, "gossip_factor": 0.25, "heartbeat": "1s", "windows": 5,
          "gossip_windows": 3, "prune_backoff": "1min", "idontwant": "1kB", "flood_publish": true, "validation": "12ms", "alive": "3s",
          "anti_entropy": "5s" } } }"#,
@@ -148,6 +148,7 @@ const OTHERS: [&str; 22] = [
     r#"{ "protocol": { "push-pull": { "period": "100ms", "levels": 3, "anti_entropy": "5s" } } }"#,
     r#"{ "protocol": { "heartbeat": { "period": "1s", "fanout": 3, "timeout": "10s", "phi": 8.0, "phi_for": "exponential" } }, "workload": { "membership": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn", "leaves": 1 } },
          "operations": null, "expect": { "falls": ">=0" } }"#,
+    r#"{ "may_retire": true, "expect": { "digest": "0123456789abcdef", "digest_of_failure": true, "engine": 1 } }"#,
     r#"{ "order_dependence": "fail" }"#,
     r#"{ "order_dependence": "warn" }"#,
     r#"{ "order_dependence": "ignore" }"#,
