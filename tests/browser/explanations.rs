@@ -29,8 +29,7 @@ pub(crate) fn partition(workspace: &Workspace, chrome: &mut Chrome) {
         "41, 42, 43, 44: No message with them has been sent to it, unless it has ignored one.",
     );
     assert!(
-        explain(chrome, 13, 9.3)
-            .contains("Until 9.000 s, the fault “partition n0..n11 | the rest” separated")
+        explain(chrome, 13, 9.3).contains("Until 9.000 s, the fault “partition n0..n11 | the rest” cut its")
     );
     assert_eq!(explain(chrome, 13, 19.0), "");
 
