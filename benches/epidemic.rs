@@ -13,9 +13,9 @@
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use rumormill::epidemic::min_fanout::{Criterion, min_fanout};
-use rumormill::epidemic::{Method, Mode, Sender, Setting, answer, monte_carlo};
 use rumormill::ratio::Chance;
+use rumormill_epidemic::min_fanout::{Criterion, min_fanout};
+use rumormill_epidemic::{Method, Mode, Sender, Setting, answer, monte_carlo};
 
 /// Approximate number of pushes in one timed run.
 const PUSHES: u64 = 20_000_000;

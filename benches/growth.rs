@@ -176,7 +176,7 @@ fn measure(row: &Row, size: u32, scale: Scale) -> Result<Usage> {
         _ => {}
     }
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
+    let mut command = Command::new(support::built_program());
     for word in row.command.replace("SIZE", &size.to_string()).split(' ') {
         command.arg(if word == "SELF" { std::env::current_exe()? } else { word.into() });
     }

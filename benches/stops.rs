@@ -104,7 +104,7 @@ struct Measurement {
 
 fn main() -> Result<()> {
     let mut is_tiny = false;
-    let mut programs = vec![env!("CARGO_BIN_EXE_rumormill").to_owned()];
+    let mut programs = vec![support::built_program().display().to_string()];
     let mut names = Vec::new();
     for argument in std::env::args().skip(1).filter(|argument| argument != "--bench") {
         if argument == "tiny" {

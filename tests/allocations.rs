@@ -3,26 +3,27 @@
 //! these numbers do not depend on how busy the machine is.
 
 use counting_allocator::{Counting, counted, counted_bytes};
-use rumormill::id::{ClientId, NodeId};
+use rumormill::id::ClientId;
 use rumormill::node::Node;
-use rumormill::protocol::flood::{self, Flood};
 use rumormill::protocol::gossip::{self, Gossip};
 use rumormill::ratio::Chance;
 use rumormill::run::{of, read};
 use rumormill::scenario::document::Raw;
-use rumormill::sim::network::{Latency, NetworkConfig};
-use rumormill::sim::{Setup, Sim};
-use rumormill::sweep::columns::columns;
-use rumormill::sweep::findings::Findings;
-use rumormill::sweep::manifest::Manifest;
-use rumormill::sweep::run_line::RunLine;
-use rumormill::sweep::survey::SweepSummary;
-use rumormill::sweep::vary::{Vary, grid};
 use rumormill::time::{Span, Time};
-use rumormill::topology::Topology;
-use rumormill::value::Value;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Operation, Phase, ReadOrWrite};
+use rumormill_cli::sweep::columns::columns;
+use rumormill_cli::sweep::findings::Findings;
+use rumormill_cli::sweep::manifest::Manifest;
+use rumormill_cli::sweep::run_line::RunLine;
+use rumormill_cli::sweep::survey::SweepSummary;
+use rumormill_cli::sweep::vary::{Vary, grid};
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_engine::sim::{Setup, Sim};
+use rumormill_node::base::topology::Topology;
+use rumormill_node::id::NodeId;
+use rumormill_node::value::Value;
+use rumormill_protocols::flood::{self, Flood};
 use support::choose_size;
 
 #[global_allocator]
@@ -105,7 +106,7 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
     let manifest = Manifest {
         format: 2,
         version: String::new(),
-        engines: vec![rumormill::sim::ENGINE],
+        engines: vec![rumormill_engine::sim::ENGINE],
         id: String::new(),
         seeds: 0..1,
         vary: vec![vary],

@@ -2,9 +2,9 @@
 # Runs the same scenarios as programs for other processors, and compares every report and every trace, byte for byte.
 # Needs, on Debian: rustup target add aarch64-unknown-linux-gnu i686-unknown-linux-gnu
 #                   apt install qemu-user gcc-aarch64-linux-gnu gcc-i686-linux-gnu
-# usage: contrib/architectures.sh [SEEDS]     so many seeds of each scenario (default 10)
+# usage: examples/contrib/architectures.sh [SEEDS]     so many seeds of each scenario (default 10)
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 seeds=${1:-10}
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc
 export CARGO_TARGET_I686_UNKNOWN_LINUX_GNU_LINKER=i686-linux-gnu-gcc

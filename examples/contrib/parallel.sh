@@ -2,9 +2,9 @@
 # The shards of a sweep under GNU parallel, here on one machine; --sshlogin spreads them over several that share a folder.
 # One is killed on the way, and `--resume-failed` runs it again.
 #
-#   cargo build --release && contrib/parallel.sh
+#   cargo build --release && examples/contrib/parallel.sh
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 export PATH=$PWD/target/release:$PATH
 command -v parallel > /dev/null || DEBIAN_FRONTEND=noninteractive apt-get install -y -q parallel
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# contrib/sweep.sbatch under a real Slurm: a cluster of one node on this machine, four shards, two of them lost, one
+# examples/contrib/sweep.sbatch under a real Slurm: a cluster of one node on this machine, four shards, two of them lost, one
 # merge. Needs root on Debian; installs slurm-wlm and munge if they are not there. All that it writes is in one
 # temporary folder, its daemons end with it.
 #
-#   cargo build --release && contrib/slurm.sh
+#   cargo build --release && examples/contrib/slurm.sh
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 root=$PWD
 export PATH=$root/target/release:$PATH
 export SCENARIO=quickstart SEEDS=0..1000 VARY=protocol.gossip.anti_entropy=1s,2s,3s,4s SHARDS=4

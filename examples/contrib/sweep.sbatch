@@ -9,7 +9,7 @@
 # One shard of a sweep, as a task of a job array:
 #
 #   export SHARDS=64 SCENARIO=lossy.json SEEDS=0..1000000 SWEEP=sweeps/lossy
-#   sbatch --array=1-64 contrib/sweep.sbatch
+#   sbatch --array=1-64 examples/contrib/sweep.sbatch
 #
 # A task that is lost is submitted again with the same words and --array=ITS NUMBER. So SHARDS is said, not asked of
 # Slurm: to a task submitted again alone SLURM_ARRAY_TASK_COUNT is 1.

@@ -30,7 +30,7 @@ struct Workspace(TempDir);
 
 impl Workspace {
     fn command(&self, arguments: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
+        let mut command = Command::new(support::built_program());
         // Pages show the command, so it has the name of the installed program.
         #[cfg(unix)]
         command.arg0("rumormill");

@@ -1,15 +1,16 @@
 //! The rows `cause` and `cure`, and the remarks on what the simulator does on purpose.
 
-use rumormill::node::service::{Service, Services};
 use rumormill::node::{Call, Context, Node};
 use rumormill::rng::Key;
 use rumormill::run::{of, read};
 use rumormill::sim::{Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill::wire::JsonBody;
 use rumormill::workload::broadcast::{Broadcast, Request, Response};
 use rumormill::{NodeId, Value};
-use rumormill_engine::internal::{Focus, Timeline, list_advice};
+use rumormill_engine::node::service::{Service, Services};
+use rumormill_engine::run::search::advice::list_advice;
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_node::wire::JsonBody;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};

@@ -4,16 +4,17 @@
 //! With constant latency, no loss and no repair, gossip is the mode push-once that never pushes back to the
 //! sender. A chi-square test compares the final numbers of informed nodes.
 
-use rumormill::epidemic::{Mode, Sender, Setting, answer, monte_carlo};
-use rumormill::id::{ClientId, NodeId};
+use rumormill::id::ClientId;
 use rumormill::protocol::gossip::{Config, Gossip};
 use rumormill::ratio::Chance;
-use rumormill::sim::network::{Latency, NetworkConfig};
-use rumormill::sim::{Setup, Sim};
 use rumormill::time::{Span, Time};
-use rumormill::value::Value;
 use rumormill::workload::broadcast::{Event, Request};
 use rumormill::workload::{EventCollector, Operation, Phase, ReadOrWrite};
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_engine::sim::{Setup, Sim};
+use rumormill_epidemic::{Mode, Sender, Setting, answer, monte_carlo};
+use rumormill_node::id::NodeId;
+use rumormill_node::value::Value;
 use support::few_or_many;
 
 const NODES: u32 = 25;

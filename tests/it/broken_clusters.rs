@@ -1,9 +1,9 @@
 //! The table of sabotage and its laws for two workloads. `tests/long/broken_clusters.rs` has all of them.
 
-use rumormill::protocol::caspaxos::CasPaxos;
-use rumormill::protocol::g_set::GSet;
 use rumormill::run::of;
 use rumormill::workload::Workload;
+use rumormill_protocols::caspaxos::CasPaxos;
+use rumormill_protocols::g_set::GSet;
 
 use crate::sabotage::wrapper::{Sabotaged, Subject};
 use crate::sabotage::{laws, table, test_each_workload};

@@ -4,10 +4,10 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use rumormill::internal::with_abandonment;
 use rumormill::prelude::*;
 use rumormill::strategy::{Budget, storms};
 use rumormill::workload::echo::{Echo, Request, Response};
+use rumormill_harness::abandonment::with_abandonment;
 use serde_json::json;
 use support::{CommandOutput, assert_says, fixed_command, run_text};
 

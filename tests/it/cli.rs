@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::process::Stdio;
 
-use rumormill::sim::ENGINE;
+use rumormill_engine::sim::ENGINE;
 use serde_json::Value;
 use support::{CommandOutput, DEV_FULL, Workspace, fixed_command, program, skip_without};
 

@@ -1,7 +1,7 @@
 //! Figures agree with their definitions in the glossary.
 //!
 //! These modules read the trace of a run as an outsider does, and compute each figure from its sentence in
-//! `src/registry/glossary.md`. They use no code of the library.
+//! `crates/cli/src/registry/glossary.md`. They use no code of the library.
 
 use std::collections::{BTreeMap, BTreeSet};
 

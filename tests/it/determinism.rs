@@ -2,16 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use rumormill::id::{ClientId, Members, NodeId};
+use rumormill::id::ClientId;
 use rumormill::protocol::gossip::{Config, Gossip};
 use rumormill::ratio::Chance;
-use rumormill::sim::fault::{DrawnPartition, Fault, FaultKind, Partition};
-use rumormill::sim::network::{Latency, NetworkConfig};
-use rumormill::sim::{Digest, Observer, Setup, Sim, TraceEvent};
+use rumormill::sim::fault::{DrawnPartition, Fault, Partition};
+use rumormill::sim::{Digest, Observer, TraceEvent};
 use rumormill::time::{Span, Time};
-use rumormill::value::Value;
 use rumormill::workload::broadcast::{Event, Request};
 use rumormill::workload::{EventCollector, Operation, Phase, ReadOrWrite};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_engine::sim::{Setup, Sim};
+use rumormill_node::id::{Members, NodeId};
+use rumormill_node::value::Value;
 use support::{Workspace, choose_cases};
 
 /// When each value was first delivered to each node.

@@ -2,9 +2,9 @@
 
 use expect_test::expect;
 use rumormill::Value;
-use rumormill::protocol::flood::Flood;
 use rumormill::run::{of, read};
-use rumormill::watch::sequence_diagram::SequenceDiagram;
+use rumormill_engine::watch::sequence_diagram::SequenceDiagram;
+use rumormill_protocols::flood::Flood;
 use support::{BASIC_TRACING, Workspace, root, skip_without};
 
 mod absences;

@@ -4,9 +4,9 @@ use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::protocol::gossip::{self, Gossip};
 use rumormill::rng::Key;
 use rumormill::scenario::Scenario;
-use rumormill::scenario::document::Document;
 use rumormill::sim::Digest;
-use rumormill::watch::trace::{Header, Tracer};
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::watch::trace::{Header, Tracer};
 use support::few_or_many;
 
 /// The values of one setting.

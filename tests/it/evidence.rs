@@ -3,7 +3,7 @@
 
 use rumormill::id::ClientId;
 use rumormill::node::{Call, Context, ErrorCode, Invariants, Node, Rejection};
-use rumormill::run::{Summary, summarize};
+use rumormill::run::Summary;
 use rumormill::sim::Counters;
 use rumormill::time::{Span, Time};
 use rumormill::workload::echo::{self, Echo};
@@ -11,6 +11,7 @@ use rumormill::workload::evidence::Proof;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::workload::{Entry, EntryOf, HistoryIndex, Outcome, Phase, Problem, Reason, RunContext};
 use rumormill::{Members, NodeId, Value};
+use rumormill_engine::run::summarize;
 use serde::{Deserialize, Serialize};
 use support::run_text;
 

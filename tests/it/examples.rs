@@ -6,7 +6,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use support::{Workspace, root, skip_without};
 
 /// Files of the manual that build or measure rumormill itself, or belong to a crate that depends on it.
-const NEED_THE_REPOSITORY: [&str; 2] = ["contrib/architectures.sh", "examples/libraries/raftbare/storm.json"];
+const NEED_THE_REPOSITORY: [&str; 2] =
+    ["examples/contrib/architectures.sh", "examples/libraries/raftbare/storm.json"];
 
 #[cfg(unix)]
 #[test]
@@ -23,7 +24,7 @@ fn the_examples_include_every_file_that_the_manual_uses() {
 
         let text = std::fs::read_to_string(root().join(&page)).unwrap();
         let is_example = |word: &&str| {
-            ["examples/", "scenarios/", "contrib/"].iter().any(|folder| word.starts_with(folder))
+            ["examples/", "scenarios/", "examples/contrib/"].iter().any(|folder| word.starts_with(folder))
                 && root().join(word).is_file()
                 && !word.ends_with(".rs")
                 && !NEED_THE_REPOSITORY.contains(word)
@@ -39,7 +40,10 @@ fn the_examples_include_every_file_that_the_manual_uses() {
                 let is_executable = path.metadata().is_ok_and(|it| it.permissions().mode() & 0o100 != 0);
                 (std::fs::read_to_string(path).ok(), is_executable)
             });
-            assert!(original == copy, "{page:?} uses {file}: add it to FILES in src/cli/new/examples.rs");
+            assert!(
+                original == copy,
+                "{page:?} uses {file}: add it to FILES in crates/cli/src/cli/new/examples.rs"
+            );
             count += 1;
         }
     }

@@ -5,18 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
-use rumormill::explore::{Bounds, Class, Explorer, Kind, PARTS, Part, SearchOrder, Size, base, explore};
+use rumormill::explore::{Bounds, Class, Kind, Part, SearchOrder, explore};
 use rumormill::node::Node;
-use rumormill::protocol::flood::Flood;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::rng::Key;
-use rumormill::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, RunOptions, Summary, of, read};
+use rumormill::run::{Protocol, RunOptions, Summary, of, read};
 use rumormill::scenario::Scenario;
-use rumormill::scenario::document::{Document, ScenarioError};
+use rumormill::scenario::document::ScenarioError;
 use rumormill::sim::deviations::{Deviation, Sent};
-use rumormill::sim::{InjectionPoint, Observer, TraceEvent};
+use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Verdict, Workload};
+use rumormill_engine::run::explore::{Explorer, PARTS, Size, base};
+use rumormill_engine::run::{DrawnSchedule, Judgement, RepeatedRuns};
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::sim::InjectionPoint;
+use rumormill_protocols::flood::Flood;
 use support::few_or_many;
 
 mod command;
@@ -226,7 +230,8 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
             (small_scenario::<Gossip>(nodes, protocol, &more), of::<Gossip>())
         };
         let mut scenario = base(protocol, &scenario);
-        scenario.network.latency = rumormill::sim::network::Latency::Constant(Span::from_millis(latency));
+        scenario.network.latency =
+            rumormill_engine::sim::network::Latency::Constant(Span::from_millis(latency));
 
         let until = Time::ZERO + Span::from_millis(120);
         let bounds = Bounds { until: Some(until), ..Bounds::new(2, [Kind::Lose]) };

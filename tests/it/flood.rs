@@ -1,14 +1,16 @@
 //! Flood sends the computed number of messages in a calm network, and delivers everything after any storm.
 
-use rumormill::id::{ClientId, NodeId};
-use rumormill::protocol::flood::{Config, Flood, Overlay};
-use rumormill::sim::network::{Latency, NetworkConfig};
-use rumormill::sim::{Counters, RunOutcome, Setup, Sim};
+use rumormill::id::ClientId;
+use rumormill::sim::Counters;
 use rumormill::time::{Span, Time};
-use rumormill::topology::Topology;
-use rumormill::value::Value;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Operation, Phase, ReadOrWrite};
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_engine::sim::{RunOutcome, Setup, Sim};
+use rumormill_node::base::topology::Topology;
+use rumormill_node::id::NodeId;
+use rumormill_node::value::Value;
+use rumormill_protocols::flood::{Config, Flood, Overlay};
 use support::choose_size;
 
 const NODES: u32 = 25;

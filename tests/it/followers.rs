@@ -118,7 +118,10 @@ fn an_outage_names_the_silent_leader_before_its_followers() {
 #[test]
 fn a_node_that_has_never_answered_is_counted_as_forgiven() {
     let summary = run(json!({ "dead": [1] }), 0);
-    assert_eq!(rumormill_engine::internal::count_forgiven(&summary).describe(), ["1 missing final answer"]);
+    assert_eq!(
+        rumormill_engine::run::judging::summary::count_forgiven(&summary).describe(),
+        ["1 missing final answer"]
+    );
 }
 
 #[test]

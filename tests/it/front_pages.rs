@@ -7,7 +7,8 @@ use support::manual::read;
 use support::{CommandOutput, Workspace, fixed_command, root};
 
 /// The pages with the example, each with what precedes its lines.
-const PAGES: [(&str, &str); 3] = [("README.md", ""), ("src/lib.rs", "//! "), ("engine/src/lib.rs", "//! ")];
+const PAGES: [(&str, &str); 3] =
+    [("README.md", ""), ("src/lib.rs", "//! "), ("crates/engine/src/lib.rs", "//! ")];
 
 /// The variable that tells a copy of this program to run the example.
 const RUNS_EXAMPLE: &str = "RUNS_EXAMPLE";
@@ -34,7 +35,10 @@ fn the_pages_show_the_example() {
     }
 
     let (_, test) = code.rsplit_once("\n\n").unwrap();
-    assert!(read("node/src/lib.rs").contains(&add_prefix(test, "//! ")), "the node's page has another test");
+    assert!(
+        read("crates/node/src/lib.rs").contains(&add_prefix(test, "//! ")),
+        "the node's page has another test"
+    );
 }
 
 /// Runs one of these tests again, in a copy of this program that runs the example.

@@ -3,11 +3,11 @@
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
-use rumormill::protocol::counter::GCounter;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::value::ValueList;
 use rumormill::workload::Verdict;
 use rumormill::workload::broadcast::{Broadcast, Request, Response};
+use rumormill_protocols::counter::GCounter;
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 use support::{few_or_many, run_text};

@@ -5,15 +5,17 @@ use std::cell::RefCell;
 use rumormill::NodeId;
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::node::{Call, Context, Durability, Invariants, Node};
-use rumormill::run::{QuietPanics, Summary, of, read};
+use rumormill::run::{Summary, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::shrink::{Reason, Shrinker, shrink};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
 use rumormill::workload::counter::{PnCounter, Request, Response};
-use rumormill_engine::internal::{
-    DiagramStyle, Focus, OpenSettings, SMALL_BATCH_COUNT, Timeline, Walks, draw_diagram, run_with_timeline,
-};
+use rumormill_engine::run::search::passing_runs::run_with_timeline;
+use rumormill_engine::run::search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_harness::panics::QuietPanics;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

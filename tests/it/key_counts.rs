@@ -3,10 +3,13 @@
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
 
-use rumormill::internal::plan::{Case, Omission, Plan, Strategy, find_open_settings};
 use rumormill::prelude::*;
 use rumormill::run::{explicit, of, read};
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
+use rumormill_engine::run::search::plan::loads::find_open_settings;
+use rumormill_engine::run::search::plan::mix::Strategy;
+use rumormill_engine::run::search::plan::omissions::Omission;
+use rumormill_engine::run::search::plan::{Case, Plan};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::choose_size;

@@ -1,8 +1,6 @@
 //! Defects that no single answer shows fail a workload of the user, too: a node that refuses forever, traffic
 //! that never ends, and harm while a node is gone. Each report names the key that allows it.
 
-use rumormill::base::id::Members;
-use rumormill::base::rng::Key;
 use rumormill::node::{Interface, Invariants};
 use rumormill::prelude::*;
 use rumormill::run::{Summary, of, read};
@@ -10,8 +8,11 @@ use rumormill::workload::load::Load;
 use rumormill::workload::{
     EntryOf, Judged, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict, Workload,
 };
-use rumormill_engine::internal::OpenSettings;
-use rumormill_engine::internal::plan::{Case, Plan, Strategy};
+use rumormill_engine::run::search::plan::mix::Strategy;
+use rumormill_engine::run::search::plan::{Case, Plan};
+use rumormill_engine::run::search::walks::OpenSettings;
+use rumormill_node::id::Members;
+use rumormill_node::rng::Key;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::run_text;

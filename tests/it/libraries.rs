@@ -79,7 +79,7 @@ fn broadcast(value: i64) -> Request {
 fn a_connection_delivers_once_and_in_order_over_a_bad_network() {
     for seed in 0..10 {
         let cluster = Cluster::<Caller>::new(3).seed(seed).loss(0.2).duplicate(0.2);
-        let uniform = rumormill::sim::network::Latency::Uniform { min: ms(1), max: ms(100) };
+        let uniform = rumormill_engine::sim::network::Latency::Uniform { min: ms(1), max: ms(100) };
         let mut cluster = cluster.latency(uniform).load(20.0, secs(5)).start();
         cluster.run_for(secs(12));
 

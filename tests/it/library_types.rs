@@ -5,11 +5,11 @@ use rumormill::driver::{Action, Driver};
 use rumormill::library::Opaque;
 use rumormill::node::{Call, Context, Node};
 use rumormill::run::{of, read};
-use rumormill::stdio::{Stdio, serve};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
 use rumormill::workload::echo::{Echo, Request, Response};
 use rumormill::{Members, NodeId};
+use rumormill_node::stdio::{Stdio, serve};
 
 /// A type without `Hash` and without serde.
 #[derive(Clone, Debug)]

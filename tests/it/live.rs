@@ -91,7 +91,7 @@ fn response(mut stream: TcpStream) -> (u16, String) {
 #[ignore = "slow without the optimiser"]
 fn files_and_updates_have_the_same_documented_data() {
     let folder = tempfile::tempdir().unwrap();
-    let manual = std::fs::read_to_string(root().join("src/picture/page-data.md")).unwrap();
+    let manual = std::fs::read_to_string(root().join("crates/cli/src/picture/page-data.md")).unwrap();
     rumormill("new regions --regions 2").current_dir(&folder).output().unwrap();
     let regions =
         folder.path().join("regions.json").display().to_string() + " --set workload.broadcast.rate=0.5";
@@ -116,7 +116,10 @@ fn files_and_updates_have_the_same_documented_data() {
         let columns = run["columns"].as_array().unwrap().iter();
         let columns = columns.flat_map(|column| [0, 1].map(|part| column[part].as_str().unwrap()));
         for name in columns.chain(run.as_object().unwrap().keys().map(String::as_str)) {
-            assert!(manual.contains(&format!("`{name}`")), "src/picture/page-data.md lacks {name}");
+            assert!(
+                manual.contains(&format!("`{name}`")),
+                "crates/cli/src/picture/page-data.md lacks {name}"
+            );
         }
     }
 }

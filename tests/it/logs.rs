@@ -1,11 +1,11 @@
 //! Clients of `kafka` choose some requests by earlier answers, and a repeated run has the same requests.
 
 use expect_test::expect;
-use rumormill::protocol::log::Log;
 use rumormill::run::{explicit, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
+use rumormill_protocols::log::Log;
 use support::{choose_cases, choose_size};
 
 /// Requests and answers, one per line.

@@ -175,7 +175,7 @@ fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
     }
 
     let test = "$RUMORMILL test --verbose -w unique-ids --nemesis kill --nemesis-interval 2 --time-limit 10 --seeds 0..10";
-    let program = root().join("contrib/nodes/python/unique_ids.py");
+    let program = root().join("examples/contrib/nodes/python/unique_ids.py");
     let program = format!("--virtual --bin python3 '{}'", program.display());
     for node in ["", &program] {
         let output = Workspace::new().shell(&format!("{test} {node}"));

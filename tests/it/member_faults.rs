@@ -3,11 +3,11 @@
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::node::Node as _;
 use rumormill::protocol::gossip::Gossip;
-use rumormill::protocol::swim::Swim;
 use rumormill::run::{of, read};
 use rumormill::time::Time;
 use rumormill::workload::broadcast::Request;
 use rumormill::workload::{Metric, Verdict};
+use rumormill_protocols::swim::Swim;
 use support::{TRACING, Workspace, skip_without};
 
 fn run(faults: &str, nemesis: &str) -> rumormill::run::Summary {

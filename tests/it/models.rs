@@ -5,11 +5,12 @@ use std::collections::VecDeque;
 use rumormill::id::ClientId;
 use rumormill::node::{Call, Context, Node};
 use rumormill::rng::{Key, Stream};
-use rumormill::run::{Summary, summarize};
+use rumormill::run::Summary;
 use rumormill::time::Time;
 use rumormill::workload::model::{Linearizable, Model};
 use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, Reason, RunContext, Verdict};
 use rumormill::{Members, NodeId, Value};
+use rumormill_engine::run::summarize;
 use serde::{Deserialize, Serialize};
 use support::{choose_size, run_text};
 

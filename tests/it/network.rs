@@ -7,12 +7,15 @@
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use rumormill::id::{ClientId, Members, NodeId};
+use rumormill::id::ClientId;
 use rumormill::node::{Call, Context, Interface, Node};
-use rumormill::sim::fault::{Fault, FaultKind};
-use rumormill::sim::{Cause, Counters, Digest, Envelope, Observer, RunOutcome, Setup, Sim, TraceEvent};
+use rumormill::sim::fault::Fault;
+use rumormill::sim::{Cause, Counters, Digest, Envelope, Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Operation, Outcome, Phase, ReadOrWrite};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::{RunOutcome, Setup, Sim};
+use rumormill_node::id::{Members, NodeId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -11,12 +11,12 @@ use rumormill::node::{Call, Context, Durability, Node};
 use rumormill::run::{Summary, of, read};
 use rumormill::sim::Observer;
 use rumormill::solo::Solo;
-use rumormill::stdio::Stdio;
 use rumormill::time::Time;
-use rumormill::watch::export::{Exporter, Format, Part};
-use rumormill::watch::recording::Recorder;
-use rumormill::watch::transcript::{Transcript, Window};
 use rumormill::workload::echo::{Echo, Request, Response};
+use rumormill_cli::export::{Exporter, Format, Part};
+use rumormill_cli::recording::Recorder;
+use rumormill_engine::watch::transcript::{Transcript, Window};
+use rumormill_node::stdio::Stdio;
 use support::{CommandOutput, Workspace, choose_cases, example};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -6,7 +6,7 @@ use std::sync::Mutex;
 
 use rumormill::cluster::{Cluster, ms};
 use rumormill::protocol::gossip::Gossip;
-use rumormill::run::{QuietPanics, catch_node_panic};
+use rumormill_harness::panics::{QuietPanics, catch_node_panic};
 use support::fixed_command;
 
 fn drop_a_cluster() {

@@ -115,7 +115,7 @@ fn a_page_is_small() {
 
 #[test]
 fn the_scripts_say_what_they_are_and_wrap_their_lines() {
-    for folder in ["src/picture", "src/picture/script"] {
+    for folder in ["crates/cli/src/picture", "crates/cli/src/picture/script"] {
         let paths = std::fs::read_dir(root().join(folder)).unwrap().map(|entry| entry.unwrap().path());
         for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "js")) {
             let name = path.display();

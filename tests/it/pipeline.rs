@@ -4,16 +4,18 @@
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
-use rumormill_engine::cluster::Cluster;
-use rumormill_engine::internal::{OpenSettings, SMALL_BATCH_COUNT, Walks};
-use rumormill_engine::node::{Call, Context, Node};
-use rumormill_engine::rng::Reseed;
-use rumormill_engine::run::{Judgement, Protocol, QuietPanics, of, read};
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::time::{Span, Time};
-use rumormill_engine::workload::Verdict;
-use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
-use rumormill_engine::{NodeId, Value, ValueSet};
+use rumormill::cluster::Cluster;
+use rumormill::node::{Call, Context, Node};
+use rumormill::rng::Reseed;
+use rumormill::run::{Protocol, of, read};
+use rumormill::scenario::Scenario;
+use rumormill::time::{Span, Time};
+use rumormill::workload::Verdict;
+use rumormill::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill::{NodeId, Value, ValueSet};
+use rumormill_engine::run::Judgement;
+use rumormill_engine::run::search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
+use rumormill_harness::panics::QuietPanics;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

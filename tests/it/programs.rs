@@ -62,7 +62,7 @@ fn a_node_with_a_library_runs_in_lockstep() {
     if skip_without(&["python3"]) {
         return;
     }
-    let node = root().join("contrib/nodes/python/unique_ids.py");
+    let node = root().join("examples/contrib/nodes/python/unique_ids.py");
     let test =
         format!("test -w unique-ids --node-count 1 --time-limit 1 --virtual --bin '{}'", node.display());
     assert_says(&run(&Workspace::new(), &test), 0, &["PASS"]);

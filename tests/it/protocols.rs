@@ -1,15 +1,16 @@
 //! Laws for all built-in protocols: no setting is changed silently, and hopeless periods are refused.
 
 use rumormill::NodeId;
-use rumormill::figure::Metric;
 use rumormill::node::{Call, Context, Node};
-use rumormill::protocol::{
-    caspaxos, counter, flood, g_set, gossip, gossipsub, heartbeat, plumtree, push_pull, relay, swim,
-};
+use rumormill::protocol::gossip;
 use rumormill::run::{Protocol, Summary, of, read};
 use rumormill::time::Span;
 use rumormill::workload::Verdict;
 use rumormill::workload::echo::{Echo, Request, Response};
+use rumormill_engine::base::figure::Metric;
+use rumormill_protocols::{
+    caspaxos, counter, flood, g_set, gossipsub, heartbeat, plumtree, push_pull, relay, swim,
+};
 use serde_json::{Value, json};
 use support::{Workspace, run_for, run_text};
 
@@ -187,7 +188,7 @@ fn endless_short_timers_of_any_node_stop_the_run_but_a_burst_does_not() {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn fast_retries_during_a_partition_of_a_long_run_are_no_storm() {
-    let summary = run_text::<rumormill::protocol::flood::Flood>(
+    let summary = run_text::<rumormill_protocols::flood::Flood>(
         r#"{ "name": "x", "nodes": 2, "protocol": { "flood": { "retry": "10us" } }, "network": { "latency": "1us" },
              "workload": { "broadcast": { "time_limit": "1h" } },
              "operations": [{ "at": "1s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }],

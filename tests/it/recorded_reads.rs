@@ -4,14 +4,14 @@ use std::any::Any;
 
 use rumormill::NodeId;
 use rumormill::id::ClientId;
-use rumormill::node::wire::Payload;
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
-use rumormill::value::Value;
-use rumormill::watch::recording::{Recorder, UpdateKind};
-use rumormill::watch::transcript::Window;
 use rumormill::workload::broadcast::{Request, Response};
 use rumormill::workload::{ReadOrWrite, counter};
+use rumormill_cli::recording::{Recorder, UpdateKind};
+use rumormill_engine::watch::transcript::Window;
+use rumormill_node::value::Value;
+use rumormill_node::wire::Payload;
 
 const NODE: NodeId = NodeId(0);
 const CLIENT: ClientId = ClientId(0);

@@ -1,12 +1,12 @@
 //! Regions, bytes, bandwidth and links of one's own.
 
-use rumormill::id::NodeId;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{Summary, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::{Span, Time};
-use rumormill::wire::{Envelope, write_line};
 use rumormill::workload::Metric;
+use rumormill_node::id::NodeId;
+use rumormill_node::wire::{Envelope, write_line};
 use support::Workspace;
 
 /// Two regions of four nodes, with 5 ms within and 80 ms between them.

@@ -2,8 +2,8 @@
 //!
 //! `survive` and `convergence` test it in storms, like all protocols.
 
-use rumormill::protocol::relay::Relay;
 use rumormill::workload::{Metric, Verdict};
+use rumormill_protocols::relay::Relay;
 use support::{few_or_many, run_text};
 
 /// Returns the mean number of messages per operation, and the greatest median and maximum of stable latency

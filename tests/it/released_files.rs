@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
-use rumormill::sim::ENGINE;
+use rumormill_engine::sim::ENGINE;
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
 mod replicas;

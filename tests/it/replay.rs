@@ -1,7 +1,7 @@
 //! The command `replay` prints the events of a run, and compares them with a saved trace.
 
 use expect_test::expect;
-use rumormill::sim::ENGINE;
+use rumormill_engine::sim::ENGINE;
 use support::{CommandOutput, Workspace, choose_cases};
 
 /// Two values spread along a line of three nodes, and a partition loses one of them.

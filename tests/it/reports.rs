@@ -11,12 +11,14 @@ use support::{
     BASIC_TRACING, CommandOutput, TRACING, Workspace, choose_cases, few_or_many, root, run_for, skip_without,
 };
 
-/// Creates a node in Python with the library in contrib/nodes, from a statement per type of message.
+/// Creates a node in Python with the library in examples/contrib/nodes, from a statement per type of message.
 /// A statement can use `node`, `values` (a list), `body` and `src`.
 fn python_node(handlers: &[(&str, &str)]) -> Workspace {
     let workspace = Workspace::new();
-    workspace
-        .write("gossip_node.py", std::fs::read(root().join("contrib/nodes/python/gossip_node.py")).unwrap());
+    workspace.write(
+        "gossip_node.py",
+        std::fs::read(root().join("examples/contrib/nodes/python/gossip_node.py")).unwrap(),
+    );
 
     let mut program = "from gossip_node import run\ndef setup(node):\n values = []\n near = []\n".to_owned();
     for (number, (kind, does)) in handlers.iter().enumerate() {
@@ -392,7 +394,7 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
     let workspace = Workspace::new();
     for file in ["python/gossip_node.py", "javascript/gossip_node.js"] {
         let (_, name) = file.split_once('/').unwrap();
-        workspace.write(name, std::fs::read(root().join("contrib/nodes").join(file)).unwrap());
+        workspace.write(name, std::fs::read(root().join("examples/contrib/nodes").join(file)).unwrap());
     }
 
     workspace.write(

@@ -4,16 +4,18 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
-use rumormill::id::NodeId;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::of;
 use rumormill::scenario::Scenario;
-use rumormill::scenario::document::{Document, ScenarioError};
-use rumormill::sim::Setup;
-use rumormill::sim::fault::{Fault, FaultKind};
+use rumormill::scenario::document::ScenarioError;
+use rumormill::sim::fault::Fault;
 use rumormill::time::Span;
 use rumormill::wire::Payload as _;
 use rumormill::workload::Phase;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_node::id::NodeId;
 use support::{Workspace, root, run_named};
 
 mod edges_file;
@@ -290,7 +292,7 @@ fn the_nemesis_depends_only_on_the_seed() {
         | FaultKind::PauseClients(_)
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
-        | rumormill_engine::internal::program_fault!()
+        | rumormill_engine::sim::fault::program::program_fault!()
         | FaultKind::Suspend(_) => false,
     };
 

@@ -5,16 +5,18 @@
 use std::collections::BTreeMap;
 
 use expect_test::expect;
-use rumormill::id::{ClientId, NodeId};
-use rumormill::node::{Call, Context, Effect, ErrorCode, Interface, Node, Rejection};
+use rumormill::Value;
+use rumormill::id::ClientId;
+use rumormill::node::{Call, Context, Effect, EffectOf, ErrorCode, Interface, Node, Rejection};
 use rumormill::service::{Answer, Ask, Service};
-use rumormill::sim::network::Profile;
-use rumormill::sim::{Counters, Digest, Setup, Sim};
+use rumormill::sim::{Counters, Digest};
 use rumormill::solo::Solo;
-use rumormill::stdio::Stdio;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Operation, Outcome, Phase, ReadOrWrite};
-use rumormill::{Value, node::EffectOf};
+use rumormill_engine::sim::network::Profile;
+use rumormill_engine::sim::{Setup, Sim};
+use rumormill_node::id::NodeId;
+use rumormill_node::stdio::Stdio;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use support::Workspace;

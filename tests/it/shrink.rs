@@ -1,14 +1,14 @@
 //! The shrinker stops when no smaller scenario fails for the same reason.
 //! The result does not depend on the number of threads.
 
-use rumormill::protocol::flood::Flood;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::rng::{Key, Stream};
 use rumormill::run::{Protocol, explicit, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::shrink::{End, Reason, Shrinker, shrink};
-use rumormill::sim::fault::FaultKind;
 use rumormill::workload::Verdict;
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_protocols::flood::Flood;
 use support::{DEV_FULL, Workspace, choose_size, few_or_many, skip_without};
 
 mod search;
@@ -57,7 +57,7 @@ fn the_result_is_minimal_with_any_number_of_threads() {
     // Only the node of the wipe and the nodes of the two operations remain.
     assert!((1..=3).contains(&smallest.members().present_count()), "{:?}", smallest.members());
     assert!(smallest.operations.iter().flatten().all(|operation| operation.at.as_nanos() == 0));
-    assert_eq!(smallest.network, rumormill::sim::network::NetworkConfig::default());
+    assert_eq!(smallest.network, rumormill_engine::sim::network::NetworkConfig::default());
     for jobs in [2, 3, 8] {
         assert_eq!(format!("{smallest:?}"), format!("{:?}", with(jobs)), "{jobs} threads");
     }
@@ -195,7 +195,7 @@ fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
     let mut shrinker = Shrinker::new(failing);
     shrink(&mut shrinker, 2, |candidate| reason.is_reproduced_by(flood, candidate), |_| true);
 
-    let calm = rumormill::shrink::without_faults(shrinker.smallest());
+    let calm = rumormill_engine::run::shrink::without_faults(shrinker.smallest());
     assert_eq!(flood.run(&calm, None, None).verdict, Verdict::Pass, "{calm:?}");
 }
 

@@ -7,8 +7,8 @@
 //! Output is parsed here, with serde_json alone.
 
 use rumormill::protocol::gossip::{Config, Gossip};
-use rumormill::stdio::Stdio;
 use rumormill::time::Time;
+use rumormill_node::stdio::Stdio;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
@@ -121,7 +121,7 @@ impl Sent {
 
 /// Returns an id as a number. One that is no such number is hashed.
 fn to_id(json: &str) -> u64 {
-    json.parse().unwrap_or_else(|_| rumormill::hash::hash_of(&json))
+    json.parse().unwrap_or_else(|_| rumormill_node::base::hash::hash_of(&json))
 }
 
 /// The keys and values of an object as written, with repetitions. Other values are refused.

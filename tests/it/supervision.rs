@@ -198,7 +198,7 @@ fn only_an_unoptimised_hunt_names_the_faster_command() {
     let output = run(&workspace("", ""), "hunt s.json --seed 0");
     let has_advice =
         output.stderr.contains("cargo run --release --example odd_nodes -- hunt s.json --seed 0");
-    assert_eq!(has_advice, !rumormill_engine::internal::IS_OPTIMISED, "{output:?}");
+    assert_eq!(has_advice, !rumormill_engine::IS_OPTIMISED, "{output:?}");
 }
 
 /// Runs `body` as the present test of a new process.

@@ -2,11 +2,11 @@
 //! Threads do not change its output.
 
 use expect_test::expect;
-use rumormill::protocol::flood::Flood;
 use rumormill::rng::Reseed;
 use rumormill::run::{explicit, of, read};
 use rumormill::time::{Span, Time};
-use rumormill::watch::transcript::{Transcript, Window};
+use rumormill_engine::watch::transcript::{Transcript, Window};
+use rumormill_protocols::flood::Flood;
 use support::Workspace;
 
 /// A value passes along a line of three nodes without retries. The last link may lose it at 5.010 s.

@@ -128,7 +128,7 @@ fn every_command_works_with_roles() {
     let mut covered =
         vec!["hunt", "serve", "judge", "new", "fanout", "spread", "exercise", "guard", "completions", "man"];
     covered.extend(lines.map(|(line, ..)| line.split(' ').next().unwrap()));
-    for command in rumormill::cli::command().get_subcommands() {
+    for command in rumormill_cli::cli::command().get_subcommands() {
         assert!(covered.contains(&command.get_name()), "`{}` is not tested with roles", command.get_name());
     }
 }

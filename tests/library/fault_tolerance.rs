@@ -7,11 +7,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use rumormill::NodeId;
 use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
-use rumormill::sim::fault::{Fault, FaultKind};
+use rumormill::sim::fault::Fault;
 use rumormill::sim::{Observer, TraceEvent};
-use rumormill::sweep::{SeedOutcome, SeedStats, sweep};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{FaultClass, Verdict};
+use rumormill_cli::sweep::{SeedOutcome, SeedStats, sweep};
+use rumormill_engine::sim::fault::FaultKind;
 use support::{BuiltIn, built_ins, fault_tolerant_settings, few_or_many};
 
 /// A class of faults for one protocol.

@@ -2,7 +2,6 @@
 
 use rumormill::cluster::{Cluster, secs};
 use rumormill::node::{Call, Context, ErrorCode, Interface, Node};
-use rumormill::report::{Overridden, Report};
 use rumormill::rng::Key;
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::load::Load;
@@ -10,6 +9,7 @@ use rumormill::workload::{
     EntryOf, Judged, Metric, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 use rumormill::{Members, NodeId};
+use rumormill_cli::report::{Overridden, Report};
 use serde::{Deserialize, Serialize};
 use support::run_text;
 

@@ -1,7 +1,8 @@
 //! The committed files that the program generates are up to date.
 
 use expect_test::expect_file;
-use rumormill::protocol::{all, schema};
+use rumormill::protocol::all;
+use rumormill_cli::registry::schema;
 use support::root;
 
 #[test]
@@ -12,7 +13,7 @@ fn the_schema_matches_the_registry() {
 
 #[test]
 fn the_glossary_matches_the_registry() {
-    let now = rumormill::protocol::glossary::glossary(&all());
-    expect_file![root().join("src/registry/glossary.md")].assert_eq(&now);
+    let now = rumormill_cli::registry::glossary::glossary(&all());
+    expect_file![root().join("crates/cli/src/registry/glossary.md")].assert_eq(&now);
     assert!(!now.contains("|  |\n"), "everything has its sentence: {now}");
 }

@@ -6,7 +6,7 @@ use support::{Workspace, find_commands, find_usage_error, program};
 fn every_command_in_help_pages_and_next_steps_parses() {
     let workspace = Workspace::new();
     let mut text = String::new();
-    for command in rumormill::cli::command().get_subcommands() {
+    for command in rumormill_cli::cli::command().get_subcommands() {
         text += &command.get_after_help().map(ToString::to_string).unwrap_or_default();
         text += "\n";
     }
@@ -24,7 +24,7 @@ fn every_command_in_help_pages_and_next_steps_parses() {
         let command = command.split(['|', '>']).next().filter(|_| !command.contains('\'')).unwrap_or(command);
         let words = workspace.shell(&format!("printf '%s\\n' {command}")).stdout;
         assert_eq!(
-            find_usage_error(&rumormill::cli::command(), words.lines().map(str::to_owned).collect()),
+            find_usage_error(&rumormill_cli::cli::command(), words.lines().map(str::to_owned).collect()),
             None,
             "{command}"
         );

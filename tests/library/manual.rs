@@ -15,7 +15,7 @@ fn all_pages() -> Vec<String> {
         "CHANGING",
         "CONTRIBUTING",
         "SECURITY",
-        "contrib/README",
+        "examples/contrib/README",
         "examples/README",
     ];
     let pages = [manual_pages(), list_pages("xtask/results")].concat();
@@ -189,7 +189,7 @@ fn no_quoted_command_is_cut_or_refused() {
         for command in quoted_commands(&read(&page)) {
             let words = words_of(&command).unwrap_or_else(|| panic!("{page}: a quote is open: {command}"));
             refused.extend(
-                find_usage_error(&rumormill::cli::command(), words)
+                find_usage_error(&rumormill_cli::cli::command(), words)
                     .map(|error| format!("{page}: {command}\n{error}")),
             );
         }

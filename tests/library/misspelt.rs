@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rumormill::protocol::all;
+use rumormill_cli::registry::schema;
 use serde_json::Value;
-
-use rumormill::protocol::{all, schema};
 use support::Workspace;
 
 /// A scenario with every key of the format.

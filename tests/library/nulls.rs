@@ -1,8 +1,9 @@
 //! Null switches off every optional key: in files, with `--set` and with `--vary`.
 
-use rumormill::protocol::{all, schema};
+use rumormill::protocol::all;
 use rumormill::scenario::Scenario;
-use rumormill::scenario::document::Document;
+use rumormill_cli::registry::schema;
+use rumormill_engine::scenario::document::Document;
 use serde_json::{Value, json};
 use support::Workspace;
 

@@ -5,14 +5,12 @@
 
 use std::path::PathBuf;
 
-use rumormill::report::{ColourMode, Overridden, Report};
 use rumormill::scenario::Scenario;
-use rumormill::scenario::document::Document;
-use rumormill::scenario::expect::Expect;
-use rumormill::sim::ENGINE;
-use support::{is_quick, root};
-
-use support::{LARGE_SCENARIOS, run_named};
+use rumormill_cli::report::{ColourMode, Overridden, Report};
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::expect::Expect;
+use rumormill_engine::sim::ENGINE;
+use support::{LARGE_SCENARIOS, is_quick, root, run_named};
 
 fn files() -> Vec<PathBuf> {
     let folder = |name: &str| std::fs::read_dir(root().join(name)).unwrap();

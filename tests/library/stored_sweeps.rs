@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill::sweep::checksum::with_checksum;
-use rumormill::sweep::merge::{Merged, merge, read_parts};
-use rumormill::sweep::run_line::RunLine;
+use rumormill_cli::sweep::checksum::with_checksum;
+use rumormill_cli::sweep::merge::{Merged, merge, read_parts};
+use rumormill_cli::sweep::run_line::RunLine;
 use support::{CommandOutput, Workspace};
 
 const SMALL: &str = include_str!("../fixtures/small_sweep.json");

@@ -1,5 +1,5 @@
 //! The whole table of sabotage for handlers and roles, and its laws.
-//! `traced/broken_programs.rs` has it for programs, and the tests of `tokio/` for async nodes.
+//! `traced/broken_programs.rs` has it for programs, and the tests of `crates/tokio/` for async nodes.
 
 use rumormill::node::Roles;
 use rumormill::run::of;

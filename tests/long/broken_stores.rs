@@ -3,11 +3,12 @@
 use std::io::{self, Write as _};
 
 use rumormill::fs::{self, File};
-use rumormill::node::{Effect, EffectOf, Input, InputOf, RequestOf};
+use rumormill::node::{Effect, EffectOf, RequestOf};
 use rumormill::prelude::*;
-use rumormill::protocol::caspaxos::CasPaxos;
 use rumormill::run::of;
 use rumormill::workload::Verdict;
+use rumormill_node::node::{Input, InputOf};
+use rumormill_protocols::caspaxos::CasPaxos;
 use serde_json::json;
 
 use crate::sabotage::embedded::{Embedded, Place};

@@ -16,9 +16,6 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
-// As in the tests of a new crate, the engine stands in for the library.
-extern crate rumormill_engine as rumormill;
-
 mod broken_clusters;
 mod broken_stores;
 mod commands;

@@ -13,7 +13,7 @@ staged=$(mktemp -d) scratch=$(mktemp -d)
 trap 'rm -rf "$staged" "$scratch"' EXIT
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-test_tokio() (cd tokio && cargo test --locked --target-dir "$target/tokio" --package rumormill-tokio --package rumormill-hosts --test released)
+test_tokio() (cd crates/tokio && cargo test --locked --target-dir "$target/tokio" --package rumormill-tokio --package rumormill-hosts --test released)
 cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"

@@ -55,8 +55,8 @@ def check_installation(prefix: Path, licences: Path, python_folder: Path) -> Non
         if (sys.platform, platform.machine()) == ("linux", "x86_64"):
             expect_output(*first_example(), folder / "demo", path)
         else:
-            # Only a program with a library from contrib/nodes runs in virtual time here.
-            expect_output("rumormill test -w broadcast --bin contrib/nodes/python/broadcast.py --virtual", "PASS", folder / "demo", path)
+            # Only a program with a library from examples/contrib/nodes runs in virtual time here.
+            expect_output("rumormill test -w broadcast --bin examples/contrib/nodes/python/broadcast.py --virtual", "PASS", folder / "demo", path)
 
 
 def only_file(folder: Path, pattern: str) -> Path:

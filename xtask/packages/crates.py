@@ -23,8 +23,8 @@ WORKSPACES = {
     ROOT: ["rumormill-node", "rumormill-engine", "rumormill-core", "rumormill-protocols", "rumormill-linux", "rumormill"],
     ROOT / "tokio": ["rumormill-ambient", "rumormill-tokio", "rumormill-hosts"],
 }
-# The values of `new --example`. The files of the default one are in template/ itself.
-TEMPLATES = ["gossip", *sorted(file.parents[1].name for file in ROOT.glob("template/*/src/lib.rs"))]
+# The values of `new --example`. The files of the default one are in examples/template/ itself.
+TEMPLATES = ["gossip", *sorted(file.parents[1].name for file in ROOT.glob("examples/template/*/src/lib.rs"))]
 LICENCES = ["LICENSE-APACHE", "LICENSE-MIT"]
 FORBIDDEN_FOLDERS = ["tests/released", "benches/trials"]
 # The limit of crates.io for a packed crate.

@@ -7,17 +7,18 @@ use std::ops::Range;
 
 use rumormill::driver::{Action, Driver};
 use rumormill::fs::Root;
-use rumormill::node::{ClusterState, Node, RequestOf, ResponseOf};
+use rumormill::node::{Node, RequestOf, ResponseOf};
 use rumormill::rng::{Key, Stream};
-use rumormill::run::catch_node_panic;
 use rumormill::scenario::Scenario;
-use rumormill::sim::Setup;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{
     Entry, EntryOf, EventCollector, HistoryIndex, Operation, Outcome, Phase, Reason, RunContext, Verdict,
     Workload,
 };
 use rumormill::{Members, NodeId};
+use rumormill_engine::sim::Setup;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::ClusterState;
 
 /// Number of random steps of a run.
 const STEP_COUNT: u32 = 500;

@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::time::Instant;
 
-use rumormill_engine::internal::{ProblemKind, check_abandonment, has_abandoned_run};
-
-use crate::base::thread_pool::lock;
-use crate::workload::Problem;
+use rumormill_engine::workload::Problem;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_harness::abandonment::{check_abandonment, has_abandoned_run};
+use rumormill_harness::thread_pool::lock;
 
 /// Set by the handler of SIGINT, SIGTERM and SIGHUP.
 pub(crate) static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);

@@ -11,8 +11,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::text::{escape_invisible, printable};
 
-use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::failure::{Exit, Failure};
 use crate::interrupt;
 use crate::registry::Protocols;
@@ -22,21 +23,20 @@ use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
 use crate::report::{ColourMode, RawFields};
 use crate::results::traffic::describe_unfinished_traffic;
 
-mod builtin;
 mod check;
 mod ci;
 mod compare;
 mod completions;
 mod determinism_check;
 mod early_stop;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 mod exercise;
 mod experiment;
 mod explore;
 mod fanout;
 mod fanout_requests;
 mod fault_tolerance;
-#[cfg(all(target_os = "linux", feature = "cli"))]
+#[cfg(all(target_os = "linux", feature = "programs"))]
 mod guard;
 mod help;
 mod hunt;
@@ -110,7 +110,7 @@ struct Args {
     #[arg(short, long, global = true, help_heading = "All commands")]
     verbose: bool,
     /// Print the number of ptrace stops to stderr, as JSON. For benchmarks.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     #[arg(long, global = true, hide = true)]
     count_stops: bool,
     #[command(subcommand)]
@@ -187,12 +187,12 @@ enum Command {
     ///
     /// The node must forward each new value once, to K random peers.
     /// Unlike `test`, this does not require that all values arrive.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     Exercise(exercise::Args),
     /// Run a single node on stdin and stdout, for Maelstrom.
     Serve(serve::Args),
     /// Start a node, and kill all of its processes when it ends. For internal use by `test --bin`.
-    #[cfg(all(target_os = "linux", feature = "cli"))]
+    #[cfg(all(target_os = "linux", feature = "programs"))]
     #[command(hide = true)]
     Guard(guard::Args),
     /// Print a completion script for your shell.
@@ -226,7 +226,6 @@ pub fn main(protocols: Protocols) -> ExitCode {
 }
 
 /// Returns clap's definition of the command line, for the tests of the help and the manual.
-#[doc(hidden)]
 pub fn command() -> clap::Command {
     let command = help::list_main_options_first(help::hide_unsupported(Args::command()));
     load::allow_non_utf8_arguments(help::group_commands(command))
@@ -235,12 +234,12 @@ pub fn command() -> clap::Command {
 /// Parses the arguments, runs the command, and returns the exit code.
 fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     let words = strip_dashes_before_file(std::env::args_os().collect());
-    #[cfg(all(target_os = "linux", feature = "cli"))]
+    #[cfg(all(target_os = "linux", feature = "programs"))]
     if let Some(args) = guard::parse_alone(&words) {
         return end_command(guard::guard(&args, out), out);
     }
 
-    #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "cli"))]
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "programs"))]
     if let Some(client) = crate::process::http_client::HttpClient::from_arguments(&words) {
         let result = client.serve(out).map_err(|error| Failure::io("the HTTP client", &error));
         return end_command(result.map(|()| 0), out);
@@ -287,16 +286,16 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::List(args) => list::list(protocols, &args, terminal, out),
         Command::Fanout(args) => fanout::fanout(&args, out),
         Command::Spread(args) => spread::spread(&args, out),
-        #[cfg(all(unix, feature = "cli"))]
+        #[cfg(all(unix, feature = "programs"))]
         Command::Exercise(args) => exercise::exercise(&args, terminal, out),
         Command::Serve(args) => serve::serve(protocols, &args),
-        #[cfg(all(target_os = "linux", feature = "cli"))]
+        #[cfg(all(target_os = "linux", feature = "programs"))]
         Command::Guard(args) => guard::guard(&args, out),
         Command::Completions(args) => completions::completions(protocols, Args::command(), &args, out),
         Command::Man(args) => man::man(self::command(), &args, out),
     };
 
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     if args.count_stops {
         print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
     }

@@ -12,14 +12,15 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::internal::{DEFAULT_PATIENCE, DiskModel, SystemChoices};
+use rumormill_engine::run::judging::patience::DEFAULT_PATIENCE;
+use rumormill_engine::scenario::saved_program::DiskModel;
+use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{Members, NodeId, NodeSet};
+use rumormill_node::time::Span;
 use schemars::JsonSchema;
 use serde::Deserialize;
-
-use crate::base::hash::IndexMap;
-use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::time::Span;
-use crate::sim::fault::NemesisKind;
 
 mod advice;
 mod check;
@@ -404,8 +405,10 @@ impl Deployment {
         }
 
         let settle = self.settle.unwrap_or(DEFAULT_SETTLE);
-        let timeout =
-            self.clients.timeout.unwrap_or(crate::scenario::maelstrom_timeout(self.workload(), Span::ZERO));
+        let timeout = self
+            .clients
+            .timeout
+            .unwrap_or(rumormill_engine::scenario::maelstrom_timeout(self.workload(), Span::ZERO));
         choices.limits = [("settle".to_owned(), settle), ("timeout".to_owned(), timeout)].into();
         choices.optional = NodeSet::from_nodes(optional);
         choices.checks = self.checks.keys().cloned().collect();

@@ -6,11 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::internal::ProgramFailure;
+use rumormill_engine::run::judging::summary::programs::ProgramFailure;
+use rumormill_engine::workload::{Problem, Verdict};
+use rumormill_node::base::text::format_count;
 
-use crate::base::text::format_count;
 use crate::failure::Failure;
-use crate::workload::{Problem, Verdict};
 
 mod conduct;
 mod formula;

@@ -4,11 +4,11 @@
 
 use std::io::{self, Write};
 
-use crate::base::time::Time;
-use crate::base::value::Value;
-use crate::sim::{Observer, TraceEvent};
-use crate::watch::event_fields::EventFields;
-use crate::watch::transcript::Window;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::watch::event_fields::EventFields;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
 
 mod csv;
 mod mermaid;

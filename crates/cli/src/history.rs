@@ -9,13 +9,13 @@
 use std::fmt;
 use std::rc::Rc;
 
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::text::truncate_chars;
-use crate::base::time::Time;
-use crate::base::value::Value;
-use crate::watch::trace_reader::is_trace;
-use crate::workload::{HistoryIndex, Outcome, Phase};
+use rumormill_engine::watch::trace_reader::is_trace;
+use rumormill_engine::workload::{HistoryIndex, Outcome, Phase};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::id::{ClientId, Members, NodeId};
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
 
 mod edn;
 mod entry;

@@ -11,12 +11,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
+use rumormill_harness::thread_pool::STACK_BYTES;
+use rumormill_node::base::id::labels::with_shown_labels;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use rumormill_engine::internal::with_shown_labels;
-
-use crate::base::thread_pool::STACK_BYTES;
 use crate::cancellation;
 use crate::failure::{Exit, Failure};
 use crate::results::progress::now;

@@ -1,9 +1,8 @@
 //! The rules of our judges that Maelstrom's checkers lack, for the reports of runs and of recorded histories.
 
-use rumormill_engine::internal::ProblemKind;
-
-use crate::run::Summary;
-use crate::workload::Verdict;
+use rumormill_engine::run::Summary;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::problem_kind::ProblemKind;
 
 /// Returns what Maelstrom does not check, for a run that it passes and the strict verdict does not.
 pub(crate) fn missing_rule(workload: &str, summary: &Summary) -> &'static str {

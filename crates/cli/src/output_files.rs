@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use crate::base::time::Time;
+use rumormill_node::time::Time;
 
 /// Number of bytes at the start of a file by which its format is recognised.
 const HEAD_BYTES: u64 = 1 << 20;

@@ -5,10 +5,11 @@
 
 use std::io::Write;
 
-use rumormill_engine::internal::{Focus, PacketReader, Timeline};
+use rumormill_engine::watch::packets::PacketReader;
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_engine::watch::transcript::{Transcript, Window};
 
-use crate::watch::recording::Recorder;
-use crate::watch::transcript::{Transcript, Window};
+use crate::recording::Recorder;
 
 mod beside_flows;
 pub(crate) mod connections;

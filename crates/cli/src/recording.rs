@@ -8,21 +8,22 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::Time;
-use crate::base::value::Value;
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::Fault;
-use crate::sim::{Cause, Envelope};
-use crate::watch::selection::Timeline;
-use crate::watch::states::recorded::RecordedStates;
-use crate::workload::{ReadOrWrite, membership};
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::sim::{Cause, Envelope};
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_engine::watch::states::recorded::RecordedStates;
+use rumormill_engine::workload::{ReadOrWrite, membership};
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
 
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 pub mod chain;
 mod claims;
 mod logs;
-#[cfg(all(unix, feature = "cli"))]
+pub(crate) mod lost_values;
+#[cfg(all(unix, feature = "programs"))]
 mod observations;
 mod reads;
 mod recorder;
@@ -32,16 +33,16 @@ mod texts;
 mod value_paths;
 mod values;
 
+pub use rumormill_engine::watch::descriptions::bodies::body_type;
+pub use rumormill_engine::watch::lost_values::evidence::Evidence;
+pub use rumormill_engine::watch::node_events::UpdateKind;
+
 pub use logs::RecordedLine;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 pub use observations::Observations;
 pub use recorder::Recorder;
 pub use texts::{Names, Texts};
 pub use values::value_label as label;
-
-pub use super::descriptions::bodies::body_type;
-pub use super::lost_values::evidence::Evidence;
-pub use super::node_events::UpdateKind;
 
 /// All data of a run that a picture may show. Lists are in order of time.
 ///
@@ -150,13 +151,6 @@ pub struct ValueUpdate {
     pub how: UpdateKind,
     /// Index of the message that delivered the value, if any.
     pub message: Option<u32>,
-}
-
-impl UpdateKind {
-    /// Returns whether this update gives the node a value that it lacked.
-    pub const fn is_new(self) -> bool {
-        matches!(self, UpdateKind::New | UpdateKind::Repair)
-    }
 }
 
 /// A change of a node's state.

@@ -3,7 +3,7 @@
 //!
 //! This is plain data. A campaign or a sweep fills it in, and reports render it. It knows none of them.
 
-use crate::workload::Verdict;
+use rumormill_engine::workload::Verdict;
 
 pub(crate) mod column;
 pub(crate) mod hunt_result;

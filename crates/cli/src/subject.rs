@@ -4,15 +4,20 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::{AmbientKind, DiskModel, SavedDisk, SavedProgram};
+use rumormill_engine::run::{Protocol, Summary};
+use rumormill_engine::scenario::Date;
+use rumormill_engine::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
+use rumormill_node::base::hash::stable_hash;
+use rumormill_node::node::ambient::AmbientKind;
+#[cfg(all(unix, feature = "programs"))]
+use rumormill_node::time::Time;
 
-use crate::base::hash::stable_hash;
 use crate::deployment::Deployment;
+#[cfg(all(unix, feature = "programs"))]
+use crate::failure::Exit;
 use crate::failure::Failure;
-use crate::run::{Protocol, Summary};
-use crate::scenario::Date;
-#[cfg(all(unix, feature = "cli"))]
-use crate::{base::time::Time, failure::Exit, process::ProgramPool};
+#[cfg(all(unix, feature = "programs"))]
+use crate::process::ProgramPool;
 
 pub(crate) mod variables;
 
@@ -36,7 +41,7 @@ pub(crate) struct RunningProgram {
     pub(crate) deployment: Option<&'static Deployment>,
     /// The names of the environment variables that the program inherits.
     pub(crate) inherited_names: BTreeSet<String>,
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     pub(crate) pool: &'static ProgramPool,
 }
 
@@ -101,9 +106,9 @@ impl Subject {
 
     /// Returns whether a run has warned that the machine forbids a call that makes runs repeatable.
     pub(crate) fn is_restricted(self) -> bool {
-        #[cfg(all(unix, feature = "cli"))]
+        #[cfg(all(unix, feature = "programs"))]
         return self.program.is_some_and(|program| program.pool.is_restricted());
-        #[cfg(not(all(unix, feature = "cli")))]
+        #[cfg(not(all(unix, feature = "programs")))]
         return false;
     }
 }
@@ -111,7 +116,7 @@ impl Subject {
 /// Returns an error with the logs if the servers of a run did not start.
 /// Nothing was tested, so there is nothing to save or to shrink.
 pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     if let Some(problem) = summary.problems.first().filter(|_| summary.ended == Time::ZERO)
         && crate::process::is_start_failure(problem)
     {
@@ -122,7 +127,7 @@ pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
         return Err(Failure { exit: Exit::NodeFails, text });
     }
 
-    #[cfg(not(all(unix, feature = "cli")))]
+    #[cfg(not(all(unix, feature = "programs")))]
     let _ = summary;
     Ok(())
 }

@@ -7,9 +7,9 @@
 use std::cmp::Reverse;
 use std::sync::atomic::AtomicBool;
 
-use crate::base::rng::{Key, Reseed};
-use crate::base::time::Time;
-use crate::sim::{Observer, TraceEvent};
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_node::rng::{Key, Reseed};
+use rumormill_node::time::Time;
 
 mod samples;
 

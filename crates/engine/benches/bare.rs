@@ -8,8 +8,8 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use rumormill_engine::rng::{Key, Stream};
-use rumormill_engine::time::Span;
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::time::Span;
 
 /// Number of peers to which a node forwards the rumour.
 pub(crate) const FANOUT: usize = 4;

@@ -20,21 +20,21 @@
 
 use std::process::{Command, ExitCode};
 
-use rumormill_engine::id::{ClientId, NodeId};
-use rumormill_engine::node::Node;
-use rumormill_engine::protocol::flood::{self, Flood};
 use rumormill_engine::protocol::gossip::{self, Gossip};
-use rumormill_engine::ratio::Chance;
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::network::{Latency, NetworkConfig};
 use rumormill_engine::sim::queue::Queue;
 use rumormill_engine::sim::{Setup, Sim};
-use rumormill_engine::time::{Span, Time};
-use rumormill_engine::topology::Topology;
-use rumormill_engine::value::Value;
 use rumormill_engine::workload::broadcast::Request;
 use rumormill_engine::workload::{Metric, Operation, Phase, ReadOrWrite};
+use rumormill_node::base::topology::Topology;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::node::Node;
+use rumormill_node::ratio::Chance;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::value::Value;
+use rumormill_protocols::flood::{self, Flood};
 
 mod bare;
 mod cpu;
@@ -401,7 +401,7 @@ fn test_seed() -> String {
 }
 
 fn quickstart() -> String {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/quickstart.json");
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/quickstart.json");
     std::fs::read_to_string(path).expect("the scenario is there")
 }
 

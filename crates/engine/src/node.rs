@@ -1,8 +1,7 @@
 //! The interface of a node, which `rumormill-node` defines, and the simulator's models of its services and of
 //! torn writes.
 
-pub(crate) mod inspection;
-#[doc(hidden)]
+pub mod inspection;
 pub mod service;
 pub(crate) mod torn_writes;
 
@@ -11,7 +10,6 @@ pub use rumormill_node::node::{
     Holds, Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles,
     View, library, solo,
 };
-#[doc(hidden)]
 pub use rumormill_node::node::{
     ClusterState, EarlierInputs, HandlerEnv, Input, InputOf, Outbox, QueuedEffect, RngScope, Source,
     dispatch, start, stdio, wire,

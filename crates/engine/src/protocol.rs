@@ -1,4 +1,5 @@
-//! The built-in protocols, one per file, and the generic code that is instantiated for each.
+//! The protocol `gossip`, and the generic code that commands instantiate for each protocol.
+//! The other built-in protocols are in `rumormill-protocols`.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
@@ -8,50 +9,13 @@ use crate::run::{Protocol, of};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::workload::{Workload, has_unused_size};
 
-pub(crate) mod built_ins;
-#[doc(hidden)]
-pub mod caspaxos;
-#[doc(hidden)]
-pub mod counter;
-#[doc(hidden)]
-pub mod echo;
-#[doc(hidden)]
 pub mod exchange;
-#[doc(hidden)]
-pub mod flood;
-#[doc(hidden)]
-pub mod g_set;
 pub mod gossip;
-#[doc(hidden)]
-pub mod gossipsub;
-#[doc(hidden)]
-pub mod heartbeat;
-#[doc(hidden)]
 pub mod knobs;
-#[doc(hidden)]
-pub mod kv_counter;
-#[doc(hidden)]
-pub mod log;
-#[doc(hidden)]
-pub mod plumtree;
-#[doc(hidden)]
-pub mod push_pull;
-#[doc(hidden)]
-pub mod relay;
-#[doc(hidden)]
 pub mod rumors;
-#[doc(hidden)]
-pub mod swim;
-#[doc(hidden)]
-pub mod txn;
-#[doc(hidden)]
-pub mod unique_ids;
-
-use built_ins::{Registry, add_built_ins};
 
 /// The entry points of a protocol: generic code that was instantiated for its node type.
 #[derive(Clone, Copy)]
-#[doc(hidden)]
 pub struct CompiledProtocol {
     /// Runs the protocol in virtual time.
     pub protocol: &'static dyn Protocol,
@@ -63,39 +27,11 @@ pub struct CompiledProtocol {
 
 /// Instantiates the generic code for node type `N`.
 /// It is compiled as part of the calling crate, with that crate's optimisation level.
-#[doc(hidden)]
 pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledProtocol {
     CompiledProtocol { protocol: of::<N>(), schemas: settings_schemas::<N>, serve: serve::<N> }
 }
 
-/// Returns the built-in protocol with this name.
-///
-/// # Panics
-/// If there is no built-in protocol with this name.
-#[doc(hidden)]
-// Without this, every build of the library would compile the simulator for all built-in protocols.
-#[inline]
-pub fn built_in(name: &str) -> CompiledProtocol {
-    struct Search<'a> {
-        name: &'a str,
-        found: Option<CompiledProtocol>,
-    }
-
-    impl Registry for Search<'_> {
-        fn add<N: Node<Workload: Workload, Config: JsonSchema>>(&mut self, name: &'static str) {
-            if name == self.name {
-                self.found = Some(compile::<N>());
-            }
-        }
-    }
-
-    let mut search = Search { name, found: None };
-    add_built_ins(&mut search);
-    search.found.unwrap_or_else(|| panic!("{name} is not a built-in protocol"))
-}
-
 /// The schemas of a protocol's settings and of its workload's settings.
-#[doc(hidden)]
 pub struct SettingsSchemas {
     /// Settings of the protocol.
     pub protocol: Schema,

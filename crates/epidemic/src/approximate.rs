@@ -137,11 +137,11 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::ratio::Chance;
     use test_size::choose_cases;
 
     use super::*;
-    use crate::base::ratio::Chance;
-    use crate::epidemic::{Sender, exact};
+    use crate::{Sender, exact};
 
     fn push(nodes: u64, fanout: u64, rounds: u32, loss: f64) -> Setting {
         Setting { nodes, fanout, rounds: Some(rounds), loss: Chance::new(loss).unwrap(), mode: Mode::Push }

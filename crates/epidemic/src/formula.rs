@@ -4,8 +4,9 @@
 //! [`Mode::Push`](super::Mode::Push) without loss, this is a loose upper bound on the probability that a
 //! given node is missed. For the other modes it is not a bound.
 
+use rumormill_node::ratio::Chance;
+
 use super::answer::NoAnswer;
-use crate::base::ratio::Chance;
 
 /// The smallest fanout that reaches a target according to the formula.
 #[derive(Clone, Copy, Debug, PartialEq)]

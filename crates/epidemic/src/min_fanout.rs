@@ -3,12 +3,13 @@
 //! With all other parameters fixed, a larger fanout never informs fewer nodes.
 //! So an exponential search followed by a binary search finds the smallest one.
 
+use rumormill_node::ratio::Chance;
+
 use super::answer::NoAnswer;
 use super::approximate::mean_field;
 use super::exact::{AnswerDetail, Work};
 use super::formula::max_failure;
 use super::{Answer, Mode, Sender, Setting, answer_with_budget};
-use crate::base::ratio::Chance;
 
 /// What counts as success when a rumour spreads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -206,7 +207,7 @@ impl FanoutSearch {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epidemic::{Method, formula};
+    use crate::{Method, formula};
 
     const ONCE: Mode = Mode::PushOnce(Sender::Drawn);
     const LEFT_OUT: Mode = Mode::PushOnce(Sender::LeftOut);

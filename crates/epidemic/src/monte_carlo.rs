@@ -8,13 +8,14 @@ use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use rumormill_harness::thread_pool::{core_count, run_in_order};
+use rumormill_node::base::topology::Topology;
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Key;
+
 use self::results::TrialSums;
 use self::trial::TrialRunner;
-use crate::base::id::NodeId;
-use crate::base::rng::Key;
-use crate::base::thread_pool::{core_count, run_in_order};
-use crate::base::topology::Topology;
-use crate::epidemic::{Mode, Setting};
+use crate::{Mode, Setting};
 
 mod contacts;
 mod on_links;
@@ -68,7 +69,6 @@ const MESSAGES_PER_BATCH: u64 = 1 << 24;
 /// A [`TrialsError`] if the trials cannot be run.
 ///
 /// ```
-/// # use rumormill_engine as rumormill;
 /// use rumormill::epidemic::{Mode, Setting, monte_carlo};
 /// use rumormill::ratio::Chance;
 ///
@@ -122,7 +122,6 @@ pub fn trials_on_links(
 
 /// Simulates a rumour among nodes with these neighbours, on one thread.
 /// Returns `None` if the trials cannot be run, for example because `count` is 0.
-#[doc(hidden)]
 pub fn trials_on_graph(links: Vec<Vec<NodeId>>, setting: &Setting, count: u64, seed: u64) -> Option<Trials> {
     run_trials(|| Some(links), setting, count, seed, 1, &false.into(), |_| ()).ok()
 }
@@ -231,13 +230,13 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
+    use rumormill_node::ratio::Chance;
     use test_size::{choose_cases, choose_size};
 
     use super::*;
-    use crate::base::ratio::Chance;
-    use crate::epidemic::Sender;
-    use crate::epidemic::estimate::Estimate;
-    use expect_test::expect;
+    use crate::Sender;
+    use crate::estimate::Estimate;
 
     const MODES: [Mode; 6] = [
         Mode::Push,
@@ -438,7 +437,7 @@ mod tests {
         for mode in MODES {
             for (nodes, fanout, loss) in [(25, 3, 0.0), (130, 2, 0.1), (65, 40, 0.97)] {
                 let result = trials(&setting(mode, nodes, fanout, Some(4), loss), 50, 9).unwrap();
-                let digest = crate::base::hash::hash_of(&result.histogram);
+                let digest = rumormill_node::base::hash::hash_of(&result.histogram);
                 let informed = result.informed.mean;
                 let messages = result.messages.mean;
                 golden += &format!("{mode:?} {nodes}: {informed} {messages} {digest:016x}\n");
@@ -481,7 +480,7 @@ mod tests {
         for mode in MODES {
             for loss in [0.0, 0.2] {
                 let setting = setting(mode, 7, 2, Some(3), loss);
-                let truth = crate::epidemic::answer(&setting).unwrap();
+                let truth = crate::answer(&setting).unwrap();
                 let result = trials_on(complete, &setting, choose_size(3_000, 20_000, 20_000));
                 assert_near(result.delivery_rate, 1.0 - truth.per_node_miss, 1e-4);
                 assert_near(result.atomic_rate, 1.0 - truth.p_not_all, 1e-4);

@@ -11,9 +11,10 @@
 use std::num::NonZeroU16;
 use std::ops::ControlFlow;
 
-use crate::base::rng::{Key, Stream};
-use crate::base::thread_pool::{core_count, run_in_order};
-use crate::epidemic::estimate::{Estimate, Moments};
+use rumormill_harness::thread_pool::{core_count, run_in_order};
+use rumormill_node::rng::{Key, Stream};
+
+use crate::estimate::{Estimate, Moments};
 
 /// A variant of rumour mongering. In each cycle a site contacts one other site, chosen uniformly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

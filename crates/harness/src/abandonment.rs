@@ -8,7 +8,7 @@
 use std::cell::RefCell;
 
 /// The number of events after which a simulation asks again.
-pub(crate) const EVENTS_PER_CHECK: u64 = 32;
+pub const EVENTS_PER_CHECK: u64 = 32;
 
 struct Condition {
     is_unwanted: Box<dyn Fn() -> bool>,
@@ -49,7 +49,7 @@ pub fn check_abandonment() -> bool {
 
 /// Like [`check_abandonment`] for a simulation that has had so many events. Most calls cost next to nothing.
 #[inline(always)]
-pub(crate) fn check_abandonment_after(event_count: u64) -> bool {
+pub fn check_abandonment_after(event_count: u64) -> bool {
     event_count.is_multiple_of(EVENTS_PER_CHECK) && check_abandonment()
 }
 

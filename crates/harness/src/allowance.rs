@@ -7,9 +7,8 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use super::Budget;
 use super::variables::read_cases_variable;
-use crate::base::abandonment::{EVENTS_PER_CHECK, with_abandonment};
+use crate::abandonment::{EVENTS_PER_CHECK, with_abandonment};
 
 /// The time after a budget of seconds in which the runs that are under way may still end.
 const GRACE: Duration = Duration::from_secs(1);
@@ -20,6 +19,29 @@ const MAX_SHRINK_OVERTIME: Duration = Duration::from_secs(15);
 /// The events that work with a reserve may have although the time is over. They are counted, and not timed,
 /// so that the first runs of ordinary hosts also end on a busy machine.
 const RESERVED_EVENTS: u64 = 50_000;
+
+/// How long `assert_pass_within` searches.
+/// It goes on for longer while too few of its cases have a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Budget {
+    /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
+    Cases(u32),
+    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but
+    /// it first makes 40 runs with faults, or else 10 cases, however long they take. Later runs that are
+    /// still under way a second after the time are abandoned.
+    Seconds(u32),
+}
+
+impl Budget {
+    /// Panics if the budget is 0.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn assert_positive(self) {
+        let (Budget::Cases(size) | Budget::Seconds(size)) = self;
+        assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
+    }
+}
 
 /// A budget, and the time at which its test has begun.
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +62,7 @@ impl Allowance {
     }
 
     /// Begins to spend a budget that no variable replaces.
-    pub(crate) fn start_exactly(budget: Budget) -> Allowance {
+    pub fn start_exactly(budget: Budget) -> Allowance {
         Allowance { budget, started_at: Instant::now(), divisor: 1, is_cut_short: None }
     }
 
@@ -50,7 +72,7 @@ impl Allowance {
     }
 
     /// Begins to spend a further budget, which is this one divided by `divisor`.
-    pub(crate) fn start_part(self, divisor: u32) -> Allowance {
+    pub fn start_part(self, divisor: u32) -> Allowance {
         match self.budget {
             Budget::Cases(count) => Allowance::start_exactly(Budget::Cases(count / divisor)),
             Budget::Seconds(_) => Allowance { divisor, ..Allowance::start_exactly(self.budget) },
@@ -58,7 +80,7 @@ impl Allowance {
     }
 
     /// Returns what is left after so many cases.
-    pub(crate) fn without_cases(self, case_count: u64) -> Allowance {
+    pub fn without_cases(self, case_count: u64) -> Allowance {
         let Budget::Cases(count) = self.budget else { return self };
         Allowance { budget: Budget::Cases(u64::from(count).saturating_sub(case_count) as u32), ..self }
     }
@@ -69,7 +91,7 @@ impl Allowance {
     }
 
     /// Returns whether a further case may begin after so many.
-    pub(super) fn allows_case(self, case_count: u64) -> bool {
+    pub fn allows_case(self, case_count: u64) -> bool {
         if self.is_cut_short.is_some_and(|flag| flag.load(Ordering::Relaxed)) {
             return false;
         }
@@ -80,7 +102,7 @@ impl Allowance {
     }
 
     /// Returns whether the runs that are under way must end.
-    pub(super) fn is_over(self) -> bool {
+    pub fn is_over(self) -> bool {
         self.is_exceeded_by(GRACE)
     }
 
@@ -96,12 +118,12 @@ impl Allowance {
     }
 
     /// Returns the real time since the test has begun.
-    pub(super) fn elapsed(self) -> Duration {
+    pub fn elapsed(self) -> Duration {
         self.started_at.elapsed()
     }
 
     /// Returns a warning if a case that was abandoned after this time has taken most of the budget.
-    pub(super) fn warn_of_abandonment(self, duration: Duration) -> Option<String> {
+    pub fn warn_of_abandonment(self, duration: Duration) -> Option<String> {
         let Budget::Seconds(seconds) = self.budget else { return None };
         if duration < Duration::from_secs(seconds.into()) / 2 + GRACE {
             return None;
@@ -119,7 +141,7 @@ impl Allowance {
     /// Shrinking gets the rest of a budget of seconds, but at least half of that budget or
     /// `MAX_SHRINK_OVERTIME`, whichever is less. A budget of cases does not limit it, because its result must
     /// not depend on the machine.
-    pub(crate) fn limit_shrinking(self) -> impl Fn() -> bool + Copy {
+    pub fn limit_shrinking(self) -> impl Fn() -> bool + Copy {
         let deadline = match self.budget {
             Budget::Cases(_) => Duration::MAX,
             Budget::Seconds(seconds) => {

@@ -7,28 +7,31 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::allowance::Allowance;
-use super::cores::CORES;
-use crate::base::abandonment::with_abandonment;
-use crate::base::thread_pool::run_in_order;
+use crate::abandonment::with_abandonment;
+use crate::thread_pool::run_in_order;
+
+mod cores;
+
+use cores::CORES;
 
 /// The final seed of a search while no case has ended it.
 const NO_SEED: u64 = u64::MAX;
 
 /// The seeds of one search.
-pub(crate) struct Batch {
+pub struct Batch {
     first_seed: u64,
     next_seed: u64,
     jobs: usize,
     /// The warning that a long case was abandoned.
-    pub(crate) abandonment_warning: Option<String>,
+    pub abandonment_warning: Option<String>,
 }
 
 impl Batch {
-    pub(crate) fn new(first_seed: u64, jobs: usize) -> Batch {
+    pub fn new(first_seed: u64, jobs: usize) -> Batch {
         Batch { first_seed, next_seed: first_seed, jobs, abandonment_warning: None }
     }
 
-    pub(crate) fn first_seed(&self) -> u64 {
+    pub fn first_seed(&self) -> u64 {
         self.first_seed
     }
 
@@ -36,7 +39,7 @@ impl Batch {
     /// case for which `is_final` holds.
     ///
     /// At least one seed begins, whatever the budget. [`Cutoff`] says which cases are abandoned.
-    pub(crate) fn run<C: Send, B>(
+    pub fn run<C: Send, B>(
         &mut self,
         allowance: Allowance,
         run_case: impl Fn(u64) -> C + Sync,

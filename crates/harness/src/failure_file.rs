@@ -1,14 +1,14 @@
-//! The scenario of a Rust test that has failed: as a test to paste, and as a file in `failures/`.
+//! Saves the run of a failed test as a file, and names its folder. It does not read the file's text.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::hosts::to_host_folder;
-use crate::base::hash::hash_of;
-use crate::base::text::{escape_invisible, shell_word};
+use rumormill_node::base::hash::hash_of;
+
+use crate::shell::shell_word;
 
 /// The folder of saved failures, in the working directory.
-pub(crate) const FOLDER: &str = "failures";
+pub const FOLDER: &str = "failures";
 
 /// Maximum number of characters that the name of a file takes from the title of its failure.
 const MAX_TITLE_CHARS: usize = 60;
@@ -17,81 +17,47 @@ const MAX_TITLE_CHARS: usize = 60;
 const MAX_FOLDER_CHARS: usize = 80;
 
 /// The crates whose paths are left out of the name of a folder, because they tell no two nodes apart.
-const LIBRARY_CRATES: [&str; 6] =
-    ["rumormill_node", "rumormill_engine", "rumormill_tokio", "std", "core", "alloc"];
+const LIBRARY_CRATES: [&str; 7] =
+    ["rumormill_node", "rumormill_engine", "rumormill_protocols", "rumormill_tokio", "std", "core", "alloc"];
 
 /// A command that takes a scenario file.
-pub(crate) struct Command {
+pub struct Command {
     label: &'static str,
     name: &'static str,
 }
 
-pub(crate) const REGRESS: Command = Command { label: "rerun", name: "regress" };
-pub(crate) const REPLAY: Command = Command { label: "see it", name: "replay" };
-pub(crate) const RUN: Command = Command { label: "rerun", name: "run" };
-pub(crate) const VIEW: Command = Command { label: "see it", name: "view" };
+/// The command that tests whether a saved failure is fixed.
+pub const REGRESS: Command = Command { label: "rerun", name: "regress" };
+/// The command that prints the events of a run.
+pub const REPLAY: Command = Command { label: "see it", name: "replay" };
+/// The command that repeats a run.
+pub const RUN: Command = Command { label: "rerun", name: "run" };
+/// The command that shows a run as a page.
+pub const VIEW: Command = Command { label: "see it", name: "view" };
 
-/// The text of a scenario, with a name that is the same whenever the text is.
-pub(crate) struct ScenarioText {
-    json: String,
+/// The text of a saved run, with a name that is the same whenever the text is.
+pub struct FailureFile {
+    /// The whole text.
+    pub json: String,
     /// The name of its file, such as "value-lost-1a2b3c4d".
-    name: String,
+    pub name: String,
 }
 
-impl ScenarioText {
-    pub(crate) fn new(json: String) -> ScenarioText {
-        ScenarioText { name: format!("run_{:08x}", hash_of(&json) as u32), json }
+impl FailureFile {
+    /// Names a text by its hash.
+    pub fn new(json: String) -> FailureFile {
+        FailureFile { name: format!("run_{:08x}", hash_of(&json) as u32), json }
     }
 
     /// Begins its name with words that say what fails.
-    pub(crate) fn with_title(self, title: &str) -> ScenarioText {
+    pub fn with_title(self, title: &str) -> FailureFile {
         let words = to_file_name(&title.to_lowercase().replace('.', " "), MAX_TITLE_CHARS);
-        ScenarioText { name: format!("{words}-{:08x}", hash_of(&self.json) as u32), ..self }
+        FailureFile { name: format!("{words}-{:08x}", hash_of(&self.json) as u32), ..self }
     }
 
-    /// Returns its name as that of a Rust function.
-    fn to_test_name(&self) -> String {
-        let name = self.name.replace('-', "_");
-        if name.starts_with(|c: char| c.is_ascii_alphabetic()) { name } else { format!("run_{name}") }
-    }
-
-    /// Returns the scenario as a raw string of Rust.
-    fn to_literal(&self) -> String {
-        // Use enough `#` that no quote in the JSON can end the raw string.
-        let mut hashes = "#".to_owned();
-        while self.json.contains(&format!("\"{hashes}")) {
-            hashes.push('#');
-        }
-        let json = escape_invisible(self.json.trim_end()).replace('\n', "\n    ");
-        format!("r{hashes}\"{json}\"{hashes}")
-    }
-
-    /// Returns a test that fails as long as the run does, with a line that introduces it.
-    pub(crate) fn regression_test(&self, node_type: &str) -> String {
-        let name = self.to_test_name();
-        let literal = self.to_literal();
-        format!(
-            "This test repeats the run, also with other timing:\n\n\
-             #[test]\nfn {name}() {{\n    rumormill::run::assert_fixed::<{node_type}>({literal});\n}}\n"
-        )
-    }
-
-    /// Returns a property test for this run alone.
-    /// Its body is missing, so it does not compile: an empty test would pass.
-    pub(crate) fn property_test(&self, node_type: &str) -> String {
-        let name = self.to_test_name();
-        let literal = self.to_literal();
-        format!(
-            "Only your property can tell whether this run is wrong. To keep the run as a test:\n\n\
-             proptest! {{\n    #[test]\n    \
-             fn {name}(storm in Just(rumormill::strategy::Storm::from_scenario::<{node_type}>({literal}))) {{\n        \
-             compile_error!(\"copy the body of your property here\");\n    }}\n}}\n"
-        )
-    }
-
-    /// Writes the scenario to a folder, and returns lines for the report: the file's path, and how to run
+    /// Writes the file to a folder, and returns lines for the report: the file's path, and how to run
     /// each of `commands` on it. If writing fails, returns a line that says why.
-    pub(crate) fn save_in(&self, folder: &str, commands: &[Command]) -> String {
+    pub fn save_in(&self, folder: &str, commands: &[Command]) -> String {
         let path = self.to_path(folder);
         match write_at_once(&path, self.json.as_bytes()) {
             Ok(()) => format_commands("saved", &path, commands),
@@ -99,21 +65,15 @@ impl ScenarioText {
         }
     }
 
-    /// Writes the scenario to the folder of a test of hosts, and returns rows that say so.
-    pub(crate) fn save_for_hosts(&self, test_name: &str) -> String {
-        let rows = self.save_in(&to_host_folder(test_name), &[]);
-        rows + "  rerun   run this test again: it begins with its saved failures\n"
-    }
-
-    /// Returns the path of the scenario's file in a folder.
-    pub(crate) fn to_path(&self, folder: &str) -> PathBuf {
+    /// Returns its path in a folder.
+    pub fn to_path(&self, folder: &str) -> PathBuf {
         Path::new(folder).join(format!("{}.json", self.name))
     }
 }
 
 /// Returns the folder for all failures of a type of node, such as "failures/my_node.MyNode".
 /// `type_name` is the full name of that type.
-pub(crate) fn to_node_folder(type_name: &str) -> String {
+pub fn to_node_folder(type_name: &str) -> String {
     let mut words = Vec::new();
     for path in type_name.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c)) {
         words.push(match (path.split_once("::"), path.rsplit_once("::")) {
@@ -125,7 +85,7 @@ pub(crate) fn to_node_folder(type_name: &str) -> String {
 }
 
 /// Returns the folder for the failures of one test, which is within that of its type of node.
-pub(crate) fn to_test_folder(type_name: &str, scenario_name: &str) -> String {
+pub fn to_test_folder(type_name: &str, scenario_name: &str) -> String {
     format!("{}/{}", to_node_folder(type_name), to_folder_name(scenario_name))
 }
 
@@ -146,7 +106,7 @@ fn to_file_name(text: &str, max_chars: usize) -> String {
 }
 
 /// Creates a file with its folder. Another test may be reading that folder, and never sees half a file.
-pub(crate) fn write_at_once(path: &Path, content: &[u8]) -> std::io::Result<()> {
+pub fn write_at_once(path: &Path, content: &[u8]) -> std::io::Result<()> {
     static DRAFT_COUNT: AtomicU64 = AtomicU64::new(0);
     let number = DRAFT_COUNT.fetch_add(1, Ordering::Relaxed);
     let draft = path.with_file_name(format!(".draft-{}-{number}", std::process::id()));
@@ -161,13 +121,13 @@ pub(crate) fn write_at_once(path: &Path, content: &[u8]) -> std::io::Result<()> 
 
 /// Returns a path as a word for the shell. It is absolute, because Cargo runs a test in the folder of its
 /// package, which may not be the user's working directory.
-pub(crate) fn format_path(path: &Path) -> String {
+pub fn format_path(path: &Path) -> String {
     shell_word(&std::path::absolute(path).as_deref().unwrap_or(path).to_string_lossy())
 }
 
 /// Returns a row with the path of a file, and one for each of the commands that take it, if the package has
 /// them.
-pub(crate) fn format_commands(label: &str, path: &Path, commands: &[Command]) -> String {
+pub fn format_commands(label: &str, path: &Path, commands: &[Command]) -> String {
     let path = format_path(path);
     let mut rows = format!("  {label:<6}  {path}\n");
     if !commands.is_empty() && has_commands() {
@@ -195,12 +155,5 @@ mod tests {
 
         let [first, second] = ["A", "B"].map(|name| to_node_folder(&format!("{}::{name}", "x".repeat(300))));
         assert!(first != second && first.len() < 100, "{first}");
-    }
-
-    #[test]
-    fn any_title_gives_the_name_of_a_file_and_of_a_function() {
-        let text = ScenarioText::new(String::new()).with_title("2 Leaders/term in v1.0!");
-        assert!(text.name.starts_with("2-leaders-term-in-v1-0-"), "{}", text.name);
-        assert!(text.to_test_name().starts_with("run_2_leaders_term_in_v1_0_"));
     }
 }

@@ -2,19 +2,19 @@
 //!
 //! The simulator only writes it: a few plain stores for each handler, and no lock or clock.
 
+use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicU64};
-use std::sync::{Arc, Mutex};
 
-use crate::base::id::NodeId;
-use crate::base::thread_pool::lock;
-use crate::base::time::Time;
-use crate::node::{Input, Node};
-use crate::sim::Sim;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Input;
+use rumormill_node::time::Time;
+
+use crate::thread_pool::lock;
 
 /// The kind of input of a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum InputKind {
+pub enum InputKind {
     Message,
     Request,
     Timer,
@@ -36,7 +36,7 @@ impl InputKind {
         InputKind::End,
     ];
 
-    pub(in crate::sim) const fn of<R, M, T>(input: &Input<R, M, T>) -> InputKind {
+    pub const fn of<R, M, T>(input: &Input<R, M, T>) -> InputKind {
         match input {
             Input::Request(..) => InputKind::Request,
             Input::Message(..) => InputKind::Message,
@@ -47,7 +47,7 @@ impl InputKind {
     }
 
     /// Returns words that can follow "n0 was handling".
-    pub(crate) const fn describe(self) -> &'static str {
+    pub const fn describe(self) -> &'static str {
         match self {
             InputKind::Message => "a message",
             InputKind::Request => "a request",
@@ -62,20 +62,20 @@ impl InputKind {
 
 /// One call of a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct HandlerCall {
-    pub(crate) node: NodeId,
-    pub(crate) input: InputKind,
-    pub(crate) at: Time,
+pub struct HandlerCall {
+    pub node: NodeId,
+    pub input: InputKind,
+    pub at: Time,
     /// The number of events of the run so far, including the input.
-    pub(crate) events: u64,
+    pub events: u64,
 }
 
 /// A panic, as the panic hook has seen it.
 #[derive(Clone, Debug)]
-pub(crate) struct SeenPanic {
+pub struct SeenPanic {
     /// The file, the line and the column.
-    pub(crate) location: String,
-    pub(crate) message: String,
+    pub location: String,
+    pub message: String,
 }
 
 /// Maximum number of panics that are kept for one call of a handler.
@@ -89,7 +89,7 @@ const PANICKED: u8 = 3;
 
 /// The latest call of a handler, and whether it has ended.
 #[derive(Debug, Default)]
-pub(crate) struct HandlerStatus {
+pub struct HandlerStatus {
     state: AtomicU8,
     /// The kind of input in the high half, and the node in the low half.
     input_and_node: AtomicU64,
@@ -100,11 +100,11 @@ pub(crate) struct HandlerStatus {
 }
 
 /// A guard that is dropped only if its handler panics.
-pub(in crate::sim) struct RunningHandler<'a>(&'a HandlerStatus);
+pub struct RunningHandler<'a>(&'a HandlerStatus);
 
 impl RunningHandler<'_> {
     #[inline(always)]
-    pub(in crate::sim) fn end(self) {
+    pub fn end(self) {
         self.0.state.store(RETURNED, Relaxed);
         std::mem::forget(self);
     }
@@ -121,13 +121,7 @@ impl HandlerStatus {
     /// Records that a handler begins. Call `end` on the result when the handler returns.
     /// If the result is dropped instead, the status says that the handler has panicked.
     #[inline(always)]
-    pub(in crate::sim) fn begin(
-        &self,
-        node: NodeId,
-        input: InputKind,
-        at: Time,
-        events: u64,
-    ) -> RunningHandler<'_> {
+    pub fn begin(&self, node: NodeId, input: InputKind, at: Time, events: u64) -> RunningHandler<'_> {
         self.input_and_node.store((input as u64) << 32 | u64::from(node.0), Relaxed);
         self.nanos.store(at.as_nanos(), Relaxed);
         self.events.store(events, Relaxed);
@@ -135,30 +129,31 @@ impl HandlerStatus {
         RunningHandler(self)
     }
 
-    /// Records that a run without nodes begins a step. That lasts until the next one, or until `end_steps`.
-    pub(crate) fn begin_step(&self, index: usize) {
+    /// Records that a run without nodes begins a step. That lasts until the next one, or until `reset`.
+    pub fn begin_step(&self, index: usize) {
         self.events.store(index as u64, Relaxed);
         self.state.store(RUNNING, Relaxed);
     }
 
-    pub(crate) fn end_steps(&self) {
+    /// Records that nothing is running, and forgets all panics.
+    pub fn reset(&self) {
         self.state.store(RETURNED, Relaxed);
         lock(&self.panics).clear();
     }
 
     /// If the latest handler has panicked, counts it as running again until the result is dropped.
-    pub(in crate::sim) fn resume_panicked(&self) -> Option<RunningHandler<'_>> {
+    pub fn resume_panicked(&self) -> Option<RunningHandler<'_>> {
         self.state.compare_exchange(PANICKED, RUNNING, Relaxed, Relaxed).ok()?;
         Some(RunningHandler(self))
     }
 
     /// The same if it has returned. Call `end` on the result.
-    pub(in crate::sim) fn resume_returned(&self) -> Option<RunningHandler<'_>> {
+    pub fn resume_returned(&self) -> Option<RunningHandler<'_>> {
         self.state.compare_exchange(RETURNED, RUNNING, Relaxed, Relaxed).ok()?;
         Some(RunningHandler(self))
     }
 
-    pub(crate) fn record_panic(&self, panic: &SeenPanic) {
+    pub fn record_panic(&self, panic: &SeenPanic) {
         let latest = self.latest_call();
         let mut panics = lock(&self.panics);
         panics.retain(|(call, _)| *call == latest);
@@ -168,7 +163,7 @@ impl HandlerStatus {
     }
 
     /// Returns the first panics since the latest handler has begun, including those that it has caught.
-    pub(crate) fn list_panics(&self) -> Vec<SeenPanic> {
+    pub fn list_panics(&self) -> Vec<SeenPanic> {
         let latest = self.latest_call();
         lock(&self.panics)
             .iter()
@@ -177,7 +172,7 @@ impl HandlerStatus {
             .collect()
     }
 
-    pub(crate) fn latest_call(&self) -> HandlerCall {
+    pub fn latest_call(&self) -> HandlerCall {
         let input_and_node = self.input_and_node.load(Relaxed);
         HandlerCall {
             node: NodeId(input_and_node as u32),
@@ -187,12 +182,12 @@ impl HandlerStatus {
         }
     }
 
-    pub(crate) fn is_running(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         matches!(self.state.load(Relaxed), RUNNING | POLLED)
     }
 
     /// Returns the node and the input of a handler that is running or has panicked.
-    pub(crate) fn describe_unfinished(&self) -> Option<(NodeId, &'static str)> {
+    pub fn describe_unfinished(&self) -> Option<(NodeId, &'static str)> {
         if self.state.load(Relaxed) == RETURNED {
             return None;
         }
@@ -202,22 +197,8 @@ impl HandlerStatus {
 
     /// Returns whether the handler call that was running at the previous poll is still running.
     /// Marks a running call as seen, for the next poll.
-    pub(crate) fn poll(&self) -> bool {
+    pub fn poll(&self) -> bool {
         // Each call begins as `RUNNING`, so `POLLED` is left only if no other call has begun since.
         self.state.compare_exchange(RUNNING, POLLED, Relaxed, Relaxed) == Err(POLLED)
-    }
-}
-
-impl<N: Node, W> Sim<'_, N, W> {
-    /// Makes the simulation write to this status, which an earlier one may have used.
-    pub(crate) fn report_handlers_to(&mut self, status: &Arc<HandlerStatus>) {
-        status.state.store(RETURNED, Relaxed);
-        lock(&status.panics).clear();
-        self.handler = Arc::clone(status);
-        self.hosts.handler = Some(Arc::clone(status));
-    }
-
-    pub(crate) fn handler_status(&self) -> &HandlerStatus {
-        &self.handler
     }
 }

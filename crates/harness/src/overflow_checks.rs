@@ -4,16 +4,16 @@
 use std::hint::black_box;
 use std::ops::Add;
 
-use crate::run::execution::panics::{QuietThread, catch_node_panic};
+use crate::panics::{QuietThread, catch_node_panic};
 
 /// What turns the checks on.
-pub(crate) const REMEDY: &str = "set `overflow-checks = true` in its profile, such as [profile.release]";
+pub const REMEDY: &str = "set `overflow-checks = true` in its profile, such as [profile.release]";
 
 /// The operations that the compiler checks only on request, as its panics name them.
 const OPERATIONS: [&str; 6] = ["add", "subtract", "multiply", "negate", "shift left", "shift right"];
 
 /// Returns whether the text of a panic is that of an overflow check.
-pub(crate) fn is_overflow(panic: &str) -> bool {
+pub fn is_overflow(panic: &str) -> bool {
     OPERATIONS.iter().any(|operation| panic.contains(&format!("attempt to {operation} with overflow")))
 }
 
@@ -22,7 +22,7 @@ pub(crate) fn is_overflow(panic: &str) -> bool {
 /// Stable Rust has no `cfg` for them, and this crate may have another profile. But a generic function is
 /// compiled in the crate that chooses its type, and `Add::add` takes its checks from there, unlike `+`.
 #[expect(clippy::extra_unused_type_parameters, reason = "it decides where the function is compiled")]
-pub(crate) fn has_overflow_checks<T>() -> bool {
+pub fn has_overflow_checks<T>() -> bool {
     // A program that cannot catch a panic cannot find out.
     if !cfg!(panic = "unwind") {
         return true;
@@ -33,11 +33,11 @@ pub(crate) fn has_overflow_checks<T>() -> bool {
 }
 
 /// Says that a saved failure cannot show in this build.
-pub(crate) fn explain_unchecked_overflow() -> String {
+pub fn explain_unchecked_overflow() -> String {
     format!("it is an overflow, which this build does not notice; {REMEDY}")
 }
 
 /// Returns what a pass leaves out in a build without the checks, with the remedy.
-pub(crate) fn describe_omission() -> String {
+pub fn describe_omission() -> String {
     format!("overflows (this build does not notice them; {REMEDY})")
 }

@@ -6,12 +6,14 @@
 use std::backtrace::Backtrace;
 use std::path::Path;
 
-/// The folders of the simulator's packages in a checkout, with their crates. Elsewhere, the folder of a
+/// The folders of the simulator's packages below `crates/`, with their crates. Elsewhere, the folder of a
 /// package is taken to be named after it. Frames in `tokio/` count as tokio's, so reports omit them.
-const OWN_PACKAGES: [(&str, &str); 4] = [
-    ("ambient", "rumormill_ambient"),
+const OWN_PACKAGES: [(&str, &str); 6] = [
     ("engine", "rumormill_engine"),
+    ("harness", "rumormill_harness"),
     ("node", "rumormill_node"),
+    ("replicas", "rumormill_replicas"),
+    ("tokio/ambient", "rumormill_ambient"),
     ("tokio/hosts", "rumormill_hosts"),
 ];
 
@@ -75,8 +77,8 @@ fn guess_module(file: &Path) -> String {
 
 /// Returns the crate of the package in this folder, such as `once_cell` for `once_cell-1.21.3`.
 fn guess_crate(package: &Path) -> String {
-    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
-    if let Some((_, name)) = OWN_PACKAGES.iter().find(|(folder, _)| checkout.join(folder) == package) {
+    let crates = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
+    if let Some((_, name)) = OWN_PACKAGES.iter().find(|(folder, _)| crates.join(folder) == package) {
         return (*name).to_owned();
     }
 
@@ -125,7 +127,7 @@ mod tests {
             ("check", "./tests/main.rs", "main::check"),
             ("get", "./core/src/lib.rs", "my_service_core::get"),
             ("now", "/r/git/checkouts/quanta-5d1c/ab12/src/lib.rs", "quanta::now"),
-            ("start", own_file, "rumormill_engine::run::start"),
+            ("start", own_file, "rumormill_harness::run::start"),
         ] {
             assert_eq!(restore(function, file), expected);
         }

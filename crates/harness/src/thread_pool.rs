@@ -11,7 +11,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::Builder;
 
-use rumormill_node::internal::with_shown_labels;
+use rumormill_node::base::id::labels::with_shown_labels;
 
 /// Maximum number of tasks that workers may run ahead of the oldest undelivered one.
 /// This bounds the reorder buffer.
@@ -73,7 +73,7 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
 
 /// Does some work on a thread like those of [`run_in_order`], so that a single worker has the same stack as
 /// one of many. If no thread can be spawned, the calling thread does it.
-pub(crate) fn run_on_worker<T: Send>(work: impl Fn() -> T + Sync) -> T {
+pub fn run_on_worker<T: Send>(work: impl Fn() -> T + Sync) -> T {
     std::thread::scope(|scope| match Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, &work) {
         Ok(thread) => thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
         Err(_) => work(),

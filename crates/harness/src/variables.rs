@@ -8,11 +8,14 @@ use std::str::FromStr;
 use rand::rngs::ChaCha20Rng;
 use rand::{Rng as _, SeedableRng as _};
 
-use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
-use crate::run::testing::notes::print_note;
+use crate::output::print_note;
+
+/// The number of seeds after which a search begins again with its shortest runs.
+/// It is round, like the seeds at which people and shards begin.
+pub const SEEDS_PER_CYCLE: u64 = 100;
 
 /// Returns the number of cases with which `PROPTEST_CASES` replaces a budget, if any.
-pub(super) fn read_cases_variable() -> Option<u32> {
+pub fn read_cases_variable() -> Option<u32> {
     read_number("PROPTEST_CASES", "positive whole number of 32 bits").map(NonZeroU32::get)
 }
 
@@ -24,7 +27,7 @@ pub fn choose_test_seed() -> u64 {
 }
 
 /// Returns the first seed of a cycle. By default that cycle follows from the seed of the test.
-pub(crate) fn draw_first_seed(cycle: Option<u32>) -> u64 {
+pub fn draw_first_seed(cycle: Option<u32>) -> u64 {
     u64::from(cycle.unwrap_or_else(|| to_cycle(choose_test_seed()))) * SEEDS_PER_CYCLE
 }
 

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use nix::libc;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::id::NodeId;
-use rumormill_node::internal::ResetMoment;
-use rumormill_node::internal::tcp::{
+use rumormill_node::node::machine_settings::ResetMoment;
+use rumormill_node::node::tcp::{
     self, Arrival, ConnectionFaults, Connections, Endpoints, Failure, Packet, PacketType, Peer,
     SocketEnd as _, SocketId, Transition, Written,
 };

@@ -14,81 +14,64 @@ use serde::de::DeserializeOwned;
 use crate::base::id::NodeId;
 use crate::node::service::Answer;
 
-pub(crate) mod adapters;
-pub(crate) mod ambient;
-#[doc(hidden)]
+pub mod adapters;
+pub mod ambient;
 pub mod client_hosts;
 mod context;
 pub mod data_folder;
 pub mod driver;
-pub(crate) mod durability;
+pub mod durability;
 mod effect;
 mod error;
-pub(crate) mod exits;
-#[doc(hidden)]
+pub mod exits;
 pub mod file_operation;
-pub(crate) mod file_support;
+pub mod file_support;
 #[cfg(feature = "fs")]
 pub mod fs;
 mod host;
 mod input;
-pub(crate) mod invariants;
-#[doc(hidden)]
+pub mod invariants;
 pub mod kernel;
 pub mod library;
-#[doc(hidden)]
 pub mod log;
-pub(crate) mod log_files;
-pub(crate) mod machine_settings;
-pub(crate) mod missing_durable;
+pub mod log_files;
+pub mod machine_settings;
+pub mod missing_durable;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub mod notes;
 mod owned_node;
-pub(crate) mod panic_hook;
-#[doc(hidden)]
+pub mod panic_hook;
 pub mod program_disks;
-pub(crate) mod rare_paths;
-pub(crate) mod roles;
-#[doc(hidden)]
+pub mod rare_paths;
+pub mod roles;
 pub mod service;
 mod settings;
 pub mod solo;
-#[doc(hidden)]
 pub mod stdio;
-#[doc(hidden)]
 pub mod streams;
-#[doc(hidden)]
 pub mod tcp;
 #[cfg(feature = "fs")]
-#[doc(hidden)]
 pub mod volume;
-pub(crate) mod wall_clock;
-#[doc(hidden)]
+pub mod wall_clock;
 pub mod wire;
 
 pub use ambient::{Ambient, AmbientValues};
 pub use context::Context;
 pub use context::Neighbours;
 pub use durability::Durability;
-#[doc(hidden)]
 pub use durability::SyncRequest;
 pub use effect::Effect;
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
 pub use file_support::Files;
-#[doc(hidden)]
 pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
 pub use input::Call;
-#[doc(hidden)]
 pub use input::{Input, InputOf};
-#[doc(hidden)]
 pub use invariants::ClusterState;
-#[doc(hidden)]
 pub use invariants::Violation;
 pub use invariants::{Holds, Invariants, View};
 pub use log::LogLine;
 pub use roles::{Role, Roles};
-#[doc(hidden)]
 pub use settings::SettingsReview;
 
 /// Data that a node exchanges with its host. It can be cloned, hashed, printed, serialized and parsed.
@@ -262,7 +245,7 @@ pub trait Node: Sized + 'static {
     /// Every command and test that runs a simulated cluster checks them.
     ///
     /// ```
-    /// # use rumormill_node::node::Invariants;
+    /// # use crate::node::Invariants;
     /// # struct Raft { term: u64 }
     /// # impl Raft {
     /// # fn is_leader(&self) -> bool { true }

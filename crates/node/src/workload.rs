@@ -10,5 +10,6 @@ pub mod kafka;
 pub mod lin_kv;
 pub mod membership;
 pub mod model;
+pub mod random_data;
 pub mod replicated_log;
 pub mod unique_ids;

@@ -12,16 +12,15 @@
 //! next leader (see `client_side`). Two nodes may therefore propose the same change. To apply it only once,
 //! the register records which requests it has served.
 
+use rumormill_engine::protocol::knobs::{delay_or_never, never_as_null};
+use rumormill_engine::workload::lin_kv::{LinKv, Request};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node};
+use rumormill_node::time::Span;
+use rumormill_node::value::Value;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::Value;
-use crate::node::{Call, Context, Node};
-use crate::protocol::knobs::{delay_or_never, never_as_null};
-use crate::workload::lin_kv::{LinKv, Request};
 
 mod acceptor;
 mod client_side;

@@ -10,16 +10,16 @@
 
 use std::marker::PhantomData;
 
+pub use rumormill_engine::protocol::knobs::{Config, Timer};
+use rumormill_engine::protocol::knobs::{set_timer_with_jitter, start_exchange};
+use rumormill_engine::workload::counter::sums::clamp;
+use rumormill_engine::workload::counter::{
+    self as workload, Any, Deltas, Event, Growing, Request, Response, Slot,
+};
+use rumormill_node::base::hash::{mix, stable_hash};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, SettingsReview};
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::{mix, stable_hash};
-use crate::base::id::NodeId;
-use crate::node::{Call, Context, ErrorCode, Node, SettingsReview};
-use crate::workload::counter::sums::clamp;
-use crate::workload::counter::{self as workload, Any, Deltas, Event, Growing, Request, Response, Slot};
-
-pub use super::knobs::{Config, Timer};
-use super::knobs::{set_timer_with_jitter, start_exchange};
 
 /// The totals of one slot: the part of the counter that a single node updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -260,11 +260,12 @@ impl<D: Deltas> Counter<D> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::base::time::Span;
-    use crate::node::solo::Solo;
-    use crate::node::{Effect, EffectOf};
     use expect_test::expect;
+    use rumormill_node::node::{Effect, EffectOf};
+    use rumormill_node::solo::Solo;
+    use rumormill_node::time::Span;
+
+    use super::*;
 
     fn without_anti_entropy(fanout: u32) -> Config {
         Config { fanout, anti_entropy: None }

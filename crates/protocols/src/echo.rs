@@ -1,8 +1,8 @@
 //! Echo: each node replies at once with the value that it received. Nodes do not communicate with each other.
 
-use crate::base::id::NodeId;
-use crate::node::{Call, Context, Node};
-use crate::workload::echo::{Echo, Request, Response};
+use rumormill_engine::workload::echo::{Echo, Request, Response};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node};
 
 pub use super::unique_ids::{Message, Timer};
 
@@ -43,10 +43,10 @@ impl Node for Echoer {
 #[cfg(test)]
 mod tests {
     use expect_test::expect;
+    use rumormill_node::solo::Solo;
+    use rumormill_node::value::Value;
 
     use super::*;
-    use crate::base::value::Value;
-    use crate::node::solo::Solo;
 
     fn echo(node: &mut Solo<Echoer>, text: &str) -> String {
         format!("{:?}", node.request(Request::Echo { echo: Value::parse(text).unwrap() }))

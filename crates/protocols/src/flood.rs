@@ -22,15 +22,14 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use rumormill_engine::protocol::gossip::stats_response;
+use rumormill_engine::protocol::knobs::{null_as_zero, period};
+use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Neighbours, Node};
+use rumormill_node::time::{Span, Time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::node::{Call, Context, Neighbours, Node};
-use crate::protocol::gossip::stats_response;
-use crate::protocol::knobs::{null_as_zero, period};
-use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
 mod disk;
 mod inline_list;

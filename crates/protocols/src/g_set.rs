@@ -1,15 +1,12 @@
 //! A grow-only set, replicated by gossip. The module [`rumors`](super::rumors) spreads its elements.
 
-use crate::base::id::NodeId;
-use crate::base::value::ValueSet;
-use crate::node::{Call, Context, Node, SettingsReview};
-use crate::workload::g_set::{self as workload, Request, Response};
-
-use super::rumors::Rumors;
-pub use super::{
-    knobs::{Config, Timer},
-    rumors::Message,
-};
+pub use rumormill_engine::protocol::knobs::{Config, Timer};
+pub use rumormill_engine::protocol::rumors::Message;
+use rumormill_engine::protocol::rumors::Rumors;
+use rumormill_engine::workload::g_set::{self as workload, Request, Response};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node, SettingsReview};
+use rumormill_node::value::ValueSet;
 
 /// A node with a grow-only set.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,10 +59,11 @@ impl Node for GSet {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::base::value::Value;
-    use crate::node::solo::Solo;
     use expect_test::expect;
+    use rumormill_node::solo::Solo;
+    use rumormill_node::value::Value;
+
+    use super::*;
 
     fn node(fanout: u32) -> Solo<GSet> {
         Solo::new(Config { fanout, anti_entropy: None }, NodeId(1), 4, 7)

@@ -18,16 +18,15 @@
 //! | IHAVE | sends IWANT for unknown ids, to each node that announces them, as go-libp2p does. rust-libp2p waits 3 s before it asks again, which is not simulated |
 //! | IWANT | answers with values of the last `windows` heartbeats, at most 3 times for each node and id, and not after an IDONTWANT |
 
+use rumormill_engine::protocol::exchange::{Step, repair_event};
+use rumormill_engine::protocol::knobs::{set_timer_with_jitter, start_exchange};
+use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, SettingsReview};
+use rumormill_node::time::Span;
+use rumormill_node::value::{Value, ValueSet, fingerprint};
 use serde::{Deserialize, Serialize};
-
-use super::exchange::{Step, repair_event};
-use super::knobs::{set_timer_with_jitter, start_exchange};
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::{Value, ValueSet, fingerprint};
-use crate::node::{Call, Context, ErrorCode, Node, SettingsReview};
-use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
 mod cache;
 mod config;

@@ -7,15 +7,14 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_engine::protocol::knobs::{delay_or_never, interval, never_as_null};
+use rumormill_engine::workload::membership::{Event, Membership, Request, Response};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node, SettingsReview};
+use rumormill_node::ratio::Rate;
+use rumormill_node::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
-
-use crate::base::id::NodeId;
-use crate::base::ratio::Rate;
-use crate::base::time::Span;
-use crate::node::{Call, Context, Node, SettingsReview};
-use crate::protocol::knobs::{delay_or_never, interval, never_as_null};
-use crate::workload::membership::{Event, Membership, Request, Response};
 
 mod arrivals;
 
@@ -300,8 +299,9 @@ impl Heartbeat {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::run::cluster::{Cluster, ms, secs};
+
     use super::*;
-    use crate::cluster::{Cluster, ms, secs};
 
     fn member_counts(cluster: &Cluster<Heartbeat>) -> Vec<usize> {
         let count = |node: &Heartbeat| node.peers.iter().filter(|peer| peer.is_member).count();
@@ -310,7 +310,7 @@ mod tests {
 
     #[test]
     fn a_node_that_has_left_sends_nothing() {
-        let mut node = crate::solo::Solo::<Heartbeat>::new(Config::default(), NodeId(0), 3, 1);
+        let mut node = rumormill_node::solo::Solo::<Heartbeat>::new(Config::default(), NodeId(0), 3, 1);
         assert!(!node.elapse(secs(2)).is_empty());
         node.request(Request::Leave);
         assert!(node.elapse(secs(60)).is_empty());

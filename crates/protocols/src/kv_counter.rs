@@ -14,15 +14,14 @@
 use std::marker::PhantomData;
 use std::mem;
 
+use rumormill_engine::node::service::{Answer, Ask, Service};
+use rumormill_engine::workload::counter::sums::clamp;
+use rumormill_engine::workload::counter::{self as workload, Any, Deltas, Growing, Request, Response};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, Rejection};
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::value::Value;
-use crate::node::service::{Answer, Ask, Service};
-use crate::node::{Call, Context, ErrorCode, Node, Rejection};
-use crate::workload::counter::sums::clamp;
-use crate::workload::counter::{self as workload, Any, Deltas, Growing, Request, Response};
 
 pub use super::unique_ids::{Message, Timer};
 
@@ -268,11 +267,12 @@ fn reject_all<D: Deltas>(calls: Vec<Call>, error: &Rejection, ctx: &mut Context<
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::node::service::Services;
+    use rumormill_node::node::{Effect, EffectOf};
+    use rumormill_node::rng::{Key, Stream};
+    use rumormill_node::solo::Solo;
+
     use super::*;
-    use crate::base::rng::{Key, Stream};
-    use crate::node::service::Services;
-    use crate::node::solo::Solo;
-    use crate::node::{Effect, EffectOf};
 
     /// A cluster whose nodes share one store. The store answers immediately.
     struct KvCluster {

@@ -11,14 +11,13 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_engine::node::service::{Answer, Ask, Service};
+use rumormill_engine::workload::kafka::{Entries, Kafka, Request, Response};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, Rejection};
+use rumormill_node::value::{Value, ValueError};
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::value::{Value, ValueError};
-use crate::node::service::{Answer, Ask, Service};
-use crate::node::{Call, Context, ErrorCode, Node, Rejection};
-use crate::workload::kafka::{Entries, Kafka, Request, Response};
 
 pub use super::unique_ids::{Message, Timer};
 
@@ -335,11 +334,11 @@ impl StoredLog {
 #[cfg(test)]
 mod tests {
     use expect_test::expect;
+    use rumormill_engine::workload::kafka::Offsets;
+    use rumormill_node::node::EffectOf;
+    use rumormill_node::solo::Solo;
 
     use super::*;
-    use crate::node::EffectOf;
-    use crate::node::solo::Solo;
-    use crate::workload::kafka::Offsets;
 
     fn node() -> Solo<Log> {
         Solo::new((), NodeId(1), 3, 7)
@@ -446,7 +445,7 @@ mod tests {
         "#]]
         .assert_eq(&render(&node.request(request)));
 
-        let key = "x".repeat(crate::base::value::MAX_TEXT_BYTES);
+        let key = "x".repeat(rumormill_node::value::MAX_TEXT_BYTES);
         expect![[r#"
             Reject(Call(1), Rejection { code: MalformedRequest, text: "a key is longer than 1048576 bytes" })
         "#]]

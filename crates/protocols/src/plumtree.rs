@@ -12,17 +12,18 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use rumormill_engine::protocol::exchange::{Step, repair_event};
+use rumormill_engine::protocol::knobs::{
+    delay_or_never, never_as_null, period, set_timer_with_jitter, start_exchange,
+};
+use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, SettingsReview};
+use rumormill_node::time::Span;
+use rumormill_node::value::{Value, ValueSet, fingerprint};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use super::exchange::{Step, repair_event};
-use super::knobs::{delay_or_never, never_as_null, period, set_timer_with_jitter, start_exchange};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::{Value, ValueSet, fingerprint};
-use crate::node::{Call, Context, ErrorCode, Node, SettingsReview};
-use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
 pub mod view;
 
@@ -351,10 +352,11 @@ impl Plumtree {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::base::figure::Metric;
+    use rumormill_engine::run::cluster::{Cluster, ms, secs};
+    use rumormill_engine::workload::Verdict;
+
     use super::*;
-    use crate::cluster::{Cluster, ms, secs};
-    use crate::figure::Metric;
-    use crate::workload::Verdict;
 
     /// Sends values one after another, so that the tree can form before the next.
     fn redundancy_of(config: &Config, nodes: u32) -> f64 {
@@ -385,7 +387,7 @@ mod tests {
     #[test]
     fn comparisons_do_not_cut_the_tree() {
         let config = Config { anti_entropy: Some(ms(100)), ..Config::default() };
-        let line = crate::base::topology::Topology::Line;
+        let line = rumormill_node::base::topology::Topology::Line;
         let mut cluster =
             Cluster::<Plumtree>::new(30).config(&config).topology(line).latency(ms(10)).load(10.0, secs(20));
         cluster = cluster.seed(1);

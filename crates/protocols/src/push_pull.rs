@@ -11,16 +11,15 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_engine::protocol::exchange::{Step, repair_event};
+use rumormill_engine::protocol::knobs::{interval, period, set_timer_with_jitter, start_exchange};
+use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, SettingsReview};
+use rumormill_node::time::Span;
+use rumormill_node::value::{Value, ValueSet, fingerprint};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use super::exchange::{Step, repair_event};
-use super::knobs::{interval, period, set_timer_with_jitter, start_exchange};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::{Value, ValueSet, fingerprint};
-use crate::node::{Call, Context, ErrorCode, Node, SettingsReview};
-use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
 /// Settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -260,12 +259,12 @@ impl PushPull {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::base::figure::Metric;
+    use rumormill_engine::run::cluster::{Cluster, ms, secs};
+    use rumormill_engine::workload::Verdict;
     use test_size::choose_size;
 
     use super::*;
-    use crate::cluster::{Cluster, ms, secs};
-    use crate::figure::Metric;
-    use crate::workload::Verdict;
 
     /// Returns the number of redundant transmissions for each node that a value reaches, and whether all
     /// nodes got all values.

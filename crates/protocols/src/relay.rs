@@ -36,15 +36,14 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
+use rumormill_engine::protocol::gossip::stats_response;
+use rumormill_engine::protocol::knobs::{delay_or_never, never_as_null, null_as_zero};
+use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node, SettingsReview};
+use rumormill_node::time::{Span, Time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
-
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::node::{Call, Context, Node, SettingsReview};
-use crate::protocol::gossip::stats_response;
-use crate::protocol::knobs::{delay_or_never, never_as_null, null_as_zero};
-use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
 mod disk;
 mod incoming;

@@ -12,13 +12,12 @@
 //! To find each other again after a partition, nodes sometimes probe members that they have removed, and
 //! exchange their whole tables with a member that returns. The papers leave this open.
 
+use rumormill_engine::workload::membership::{Event, Listed, Membership, Request, Response};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node, SettingsReview};
+use rumormill_node::time::{Span, Time};
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::node::{Call, Context, Node, SettingsReview};
-use crate::workload::membership::{Event, Listed, Membership, Request, Response};
 
 mod config;
 mod gossip;

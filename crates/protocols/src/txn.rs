@@ -12,19 +12,18 @@
 //! at an index beyond the end of the log. That entry takes effect once the gap is filled. A transaction may
 //! therefore be in the log twice; the second copy is ignored.
 
+use rumormill_engine::node::service::{Answer, Ask, Service};
+use rumormill_engine::protocol::knobs::{delay_or_never, never_as_null};
+use rumormill_engine::workload::txn::serial::Serial;
+use rumormill_engine::workload::txn::step::{Step, Store};
+use rumormill_engine::workload::txn::{Request, Response, Txn};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode, Node, Rejection};
+use rumormill_node::time::Span;
+use rumormill_node::value::{Value, ValueError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::{Value, ValueError};
-use crate::node::service::{Answer, Ask, Service};
-use crate::node::{Call, Context, ErrorCode, Node, Rejection};
-use crate::protocol::knobs::{delay_or_never, never_as_null};
-use crate::workload::txn::serial::Serial;
-use crate::workload::txn::step::{Step, Store};
-use crate::workload::txn::{Request, Response, Txn};
 
 /// Settings of transactions in a shared log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]

@@ -14,12 +14,11 @@
 //! has a chance of 3 in 10^8. The nonce is written as text because some JSON readers keep only 53 bits of a
 //! number.
 
+use rumormill_engine::workload::unique_ids::{Request, Response, UniqueIds};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node};
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::NodeId;
-use crate::base::value::Value;
-use crate::node::{Call, Context, Node};
-use crate::workload::unique_ids::{Request, Response, UniqueIds};
 
 /// An empty type: nodes send no messages to each other.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -83,11 +82,11 @@ mod tests {
     use std::collections::BTreeSet;
 
     use expect_test::expect;
+    use rumormill_node::node::Effect;
+    use rumormill_node::solo::Solo;
+    use rumormill_node::time::Span;
 
     use super::*;
-    use crate::base::time::Span;
-    use crate::node::Effect;
-    use crate::node::solo::Solo;
 
     fn node(me: u32, seed: u64) -> Solo<Generator> {
         Solo::new((), NodeId(me), 5, seed)

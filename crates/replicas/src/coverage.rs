@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_harness::overflow_checks;
+use rumormill_node::base::text::{format_count, format_thousands, printable};
+
 use super::Order;
 use super::edits::EditKind;
 use super::runner::PassedSteps;
 use super::subject::Subject;
-use crate::base::text::{format_count, format_thousands, printable};
-use crate::run::search::overflow_checks;
 
 #[derive(Debug, Default)]
 pub(super) struct Coverage {

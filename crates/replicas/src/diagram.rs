@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::{format_count, printable, truncate_chars};
 use unicode_width::UnicodeWidthStr;
 
 use super::step::{Action, Detail, Label, Peer, ReplicaNumber, StepRow};
 use super::subject::{Direction, Subject};
-use crate::base::hash::IndexSet;
-use crate::base::text::{format_count, printable, truncate_chars};
 
 /// Maximum number of lines. A longer run loses lines in its middle.
 const MAX_LINES: usize = 100;

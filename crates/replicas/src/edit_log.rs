@@ -5,10 +5,11 @@
 
 use std::any::Any;
 
+use rumormill_node::base::hash::IndexMap;
+
 use super::knowledge::{Author, EditId, Knowledge, MAX_AUTHORS, Pasts, Version};
 use super::rule::Origin;
 use super::step::Label;
-use crate::base::hash::IndexMap;
 
 #[derive(Default)]
 pub(super) struct EditLog {

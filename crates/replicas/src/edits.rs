@@ -5,13 +5,13 @@
 use std::any::Any;
 use std::mem::discriminant;
 
-use rumormill_node::internal::with_key_count;
+use rumormill_node::base::hash::{IndexMap, hash_of};
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::workload::random_data::with_key_count;
 use serde_json::Value as Json;
 
 use super::Update;
 use super::subject::cast;
-use crate::base::hash::{IndexMap, hash_of};
-use crate::base::rng::{Key, Stream};
 
 /// Number of edits from which the kinds and the simple values are learned.
 const SAMPLE_SIZE: u64 = 128;

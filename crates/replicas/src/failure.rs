@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_harness::handler_status::SeenPanic;
 use serde::{Deserialize, Serialize};
 
 use super::edits::EditKind;
 use super::step::{Action, Detail, Ending, Label, ReplicaStep, StepRow};
-use crate::sim::handler_status::SeenPanic;
 
 /// A view in a problem.
 #[derive(Clone, Debug)]

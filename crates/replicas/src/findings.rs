@@ -6,15 +6,16 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::failure_file::format_commands;
+use rumormill_harness::output::print_note;
+
 use super::failure::FailedSteps;
 use super::report::{describe_as_found, describe_rule, explain};
 use super::runner::Runner;
 use super::saved::{SavedSteps, Shrinking, WrittenFile};
 use super::shrink::shrink;
 use super::subject::Subject;
-use crate::run::testing::notes::print_note;
-use crate::run::testing::strategy::allowance::Allowance;
-use crate::scenario::failure_text::format_commands;
 
 pub(super) struct StepFindings<'a> {
     subject: &'a Arc<Subject>,

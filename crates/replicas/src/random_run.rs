@@ -6,13 +6,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use rumormill_node::rng::Stream;
+
 use super::failure::{BrokenRule, FailedSteps, StepKind};
 use super::knowledge::{Author, EditId, Version};
 use super::runner::{RunResult, Runner};
 use super::step::{Action, Ending, FIRST_NEW_ID, Label, Peer, ReplicaNumber, ReplicaStep};
 use super::subject::{Direction, Subject};
 use super::world::{Stop, ViewTexts, World};
-use crate::base::rng::Stream;
 
 /// The numbers of steps in the runs of every case. Short runs are cheap, and their failures easy to shrink.
 const USUAL_LENGTHS: [u32; 10] = [12, 8, 12, 16, 24, 24, 32, 48, 64, 12];

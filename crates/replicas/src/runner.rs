@@ -3,23 +3,23 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
+use rumormill_harness::panics::{QuietThread, catch_node_panic, discard, locate_caught_panic};
+use rumormill_harness::supervision::Registration;
+use rumormill_harness::thread_pool::lock;
+
 use super::edits::EditKind;
 use super::failure::{BrokenRule, FailedSteps};
-use super::report::describe_stuck_steps;
+use super::report::RunningSteps;
 use super::step::{Ending, ReplicaNumber, ReplicaStep, StepRow, list_replicas};
 use super::subject::Subject;
 use super::world::{RoundLimit, Stop, ViewTexts, World};
-use crate::base::thread_pool::lock;
-use crate::run::execution::panics::{QuietThread, catch_node_panic, locate_caught_panic};
-use crate::run::execution::supervision::Supervision;
-use crate::sim::teardown::discard;
 
 pub(super) struct Runner<'a> {
     pub(super) subject: &'a Subject,
     pub(super) round_limit: RoundLimit,
     /// The rows of the run that is under way.
     rows: Arc<Mutex<Vec<StepRow>>>,
-    supervision: Supervision,
+    supervision: Registration,
     _quiet: QuietThread,
 }
 
@@ -35,7 +35,8 @@ impl<'a> Runner<'a> {
     /// `earlier_reports` are printed, too, if a call never returns.
     pub(super) fn new(subject: &'a Arc<Subject>, seed: u64, earlier_reports: String) -> Runner<'a> {
         let rows = Arc::default();
-        let supervision = Supervision::of_steps(seed, describe_stuck_steps(subject, &rows, earlier_reports));
+        let steps = RunningSteps { subject: Arc::clone(subject), rows: Arc::clone(&rows), earlier_reports };
+        let supervision = Registration::begin(seed, Arc::new(steps));
         Runner { subject, round_limit: RoundLimit::GENEROUS, rows, supervision, _quiet: QuietThread::begin() }
     }
 
@@ -88,7 +89,7 @@ impl<'a> Runner<'a> {
             discard(value);
         }
         discard(world);
-        status.end_steps();
+        status.reset();
 
         let rows = std::mem::take(&mut *lock(&self.rows));
         match rule {

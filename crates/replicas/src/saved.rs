@@ -5,6 +5,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use rumormill_harness::failure_file::FailureFile;
+use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
+use rumormill_harness::overflow_checks::{explain_unchecked_overflow, is_overflow};
 use serde::{Deserialize, Serialize};
 
 use super::failure::{BrokenRule, FailedSteps, RuleKind, StepKind, list_step_kinds};
@@ -13,9 +16,6 @@ use super::shrink::REPETITIONS;
 use super::step::{Action, Ending, ReplicaStep, StepRow};
 use super::subject::Subject;
 use super::world::ViewTexts;
-use crate::run::search::overflow_checks::{explain_unchecked_overflow, is_overflow};
-use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
-use crate::scenario::failure_text::ScenarioText;
 
 const FORMAT: u32 = 1;
 
@@ -155,7 +155,7 @@ impl SavedSteps {
         }
         let fields: Vec<_> = fields.iter().map(|(key, value)| format!("  \"{key}\": {value}")).collect();
         let text =
-            ScenarioText::new(format!("{{\n{}\n}}\n", fields.join(",\n"))).with_title(self.breaks.to_title());
+            FailureFile::new(format!("{{\n{}\n}}\n", fields.join(",\n"))).with_title(self.breaks.to_title());
 
         let folder = to_folder(subject);
         WrittenFile { path: text.to_path(&folder), rows: text.save_in(&folder, &[]) }

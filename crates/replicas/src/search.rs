@@ -7,6 +7,16 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
+use rumormill_harness::abandonment::has_abandoned_run;
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::batch::Batch;
+use rumormill_harness::output::print_note;
+use rumormill_harness::shell::shell_word;
+use rumormill_harness::thread_pool::{core_count, run_on_worker};
+use rumormill_harness::variables::draw_first_seed;
+use rumormill_node::base::text::{format_count, printable};
+use rumormill_node::rng::Key;
+
 use super::Budget;
 use super::coverage::Coverage;
 use super::failure::FailedSteps;
@@ -14,14 +24,6 @@ use super::findings::StepFindings;
 use super::random_run::{list_lengths, make_random_run};
 use super::saved::{SavedSteps, StepsRetest, list_files};
 use super::subject::Subject;
-use crate::base::abandonment::has_abandoned_run;
-use crate::base::rng::Key;
-use crate::base::text::{format_count, printable, shell_word};
-use crate::base::thread_pool::{core_count, run_on_worker};
-use crate::run::testing::notes::print_note;
-use crate::run::testing::strategy::allowance::Allowance;
-use crate::run::testing::strategy::batch::Batch;
-use crate::run::testing::strategy::variables::draw_first_seed;
 
 /// Maximum number of failures that one search shrinks.
 const MAX_FAILURES: usize = 8;

@@ -4,14 +4,15 @@ use std::any::Any;
 use std::fmt::Debug;
 use std::time::Duration;
 
+use rumormill_harness::overflow_checks::has_overflow_checks;
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Stream;
+
 use super::edits::EditType;
 use super::rule::Rule;
 use super::step::Ending;
 use super::types::Fitting;
 use super::{Order, Resume};
-use crate::base::id::NodeId;
-use crate::base::rng::Stream;
-use crate::run::search::overflow_checks::has_overflow_checks;
 
 pub(super) type Replica = Box<dyn Any>;
 /// The state of a sync between two rounds.

@@ -7,6 +7,12 @@ use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
+use rumormill_harness::abandonment::check_abandonment_after;
+use rumormill_harness::handler_status::HandlerStatus;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Key;
 use serde_json::Value as Json;
 
 use super::Order;
@@ -18,12 +24,6 @@ use super::rule::Origin;
 use super::step::{Action, Detail, Ending, Label, MAX_REPLICAS, Peer, ReplicaNumber, ReplicaStep, StepRow};
 use super::subject::{Direction, Replica, Session, Subject};
 use super::types::{FittedEdit, Fitting, Supply};
-use crate::base::abandonment::check_abandonment_after;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::rng::Key;
-use crate::base::thread_pool::lock;
-use crate::sim::handler_status::HandlerStatus;
 
 mod life;
 mod views;

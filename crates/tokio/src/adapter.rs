@@ -12,11 +12,13 @@ use std::rc::Rc;
 use std::task::Waker;
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{self, has_files};
-use rumormill_node::internal::streams::{KernelFinder, Stack, StreamKernel, to_kernel_finder};
-use rumormill_node::internal::{
-    DROPPED_CALL_NOTE, HostKind, SLOW_TASKS, Starting, number_variant, without_starting_nodes,
+use rumormill_node::node::adapters::{
+    DROPPED_CALL_NOTE, HostKind, SLOW_TASKS, Starting, without_starting_nodes,
 };
+use rumormill_node::node::file_support;
+use rumormill_node::node::file_support::has_files;
+use rumormill_node::node::streams::{KernelFinder, Stack, StreamKernel, to_kernel_finder};
+use rumormill_node::node::wire::round_trip::number_variant;
 use rumormill_node::node::{Ambient, Call, Context, Durability, Files, Invariants, Node, Rejection, Role};
 use rumormill_node::service::Answer;
 use rumormill_node::time::{Span, Time};
@@ -187,7 +189,7 @@ impl<A: AsyncNode> Async<A> {
         };
         let delay = self.runtime.run(turn, || {
             if const { has_files::<Self>() } {
-                files::wake_tasks();
+                file_support::wake_tasks();
             }
             deliver();
         });
@@ -199,8 +201,8 @@ impl<A: AsyncNode> Async<A> {
         if const { has_files::<Self>() } {
             // Deadlines do not wait for the disk, and the stack holds back the bytes that follow a call on a
             // file.
-            files::offer_sync_timer(ctx, Timer::Files);
-            files::pin_calls(ctx, Some(0));
+            file_support::order::offer_sync_timer(ctx, Timer::Files);
+            file_support::order::pin_calls(ctx, Some(0));
             self.set_deadline(delay, ctx);
             if let Some(streams) = self.host.used_streams() {
                 streams.flush(ctx);
@@ -254,7 +256,7 @@ impl<A: AsyncNode> Async<A> {
                 Effect::Emit(event) => ctx.emit(event),
                 Effect::AfterFileCalls(count) => {
                     send_held(&mut held, count, ctx);
-                    files::pin_calls(ctx, Some(count));
+                    file_support::order::pin_calls(ctx, Some(count));
                 }
                 Effect::Sync(waiter) => self.syncs.add_waiter(waiter),
                 Effect::Ask(service, ask, waiter) => {
@@ -267,8 +269,8 @@ impl<A: AsyncNode> Async<A> {
 
         if const { has_files::<Self>() } {
             send_held(&mut held, usize::MAX, ctx);
-            files::pin_calls(ctx, None);
-            if files::has_disk_waiters() {
+            file_support::order::pin_calls(ctx, None);
+            if file_support::has_disk_waiters() {
                 ctx.set_timer(Timer::Files, Span::ZERO);
             }
         } else if let Some(streams) = self.host.used_streams() {

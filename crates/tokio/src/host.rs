@@ -7,10 +7,10 @@ use std::task::Waker;
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
-use rumormill_node::internal::files::{count_calls, has_files};
-use rumormill_node::internal::{
-    DetachedContext, HostKind, list_nodes_of_role, log_queue, note_wall_clock_read, peek_wall_clock,
-};
+use rumormill_node::node::adapters::{DetachedContext, HostKind, log_queue};
+use rumormill_node::node::file_support::{count_calls, has_files};
+use rumormill_node::node::roles::layout::list_nodes_of_role;
+use rumormill_node::node::wall_clock::{note_wall_clock_read, peek_wall_clock};
 use rumormill_node::node::{Call, Context, Neighbours, Node, Rejection};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::service::{Answer, Ask, Service};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rumormill_node::internal::SLOW_TASKS;
+use rumormill_node::node::adapters::SLOW_TASKS;
 use rumormill_node::node::{Context, Node};
 use rumormill_node::time::Span;
 

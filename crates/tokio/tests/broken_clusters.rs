@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::node::{Call, Effect, EffectOf, Input, InputOf, Node, RequestOf, ResponseOf};
-use rumormill_engine::run::of;
-use rumormill_engine::workload::Workload;
+use rumormill::node::{Call, Effect, EffectOf, Node, RequestOf, ResponseOf};
+use rumormill::run::of;
+use rumormill::workload::Workload;
+use rumormill_node::node::{Input, InputOf};
 use rumormill_tokio::prelude::*;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, spawn_local};
 
-#[path = "../../tests/fixtures/sabotage/nodes.rs"]
+#[path = "../../../tests/fixtures/sabotage/nodes.rs"]
 mod correct_nodes;
-#[path = "../../tests/fixtures/sabotage/mod.rs"]
+#[path = "../../../tests/fixtures/sabotage/mod.rs"]
 mod sabotage;
 
 use sabotage::embedded::{Embedded, Place};

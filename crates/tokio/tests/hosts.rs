@@ -148,7 +148,7 @@ fn a_served_node_has_the_expected_responses_and_the_real_clock() {
 #[cfg(tokio_unstable)]
 #[test]
 fn a_simulated_node_has_the_same_responses() {
-    let mut cluster = rumormill_engine::cluster::Cluster::<Async<Adder>>::new(2).start();
+    let mut cluster = rumormill::cluster::Cluster::<Async<Adder>>::new(2).start();
     for (node, text) in EXPECTED {
         let response = cluster.call(node, Request::Echo { echo: Value::from_serialize(&"add").unwrap() });
         assert_eq!(response, Ok(Response::EchoOk { echo: Value::from_serialize(&text).unwrap() }));

@@ -225,7 +225,7 @@ run(setup)
 ";
 
     let time_to_all = |encoded: &str, decoded: &str| {
-        let library = root().join("contrib/nodes/python/gossip_node.py");
+        let library = root().join("examples/contrib/nodes/python/gossip_node.py");
         let workspace = Workspace::with("gossip_node.py", std::fs::read(library).unwrap());
         workspace.write("node.py", PROGRAM.replace("ENCODED", encoded).replace("DECODED", decoded));
         let options = "test -w g-set --virtual --node-count 3 --rate 5 --time-limit 5 --latency 20 --json --bin python3 -- node.py";

@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use expect_test::expect;
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Invariants, Node};
-use rumormill::protocol::counter::GCounter;
-use rumormill::protocol::swim::Swim;
 use rumormill::run::{Protocol, of, read};
 use rumormill::time::Span;
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
-use rumormill_engine::internal::{DiagramStyle, Focus, Timeline, draw_diagram, run_with_timeline};
+use rumormill_engine::run::search::passing_runs::run_with_timeline;
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_protocols::counter::GCounter;
+use rumormill_protocols::swim::Swim;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

@@ -8,9 +8,8 @@ use rumormill::time::Span;
 use rumormill::workload::Evidence;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::{NodeId, Value};
-use rumormill_engine::internal::{
-    Colour, DiagramStyle, Focus, Row, Selection, Shape, Timeline, draw_diagram,
-};
+use rumormill_engine::watch::selection::{Focus, Row, Selection, Shape, Timeline};
+use rumormill_engine::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
 use serde::{Deserialize, Serialize};
 use support::{choose_cases, few_or_many};
 use unicode_width::UnicodeWidthStr as _;

@@ -3,14 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use rumormill::node::service::{Ask, Service};
 use rumormill::node::{Call, Context, Node};
 use rumormill::run::{of, read};
-use rumormill::sim::{MultiObserver, Observer, TraceEvent};
+use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::echo::{Echo, Request};
 use rumormill::{NodeId, Value};
-use rumormill_engine::internal::{Focus, Row, Timeline};
+use rumormill_engine::node::service::{Ask, Service};
+use rumormill_engine::sim::MultiObserver;
+use rumormill_engine::watch::selection::{Focus, Row, Timeline};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::few_or_many;

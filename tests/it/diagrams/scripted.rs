@@ -5,10 +5,11 @@ use rumormill::id::ClientId;
 use rumormill::sim::fault::Fault;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill::wire::JsonBody;
 use rumormill::workload::{Evidence, ReadOrWrite};
 use rumormill::{NodeId, Value};
-use rumormill_engine::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_node::wire::JsonBody;
 use serde_json::{Value as Json, json};
 
 /// A run with a cited write and a wrong read. Times are in milliseconds, and messages take no time.

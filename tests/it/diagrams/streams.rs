@@ -4,8 +4,8 @@ use expect_test::expect;
 use rumormill::NodeId;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill::wire::JsonBody;
-use rumormill_engine::internal::{Focus, Timeline};
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_node::wire::JsonBody;
 use serde_json::json;
 
 const WRITER: NodeId = NodeId(0);

@@ -4,10 +4,9 @@
 mod enumeration;
 
 use proptest::prelude::*;
-
-use rumormill::epidemic::exact::{Work, answer, answer_within};
-use rumormill::epidemic::{Answer, Method, Mode, NoAnswer, Sender, Setting, approximate, formula};
 use rumormill::ratio::Chance;
+use rumormill_epidemic::exact::{Work, answer, answer_within};
+use rumormill_epidemic::{Answer, Method, Mode, NoAnswer, Sender, Setting, approximate, formula};
 use support::{choose_size, few_or_many};
 
 use self::enumeration::enumerate;

@@ -1,7 +1,5 @@
 //! A type of request that hangs in the end, in a model, in a workload of the user, and in `kafka`.
 
-use rumormill::base::id::Members;
-use rumormill::base::rng::{Key, Stream};
 use rumormill::node::Interface;
 use rumormill::prelude::*;
 use rumormill::run::Summary;
@@ -9,6 +7,8 @@ use rumormill::workload::kafka::{self, Kafka};
 use rumormill::workload::load::Load;
 use rumormill::workload::model::{Linearizable, Model};
 use rumormill::workload::{EntryOf, Judged, Operation, ReadOrWrite, RunContext, Workload};
+use rumormill_node::id::Members;
+use rumormill_node::rng::{Key, Stream};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::run_text;

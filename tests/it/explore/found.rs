@@ -2,11 +2,11 @@
 
 use rumormill::explore::{Bounds, Class, Kind, explore};
 use rumormill::node::Node;
-use rumormill::protocol::counter::GCounter;
-use rumormill::protocol::flood::Flood;
 use rumormill::run::{of, read};
 use rumormill::time::Span;
 use rumormill::workload::Workload;
+use rumormill_protocols::counter::GCounter;
+use rumormill_protocols::flood::Flood;
 
 use crate::liars::NO_LIE;
 use crate::liars::broadcast::{FaultyBroadcast, LOSES_ITS_DISK, NEVER_ANSWERS};

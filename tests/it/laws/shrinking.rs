@@ -3,13 +3,13 @@
 
 use rumormill::NodeId;
 use rumormill::cluster::ms;
-use rumormill::protocol::flood::Flood;
 use rumormill::rng::Key;
 use rumormill::run::{explicit, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::shrink::Shrinker;
 use rumormill::sim::{Cause, Envelope, Observer, TraceEvent};
 use rumormill::time::Time;
+use rumormill_protocols::flood::Flood;
 use serde_json::{Value, json};
 use support::{choose_cases, choose_size};
 

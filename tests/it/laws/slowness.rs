@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use rumormill::driver::{Action, Driver};
 use rumormill::node::RequestOf;
 use rumormill::prelude::*;
-use rumormill::protocol::{caspaxos::CasPaxos, counter::PnCounter, g_set::GSet};
 use rumormill::run::{Protocol, Summary, of};
 use rumormill::workload::Verdict;
-use rumormill_engine::internal::is_only_late;
+use rumormill_engine::run::judging::patience::is_only_late;
+use rumormill_protocols::caspaxos::CasPaxos;
+use rumormill_protocols::counter::PnCounter;
+use rumormill_protocols::g_set::GSet;
 use serde_json::{Value as Json, json};
-use support::{choose_size, run_for};
+use support::{built_ins, choose_size, fault_tolerant_settings, run_for};
 
 use super::set_node::{Style, draw_slow_scenario, run_traced};
-use support::{built_ins, fault_tolerant_settings};
 
 /// A node that blocks in a sync for each write, and whenever the durable state of `N` changes.
 /// It must not crash, or use a service.

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
-use rumormill::run::{no_disk_left, of, read};
+use rumormill::run::{of, read};
 use rumormill::time::Span;
 use rumormill::workload::counter::{Event, PnCounter, Request, Response, Slot};
 use rumormill::workload::{Metric, Verdict};
+use rumormill_engine::run::no_disk_left;
 use serde::{Deserialize, Serialize};
 use support::{few_or_many, run_text};
 

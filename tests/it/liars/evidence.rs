@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use rumormill::node::Data;
-use rumormill::run::{Summary, of, read, summarize};
+use rumormill::run::{Summary, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::sim::{Counters, Observer, TraceEvent};
 use rumormill::time::Time;
@@ -16,6 +16,7 @@ use rumormill::workload::{
     Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
     Workload, lin_kv,
 };
+use rumormill_engine::run::summarize;
 use support::choose_size;
 
 use super::Liar;
@@ -40,7 +41,7 @@ fn to_typed<T: Data>(payload: &dyn Payload) -> T {
 
 fn decode_body<T: Data>(body: &str) -> T {
     let json: serde_json::Value = serde_json::from_str(body).unwrap();
-    rumormill::wire::decode(json["type"].as_str().unwrap(), body).unwrap()
+    rumormill_node::wire::decode(json["type"].as_str().unwrap(), body).unwrap()
 }
 
 impl<W: Workload> Observer for Operations<W> {

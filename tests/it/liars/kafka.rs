@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
-use rumormill::value::Value;
 use rumormill::workload::kafka::{Entries, Kafka, Offsets, Request, Response};
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
 
 use super::{Liar, Lie, Mistake};

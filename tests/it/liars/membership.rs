@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
-use rumormill::protocol::heartbeat::Heartbeat;
-use rumormill::protocol::swim::Swim;
 use rumormill::time::{Span, Time};
 use rumormill::workload::Verdict;
 use rumormill::workload::membership::{Event, Membership, Request, Response};
+use rumormill_protocols::heartbeat::Heartbeat;
+use rumormill_protocols::swim::Swim;
 use serde::{Deserialize, Serialize};
 use support::run_text;
 

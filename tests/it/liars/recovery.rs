@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, ErrorCode, Node};
-use rumormill::protocol::echo::{Message, Timer};
 use rumormill::run::{Summary, of, read};
 use rumormill::time::{Span, Time};
-use rumormill::value::Value;
 use rumormill::workload::Verdict;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
+use rumormill_node::value::Value;
+use rumormill_protocols::echo::{Message, Timer};
 use support::run_text;
 
 use super::{Lie, NO_LIE};

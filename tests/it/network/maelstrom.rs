@@ -1,7 +1,7 @@
 //! The profile "maelstrom": each node handles one message at a time, and others wait in its queue.
 //! Printing takes a little time.
 
-use rumormill::sim::network::Profile;
+use rumormill_engine::sim::network::Profile;
 
 use super::*;
 

@@ -5,11 +5,12 @@ use std::marker::PhantomData;
 
 use rumormill::cluster::secs;
 use rumormill::prelude::*;
-use rumormill::run::{Judgement, Summary, no_disk_left, of, read};
+use rumormill::run::{Summary, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::counter::{self, GCounter};
 use rumormill::workload::g_set::{self, GSet};
 use rumormill::workload::kafka::{self, Kafka};
+use rumormill_engine::run::{Judgement, no_disk_left};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use support::run_text;

@@ -4,14 +4,13 @@ use std::collections::VecDeque;
 
 use rumormill::NodeId;
 use rumormill::node::{Effect, Node};
-use rumormill::protocol::{
-    caspaxos, counter, flood, gossip, gossipsub, heartbeat, plumtree, push_pull, relay, swim,
-};
+use rumormill::protocol::gossip;
 use rumormill::rng::{Key, Stream};
 use rumormill::run::read;
 use rumormill::solo::Solo;
 use rumormill::time::Span;
 use rumormill::workload::Workload;
+use rumormill_protocols::{caspaxos, counter, flood, gossipsub, heartbeat, plumtree, push_pull, relay, swim};
 use serde_json::{Value, json};
 use support::few_or_many;
 

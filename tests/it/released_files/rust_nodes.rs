@@ -11,15 +11,15 @@ use std::path::Path;
 use proptest::test_runner::{Config, RngSeed, TestCaseError, TestCaseResult, TestRunner};
 use rumormill::data_folder::DataFolder;
 use rumormill::fs::{self, File};
-use rumormill::internal::retest::list_saved_failures;
 use rumormill::node::{Call, Context, Files, Node};
 use rumormill::run::{Summary, assert_all_fixed};
-use rumormill::sim::ENGINE;
-use rumormill::stdio::{Stdio, serve_with_data};
 use rumormill::strategy::{Budget, Storm, storms};
 use rumormill::workload::Verdict;
 use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, Value};
+use rumormill_engine::sim::ENGINE;
+use rumormill_harness::failure_folder::list_saved_failures;
+use rumormill_node::stdio::{Stdio, serve_with_data};
 use serde_json::{Value as Json, json};
 
 use super::{find_new_release, last_answer, list_releases_since, read_engine, restore_folder};

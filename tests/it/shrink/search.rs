@@ -4,16 +4,20 @@
 use std::sync::Mutex;
 
 use rumormill::Value;
-use rumormill::protocol::flood::Flood;
-use rumormill::protocol::swim::Swim;
-use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary, of, read};
-use rumormill::scenario::document::{Document, ScenarioError};
+use rumormill::run::{Protocol, RunOptions, Summary, of, read};
+use rumormill::scenario::document::ScenarioError;
 use rumormill::scenario::{ExplicitOperation, Scenario};
-use rumormill::shrink::{End, Reference, without_faults};
+use rumormill::shrink::End;
 use rumormill::sim::Digest;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
-use rumormill_engine::internal::{ExplicitRecorder, Search, Shrunk};
+use rumormill_engine::run::search::explicit::ExplicitRecorder;
+use rumormill_engine::run::search::shrink::search::{Search, Shrunk};
+use rumormill_engine::run::shrink::{Reference, without_faults};
+use rumormill_engine::run::{DrawnSchedule, RepeatedRuns};
+use rumormill_engine::scenario::document::Document;
+use rumormill_protocols::flood::Flood;
+use rumormill_protocols::swim::Swim;
 use serde_json::{Value as Json, json};
 use support::{Workspace, assert_says, choose_cases};
 

@@ -11,9 +11,9 @@ use proptest::sample::{Index, select};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use rumormill::protocol::gossip::Gossip;
-use rumormill::stdio::Stdio;
 use rumormill::time::{Span, Time};
-use rumormill::value::Value;
+use rumormill_node::stdio::Stdio;
+use rumormill_node::value::Value;
 use serde_json::value::RawValue;
 use support::choose_size;
 

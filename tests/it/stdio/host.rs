@@ -1,11 +1,11 @@
 //! What the host does for any node: ids for names, neighbours, a delayed start, timers, and late or missing
 //! answers.
 
-use rumormill::id::NodeId;
 use rumormill::node::{Call, Context, ErrorCode, Interface, Node};
 use rumormill::protocol::gossip::Gossip;
-use rumormill::stdio::Stdio;
 use rumormill::time::{Span, Time};
+use rumormill_node::id::NodeId;
+use rumormill_node::stdio::Stdio;
 use serde::{Deserialize, Serialize};
 
 use super::{INIT, READ, Sent, from_c1, line, send_line, take};

@@ -6,21 +6,23 @@ use std::marker::PhantomData;
 
 use proptest::prelude::*;
 use rumormill::node::{Node, RequestOf, ResponseOf};
-use rumormill::protocol::flood::{self, Receipt, Told};
 use rumormill::protocol::gossip::{self, Differ, Message, Repair};
-use rumormill::protocol::{
-    self, caspaxos, counter, echo, g_set, heartbeat, kv_counter, log, plumtree, push_pull, relay, swim, txn,
-    unique_ids,
-};
 use rumormill::ratio::Quotient;
 use rumormill::run::{of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
-use rumormill::value::Value;
-use rumormill::wire::{DecodeError, Envelope, Line, decode, encoded, write_line};
+use rumormill::wire::encoded;
 use rumormill::workload::Workload;
 use rumormill::workload::broadcast::{Request, Response};
-use rumormill::workload::txn::{append::Lists, register::Registers};
+use rumormill::workload::txn::append::Lists;
+use rumormill::workload::txn::register::Registers;
+use rumormill_node::value::Value;
+use rumormill_node::wire::{DecodeError, Envelope, Line, decode, write_line};
+use rumormill_protocols::flood::{self, Receipt, Told};
+use rumormill_protocols::{
+    caspaxos, counter, echo, g_set, heartbeat, kv_counter, log, plumtree, push_pull, relay, swim, txn,
+    unique_ids,
+};
 use serde::de::value::{Error as Seen, StrDeserializer};
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Error as _, IntoDeserializer};
 use serde::{Serialize, forward_to_deserialize_any};
@@ -177,7 +179,7 @@ fn all() -> [Typed; 19] {
         typed::<heartbeat::Heartbeat>("heartbeat"),
         typed::<plumtree::Plumtree>("plumtree"),
         typed::<push_pull::PushPull>("push-pull"),
-        typed::<protocol::gossipsub::GossipSub>("gossipsub"),
+        typed::<rumormill_protocols::gossipsub::GossipSub>("gossipsub"),
     ];
 
     assert!(

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use expect_test::expect;
-use rumormill::stdio::LONGEST_LINE;
+use rumormill_node::stdio::LONGEST_LINE;
 use support::{TIMEOUT, Workspace, fixed_command, program};
 
 use super::{INIT, READ, Sent, from_c1, text};

@@ -2,8 +2,8 @@
 
 use expect_test::expect;
 use rumormill::protocol::gossip::{Config, Gossip};
-use rumormill::stdio::{MAX_QUEUED_BYTES, MAX_QUEUED_LINES, Stdio};
 use rumormill::time::{Span, Time};
+use rumormill_node::stdio::{MAX_QUEUED_BYTES, MAX_QUEUED_LINES, Stdio};
 
 use super::{INIT, from_c1, gossip_without_repair, line, send_line, started_host, take, transcript};
 

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use rumormill::protocol::gossip::{Config, Gossip};
-use rumormill::stdio::{LONGEST_LINE, Stdio};
 use rumormill::time::{Span, Time};
+use rumormill_node::stdio::{LONGEST_LINE, Stdio};
 
 use super::{READ, Sent, send_line, take};
 

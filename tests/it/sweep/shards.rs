@@ -131,7 +131,7 @@ fn a_resubmitted_slurm_task_keeps_its_shard() {
     }
 
     let workspace = workspace();
-    let contrib = support::root().join("contrib");
+    let contrib = support::root().join("examples/contrib");
     let task = format!(
         "PATH=$(dirname \"$RUMORMILL\"):$PATH SHARDS=4 SCENARIO=small.json SEEDS=10..35 VARY=network.loss=0,0.5 SWEEP=. \
          SLURM_ARRAY_TASK_ID=3 SLURM_ARRAY_TASK_COUNT=1 bash '{}/sweep.sbatch'",

@@ -5,11 +5,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use expect_test::{expect, expect_file};
 use rumormill::NodeId;
-use rumormill::packets::new_transcript;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill::watch::transcript::Window;
-use rumormill::wire::JsonBody;
+use rumormill_cli::packets::new_transcript;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_node::wire::JsonBody;
 use support::root;
 
 const CLIENT: usize = 0;

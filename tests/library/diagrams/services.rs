@@ -4,12 +4,12 @@
 use proptest::prelude::*;
 use rumormill::NodeId;
 use rumormill::id::ClientId;
-use rumormill::packets::new_timeline;
 use rumormill::sim::{Envelope, Observer as _, PacketHost, TraceEvent};
 use rumormill::time::Time;
-use rumormill::wire::JsonBody;
 use rumormill::workload::{Evidence, ReadOrWrite};
-use rumormill_engine::internal::{Focus, Row, Shape, Timeline};
+use rumormill_cli::packets::new_timeline;
+use rumormill_engine::watch::selection::{Focus, Row, Shape, Timeline};
+use rumormill_node::wire::JsonBody;
 use serde_json::json;
 
 use super::connections::Connection;

@@ -71,14 +71,24 @@ fn a_node_with_asyncio_survives_partitions() {
 #[test]
 fn the_nodes_of_the_python_library_survive_partitions() {
     for (workload, name) in NODES {
-        assert_survives_partitions("python3", workload, 100, &format!("contrib/nodes/python/{name}.py"));
+        assert_survives_partitions(
+            "python3",
+            workload,
+            100,
+            &format!("examples/contrib/nodes/python/{name}.py"),
+        );
     }
 }
 
 #[test]
 fn the_nodes_of_the_javascript_library_survive_partitions() {
     for (workload, name) in NODES {
-        assert_survives_partitions("node", workload, 100, &format!("contrib/nodes/javascript/{name}.js"));
+        assert_survives_partitions(
+            "node",
+            workload,
+            100,
+            &format!("examples/contrib/nodes/javascript/{name}.js"),
+        );
     }
 }
 

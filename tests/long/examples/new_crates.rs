@@ -128,7 +128,10 @@ fn the_template_gets_all_commands_with_the_advised_feature() {
     assert!(!run_checked(fixed_command(&unoptimised).arg("--help")).contains(REMEDY));
 
     // Here each build also runs inside the simulation, as the HTTP client.
-    assert_same_digest(&unoptimised, &["test", "--system", "template/system", "--start-date", "2030-01-01"]);
+    assert_same_digest(
+        &unoptimised,
+        &["test", "--system", "examples/template/system", "--start-date", "2030-01-01"],
+    );
 }
 
 #[test]

@@ -59,7 +59,7 @@ fn list_manifest_lines(page: &str) -> Vec<String> {
     let point_at_checkout = |line: &str| {
         let folder = match line.split(' ').next() {
             Some("rumormill-node") => "node",
-            Some("rumormill-hosts") => "tokio/hosts",
+            Some("rumormill-hosts") => "crates/tokio/hosts",
             _ if line.contains("rumormill-engine") => "engine",
             _ => "core",
         };
@@ -89,13 +89,13 @@ fn the_dependencies_for_nodes_resolve() {
     }
 }
 
-/// The code of the tutorial for tokio runs in `tokio/hosts/tests/hosts/tutorial.rs`, which shares a build.
+/// The code of the tutorial for tokio runs in `crates/tokio/hosts/tests/hosts/tutorial.rs`, which shares a build.
 #[test]
 fn the_dependencies_for_hosts_are_those_of_the_template() {
     let select_tokio = |lines: Vec<String>| -> Vec<String> {
         lines.into_iter().filter(|line| line.contains("tokio")).collect()
     };
-    let template = read("template/hosts/manifest.toml").lines().map(str::to_owned).collect();
+    let template = read("examples/template/hosts/manifest.toml").lines().map(str::to_owned).collect();
     let expected = select_tokio(template);
     for page in ["README.md", "docs/tutorials/tokio.md"] {
         assert_eq!(select_tokio(list_manifest_lines(page)), expected, "{page}");

@@ -257,7 +257,7 @@ fn runs_in_virtual_time_respect_the_limit_of_open_files() {
     let run = |limit: u32| {
         let workspace =
             Workspace::with("node.py", "import sys\nsys.path[0] = sys.argv[1]\nimport unique_ids\n");
-        let library = root().join("contrib/nodes/python");
+        let library = root().join("examples/contrib/nodes/python");
         let test = "test -w unique-ids --node-count 12 --time-limit 1 --virtual --seeds 0..6 --jobs 6";
         workspace.shell(&format!(
             "ulimit -n {limit}; $RUMORMILL {test} --bin python3 node.py '{}'",

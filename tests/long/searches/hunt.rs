@@ -4,9 +4,9 @@ use expect_test::expect;
 use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
 use rumormill::cluster::Cluster;
-use rumormill::protocol::caspaxos::CasPaxos;
 use rumormill::run::{explicit, of, read};
 use rumormill::strategy::storms;
+use rumormill_protocols::caspaxos::CasPaxos;
 use serde_json::{Value, json};
 use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 

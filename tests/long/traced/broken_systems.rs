@@ -7,8 +7,8 @@
 
 use std::sync::LazyLock;
 
-use rumormill::hash::stable_hash;
 use rumormill::rng::Key;
+use rumormill_node::base::hash::stable_hash;
 use support::{CommandOutput, TRACING, Workspace, few_or_many, skip_without};
 
 mod clients;

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use rumormill::text::shell_word;
+use rumormill_harness::shell::shell_word;
 use support::{TRACING, Workspace, find_commands, program, skip_without};
 
 /// Arguments that a shell, a terminal or a CI log would change.
@@ -23,7 +23,10 @@ fn a_quoted_word_is_printable_and_means_the_same_to_every_shell() {
     for shell in ["sh", "dash", "bash"].into_iter().filter(|shell| !skip_without(&[shell])) {
         for word in ODD_WORDS {
             let quoted = shell_word(word);
-            assert!(rumormill::text::printable(&quoted) == quoted && !quoted.contains("##["), "{quoted:?}");
+            assert!(
+                rumormill_node::base::text::printable(&quoted) == quoted && !quoted.contains("##["),
+                "{quoted:?}"
+            );
             let output =
                 Command::new(shell).args(["-c", &format!("printf '<%s>' {quoted}")]).output().unwrap();
             assert_eq!(String::from_utf8_lossy(&output.stdout), format!("<{word}>"), "{shell}: {quoted}");

@@ -393,7 +393,7 @@ fn a_failed_fork_is_no_failure_of_the_node() {
     }
 
     let script = format!(
-        ": > begun.$$; set -- begun.*; [ $# -lt 5 ] || {{ printf '\\0cannot be started: 11\\n'; exit 1; }}; exec python3 '{ROOT}/contrib/nodes/python/broadcast.py'"
+        ": > begun.$$; set -- begun.*; [ $# -lt 5 ] || {{ printf '\\0cannot be started: 11\\n'; exit 1; }}; exec python3 '{ROOT}/examples/contrib/nodes/python/broadcast.py'"
     );
     let workspace = Workspace::with("node.sh", &script);
     let test = "test -w broadcast --node-count 5 --time-limit 1 --settle 0 --virtual --bin sh node.sh";

@@ -10,7 +10,7 @@ use std::path::{Component, Path, PathBuf};
 use super::{Outcome, built, command, files, output};
 use crate::root;
 
-/// The text of each page, by its path below the folder of all docs, such as `rumormill/node/index.html`.
+/// The text of each page, by its path below the folder of all docs, such as `rumormill/crates/node/index.html`.
 type Pages = BTreeMap<PathBuf, String>;
 
 /// The crates whose items `rumormill` shows as its own.

@@ -23,7 +23,7 @@ const WORKSPACES: &[&str] =
 const UNCOMPILED_WORKSPACES: &[&str] =
     &["benches/trials/reach", "benches/trials/replicas", "benches/trials/three-simulators/madsim"];
 
-/// The flags and the profile of `tokio/`, whose tests thus share macros and build scripts with this stage.
+/// The flags and the profile of `crates/tokio/`, whose tests thus share macros and build scripts with this stage.
 const SETTINGS: [(&str, &str); 6] = [
     ("RUSTFLAGS", "--cfg tokio_unstable"),
     ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),

@@ -1,24 +1,25 @@
 //! What is fed, and what must hold: no panic, whatever comes; no byte on a terminal that steers it; JSON that
 //! is JSON; a trace that is told again is written again.
 
-use rumormill::picture::run::{RunDescription, page};
-use rumormill::picture::{RunView, TimeRange};
-use rumormill::protocol::{Protocols, all, gossip::Gossip};
-use rumormill::report::{ColourMode, Overridden, Report};
+use rumormill::protocol::gossip::Gossip;
+use rumormill::protocol::{Protocols, all};
 use rumormill::rng::{Key, Stream};
 use rumormill::run::{Protocol, Summary, explicit, read, run_with_stories};
 use rumormill::scenario::Scenario;
-use rumormill::scenario::document::Document;
-use rumormill::sim::MultiObserver;
-use rumormill::stdio::Stdio;
 use rumormill::time::{Span, Time};
-use rumormill::value::Value;
-use rumormill::watch::recording::spread::Spread;
-use rumormill::watch::recording::{Recorder, Recording};
-use rumormill::watch::sequence_diagram::SequenceDiagram;
-use rumormill::watch::trace::{FORMAT, Header, Tracer};
-use rumormill::watch::trace_reader;
-use rumormill::watch::transcript::Window;
+use rumormill_cli::picture::run::{RunDescription, page};
+use rumormill_cli::picture::{RunView, TimeRange};
+use rumormill_cli::recording::spread::Spread;
+use rumormill_cli::recording::{Recorder, Recording};
+use rumormill_cli::report::{ColourMode, Overridden, Report};
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::sim::MultiObserver;
+use rumormill_engine::watch::sequence_diagram::SequenceDiagram;
+use rumormill_engine::watch::trace::{FORMAT, Header, Tracer};
+use rumormill_engine::watch::trace_reader;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_node::stdio::Stdio;
+use rumormill_node::value::Value;
 
 use super::connections::read_damaged;
 use super::hostile::{mutated, one, value};
@@ -245,7 +246,7 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
 
     let json = report.json(None);
     serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("a report is JSON");
-    let mut transcript = rumormill::packets::new_transcript(Vec::new(), Window::ALL);
+    let mut transcript = rumormill_cli::packets::new_transcript(Vec::new(), Window::ALL);
     trace_reader::replay_trace(&trace[..], &mut transcript).unwrap_or_else(|error| panic!("{error}"));
 
     let written = serde_json::to_string(&explicit(protocol, scenario)).expect("a scenario can be written");

@@ -4,10 +4,10 @@
 use std::fmt::Write as _;
 use std::num::NonZeroU16;
 
-use rumormill::epidemic::estimate::Estimate;
-use rumormill::epidemic::rumor::{Direction, Interest, Mongering, Removal};
-use rumormill::epidemic::{Mode, Setting, monte_carlo};
 use rumormill::ratio::Chance;
+use rumormill_epidemic::estimate::Estimate;
+use rumormill_epidemic::rumor::{Direction, Interest, Mongering, Removal};
+use rumormill_epidemic::{Mode, Setting, monte_carlo};
 
 use super::{Generated, PUBLISHED_FIGURES, Scale};
 

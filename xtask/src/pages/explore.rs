@@ -2,7 +2,7 @@
 
 use rayon::prelude::*;
 use rumormill::explore::{Bounds, Class, ExploreResults, Kind, SearchOrder};
-use rumormill::text::format_thousands;
+use rumormill_node::base::text::format_thousands;
 
 mod search;
 mod subjects;

@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
-use rumormill::protocol::flood::Flood;
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::{Metric, Verdict};
+use rumormill_protocols::flood::Flood;
 
 use super::{Generated, Scale, committed, section, seeded_runs};
 

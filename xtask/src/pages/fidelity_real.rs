@@ -6,12 +6,13 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use rumormill::process::{Guard, Logs, Program, Wire};
-use rumormill::protocol::{ProtocolEntry, all};
+use rumormill::protocol::all;
 use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
 use rumormill::time::Span;
 use rumormill::workload::{Metric, Verdict};
+use rumormill_cli::process::{Guard, Logs, Program, Wire};
+use rumormill_cli::registry::ProtocolEntry;
 
 use super::{Generated, Scale, committed, section};
 
@@ -140,7 +141,7 @@ impl Row {
         let one = |seed| {
             let scenario = self.scenario(seed, scale);
             let setup = judge.setup(&scenario);
-            let ended = rumormill::process::run(setup, judge, &program, &AtomicBool::new(false), None);
+            let ended = rumormill_cli::process::run(setup, judge, &program, &AtomicBool::new(false), None);
             let ended = ended.expect("the program can be started");
             judge.judged(&scenario, ended.seen, ended.problems, Span::ZERO)
         };

@@ -6,14 +6,14 @@ use std::fmt::Write as _;
 
 use rayon::prelude::*;
 use rumormill::cluster::{Cluster, ms, secs};
-use rumormill::figure::Metric;
-use rumormill::protocol::heartbeat::Heartbeat;
-use rumormill::protocol::swim::{Config, Swim};
 use rumormill::time::Span;
-use two_nodes::two_nodes;
+use rumormill_engine::base::figure::Metric;
+use rumormill_protocols::heartbeat::Heartbeat;
+use rumormill_protocols::swim::{Config, Swim};
 
 use super::seeded_runs::{mean, runs, shuffled};
 use super::{Generated, PUBLISHED_FIGURES, Scale};
+use two_nodes::two_nodes;
 
 /// The load and the detection time of SWIM do not depend on the size of the cluster.
 fn swim_scales(scale: Scale, page: &mut String) {

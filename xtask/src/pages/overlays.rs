@@ -4,14 +4,14 @@ pub mod failures;
 
 use std::fmt::Write as _;
 
-use failures::after_failures;
 use rumormill::protocol::gossip::Gossip;
-use rumormill::protocol::plumtree::Plumtree;
-use rumormill::protocol::push_pull::PushPull;
 use rumormill::run::Summary;
+use rumormill_protocols::plumtree::Plumtree;
+use rumormill_protocols::push_pull::PushPull;
 
 use super::seeded_runs::{mean, runs};
 use super::{Generated, PUBLISHED_FIGURES, Scale};
+use failures::after_failures;
 
 /// Broadcasts among 10,000 nodes, without repairs.
 fn scenario(protocol: &str, more: &str, time_limit: u32, scale: Scale) -> String {

@@ -1,11 +1,11 @@
 //! Runs of a scenario with several seeds, and the mean of their figures.
 
 use rayon::prelude::*;
-use rumormill::figure::Metric;
 use rumormill::node::Node;
 use rumormill::rng::Key;
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::Workload;
+use rumormill_engine::base::figure::Metric;
 
 /// Runs a scenario of a protocol with each seed from 0 on. `scenario` returns its text for a seed.
 pub fn runs<N: Node<Workload: Workload>>(

@@ -4,10 +4,12 @@
 use std::fmt::Write as _;
 
 use rumormill::protocol::all;
-use rumormill::run::{Protocol, QuietPanics};
+use rumormill::run::Protocol;
 use rumormill::scenario::Scenario;
-use rumormill::text::format_thousands;
-use rumormill_engine::internal::{ExplicitRecorder, Search};
+use rumormill_engine::run::search::explicit::ExplicitRecorder;
+use rumormill_engine::run::search::shrink::search::Search;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::format_thousands;
 
 mod counted;
 mod failures;

@@ -3,7 +3,7 @@
 //!
 //! A few of its runs are repeated, those of one line exactly. `cargo xtask page frontier` repeats them all.
 
-use rumormill::sim::network::Profile;
+use rumormill_engine::sim::network::Profile;
 use xtask::pages::frontier::cells::{Network, SIZES};
 use xtask::pages::frontier::records::{Experiment, Record, from_csv, number, to_csv};
 use xtask::pages::frontier::{measure, plot, table};

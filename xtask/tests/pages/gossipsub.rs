@@ -101,7 +101,7 @@ fn the_last_of_k_copies_arrives_after_k_transmissions() {
 
 #[test]
 fn an_announcer_that_hears_no_request_does_not_hide_another_one() {
-    let protocol = rumormill::protocol::built_in("gossipsub").protocol;
+    let protocol = rumormill_protocols::built_in("gossipsub").protocol;
     for seed in 0..20 {
         let mut scenario = cluster(3, &json!("total"), &json!({ "d": 0, "d_low": 0, "d_high": 0 }));
         scenario["name"] = "announcers".into();
@@ -127,7 +127,7 @@ fn the_author_gets_no_copy_of_its_value() {
 
 #[test]
 fn values_before_the_first_heartbeat_reach_all_nodes() {
-    let protocol = rumormill::protocol::built_in("gossipsub").protocol;
+    let protocol = rumormill_protocols::built_in("gossipsub").protocol;
     for (seed, topology) in (0..12).zip(["line", "grid", "tree4", "total"].iter().cycle()) {
         let mut scenario = cluster(25, &json!(topology), &json!({}));
         scenario["name"] = "early".into();

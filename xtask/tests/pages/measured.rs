@@ -1,8 +1,8 @@
 //! Repeats rows of the page of published figures with fewer nodes or runs. If one fails, the page is older
 //! than the program: `cargo xtask page overlays` and `cargo xtask page membership` measure the rows again.
 
-use rumormill::protocol::heartbeat::Heartbeat;
-use rumormill::protocol::plumtree::Plumtree;
+use rumormill_protocols::heartbeat::Heartbeat;
+use rumormill_protocols::plumtree::Plumtree;
 use xtask::pages::membership::two_nodes;
 use xtask::pages::overlays::failures;
 use xtask::pages::seeded_runs::{mean, runs};

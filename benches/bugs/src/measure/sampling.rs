@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use clap::{Parser, ValueEnum};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
-use rumormill::run::{QuietPanics, read};
+use rumormill::run::read;
 use rumormill::workload::Verdict;
+use rumormill_harness::panics::QuietPanics;
 use rustix::time::{ClockId, clock_gettime};
 
 use super::rates::Sample;

@@ -35,7 +35,7 @@ fn assert_shows(output: &CommandOutput, code: i32, text: &str) {
 
 #[test]
 fn the_scenario_is_that_of_the_template() {
-    let template = std::fs::read_to_string(root().join("template/files/storm.json")).unwrap();
+    let template = std::fs::read_to_string(root().join("examples/template/files/storm.json")).unwrap();
     assert_eq!(template.replace("my-node", "log-store"), SCENARIO);
 }
 

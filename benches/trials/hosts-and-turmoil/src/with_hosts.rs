@@ -41,6 +41,6 @@ fn main() -> rumormill_hosts::Result {
         _ => quorum,
     };
     let test = Test::new("bench", describe).seed(ARGUMENTS[2].parse()?);
-    rumormill_hosts::internal::find_problem(test, Budget::Cases(u32::MAX))
+    rumormill_hosts::probes::find_problem(test, Budget::Cases(u32::MAX))
         .map_or(Ok(()), |text| Err(text.into()))
 }

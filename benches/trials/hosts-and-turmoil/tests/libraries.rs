@@ -9,7 +9,7 @@ use futures_util::StreamExt as _;
 use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
 use redis::AsyncCommands as _;
-use rumormill_hosts::internal::digest_runs;
+use rumormill_hosts::probes::digest_runs;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, Test, address};
 use tarpc::serde_transport::tcp;
 use tarpc::server::{BaseChannel, Channel as _};

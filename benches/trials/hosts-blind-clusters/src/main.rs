@@ -3,7 +3,7 @@
 
 use std::process::ExitCode;
 
-use rumormill_hosts::{Budget, Test, internal};
+use rumormill_hosts::{Budget, Test, probes};
 
 mod cluster;
 mod journal;
@@ -65,7 +65,7 @@ fn main() -> ExitCode {
     };
 
     let test = Test::new("planted-clusters", move |sim| cluster.add_to(sim)).seed(seed);
-    let Some(problem) = internal::find_problem(test, budget) else {
+    let Some(problem) = probes::find_problem(test, budget) else {
         println!("found no failure");
         return ExitCode::SUCCESS;
     };

@@ -3,7 +3,7 @@
 
 use std::process::ExitCode;
 
-use rumormill_hosts::{Budget, Test, internal};
+use rumormill_hosts::{Budget, Test, probes};
 
 mod backup;
 mod paxos;
@@ -28,7 +28,7 @@ fn main() -> ExitCode {
     };
 
     let test = test.seed(seed.parse().expect("a seed"));
-    let Some(problem) = internal::find_problem(test, Budget::Cases(u32::MAX)) else {
+    let Some(problem) = probes::find_problem(test, Budget::Cases(u32::MAX)) else {
         return ExitCode::SUCCESS;
     };
     println!("{problem}");

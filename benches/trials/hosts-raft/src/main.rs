@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, Test, internal};
+use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, Test, probes};
 use tokio::time::{Instant, sleep};
 
 mod http;
@@ -67,7 +67,7 @@ fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     }
 
-    let Some(problem) = internal::find_problem(test, Budget::Cases(u32::MAX)) else {
+    let Some(problem) = probes::find_problem(test, Budget::Cases(u32::MAX)) else {
         return ExitCode::SUCCESS;
     };
     println!("{problem}");

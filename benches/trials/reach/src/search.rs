@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::str::FromStr;
 use std::{env, fs};
 
-use rumormill_hosts::internal::{digest_runs, find_problem};
+use rumormill_hosts::probes::{digest_runs, find_problem};
 use rumormill_hosts::{Budget, Test};
 
 /// Searches for as many cases as the variable `CASES` says.

@@ -4,7 +4,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, Test, internal};
+use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, Test, probes};
 
 mod system;
 
@@ -67,20 +67,20 @@ fn add_cluster(sim: &mut Sim, world: Arc<World>) {
 fn main() -> Result {
     let (mode, number) = read_arguments();
     let problem = match &*mode {
-        "ping" => internal::run_calmly(Test::new("ping", move |sim| {
+        "ping" => probes::run_calmly(Test::new("ping", move |sim| {
             sim.warmup(Duration::from_millis(10 * number));
             sim.hosts("node", 2, async move |me| {
                 Ok(if me == 0 { pong().await } else { ping(number).await }?)
             });
         })),
-        "idle" => internal::run_calmly(Test::new("idle", move |sim| {
+        "idle" => probes::run_calmly(Test::new("idle", move |sim| {
             sim.warmup(Duration::from_secs(number));
             add_nodes(sim, World::new(Bug::None));
         })),
         name => {
             let bug = Bug::parse(name);
             let test = Test::new("raft", move |sim| add_cluster(sim, World::new(bug)));
-            internal::find_problem(test.seed(number), Budget::Cases(u32::MAX))
+            probes::find_problem(test.seed(number), Budget::Cases(u32::MAX))
         }
     };
     problem.map_or(Ok(()), |text| Err(text.into()))

@@ -3,12 +3,24 @@
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
-use rumormill_engine::internal::plan::{
-    self as shared, CALM_LOADS, CALM_SECONDS, Calibration, Cost, Load, Observation, Outage, Pace, Redundancy,
-    RequestLog, TrialEnd, TrialRunner, choose_outage,
+use rumormill_engine::run::search::lookahead::with_lookahead;
+use rumormill_engine::run::search::plan as shared;
+use rumormill_engine::run::search::plan::loads::Load;
+use rumormill_engine::run::search::plan::pace::{Cost, Pace, RequestLog};
+use rumormill_engine::run::search::plan::trials::{
+    CALM_LOADS, CALM_SECONDS, Calibration, Observation, Outage, Redundancy, TrialEnd, TrialRunner,
+    choose_outage,
 };
-use rumormill_engine::internal::script::UsualTask;
-use rumormill_engine::internal::{ClockStep, FaultScope, OpenSettings, with_lookahead};
+use rumormill_engine::run::search::walks::OpenSettings;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::machine::ClockStep;
+use rumormill_engine::sim::fault::scope::FaultScope;
+use rumormill_engine::sim::fault::{Fault, FaultKind, NemesisKind};
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::thread_pool::core_count;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::time::{Offset, Span, Time};
 
 use super::hunt_setup::Hunt;
 use super::measured_run::MeasuredRun;
@@ -16,15 +28,9 @@ use super::plan::Plan;
 use super::settings::Settings;
 use super::settings::event_budget::EventBudget;
 use super::strategy_parts::planner::Measurements;
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::thread_pool::core_count;
-use crate::base::time::{Offset, Span, Time};
 use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::results::progress::StatusLine;
-use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind, NemesisKind};
-use crate::workload::Verdict;
 
 mod trials;
 
@@ -95,7 +101,7 @@ pub(super) fn calibrate(hunt: &Hunt<'_>, count_run: &dyn Fn(MeasuredRun)) -> Res
 impl HuntTrials<'_, '_, '_> {
     fn measure(&mut self) -> Option<Measurements> {
         let open = OpenSettings { rate: self.settings.load.rate.is_none(), ..OpenSettings::default() };
-        let Calibration { calm_load, calm, slowest } = shared::calibrate(self.scenario, open, self)?;
+        let Calibration { calm_load, calm, slowest } = shared::trials::calibrate(self.scenario, open, self)?;
         let has_tcp = self.has_tcp;
 
         let pace = slowest.as_ref().map(|(_, pace)| *pace).unwrap_or_default();
@@ -122,7 +128,7 @@ impl HuntTrials<'_, '_, '_> {
         Some(log.tasks)
     }
 
-    fn to_trial(&self, trial: &shared::Trial) -> Trial {
+    fn to_trial(&self, trial: &shared::trials::Trial) -> Trial {
         Trial { load: trial.load, fault: trial.outage.clone().map(|(_, fault)| fault), cost: self.cost }
     }
 
@@ -172,7 +178,11 @@ impl TrialRunner for HuntTrials<'_, '_, '_> {
         list_outages(self.scenario, self.settings.nodes.system_file(), busiest)
     }
 
-    fn run(&mut self, trial: &shared::Trial, likely: &[shared::Trial]) -> Option<Observation> {
+    fn run(
+        &mut self,
+        trial: &shared::trials::Trial,
+        likely: &[shared::trials::Trial],
+    ) -> Option<Observation> {
         if let Some((node, _)) = &trial.outage {
             self.status.show(&format!("measuring how long the system takes to do without {node}"));
         }

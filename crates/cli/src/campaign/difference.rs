@@ -7,16 +7,16 @@ use std::fs::File;
 use std::io::{BufRead, Read as _};
 use std::path::Path;
 
-use rumormill_engine::internal::is_annotation;
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::watch::trace::RESULT;
+use rumormill_engine::watch::trace_reader::comparison::is_annotation;
+use rumormill_engine::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace};
+use rumormill_node::base::text::printable;
 use tempfile::TempDir;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::base::text::printable;
 use crate::encoding;
 use crate::failure::Failure;
-use crate::sim::ENGINE;
-use crate::watch::trace::RESULT;
-use crate::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace};
 
 /// Number of equal events that are shown before the difference.
 const CONTEXT_EVENTS: usize = 4;

@@ -9,17 +9,22 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use rumormill_engine::internal::{
-    AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects, is_effect_of_network, to_found_run,
-};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_engine::run::search::finding::to_found_run;
+use rumormill_engine::run::search::shrink::rates::is_effect_of_network;
+use rumormill_engine::run::search::walks::FailingWalk;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::file::FoundRun;
+use rumormill_engine::sim::script::AnchoredFault;
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::file_names::from_os;
 
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
 use super::save::{FOLDER, SavedFile, format_failure, save_text_of_hunt};
 use super::scenario_run::ScenarioRun;
-use crate::base::hash::IndexMap;
-use crate::base::text::file_names::from_os;
-use crate::base::text::shell_word;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
@@ -30,8 +35,6 @@ use crate::results::hunt_result::Finding;
 use crate::results::progress::{ProgressOutput, StatusLine, now};
 use crate::results::reach::{FaultGroup, list_effective_groups};
 use crate::results::tally::Cause;
-use crate::run::Summary;
-use crate::scenario::Scenario;
 use crate::subject::Subject;
 
 pub(crate) mod budget;

@@ -6,6 +6,8 @@ use std::ops::Range;
 use std::sync::Mutex;
 use std::time::Instant;
 
+use rumormill_harness::thread_pool::lock;
+
 use super::calibration::calibrate;
 use super::findings::drawable::Drawable;
 use super::findings::shrink::SearchLimits;
@@ -16,7 +18,6 @@ use super::measured_run::repetition::Repetition;
 use super::plan::Plan;
 use super::runner::{Batch, BatchEnd, StopReason};
 use super::stored_hunt;
-use crate::base::thread_pool::lock;
 use crate::cancellation::{has_cancelled, with_deadline};
 use crate::failure::Failure;
 use crate::report::short::describe_progress;

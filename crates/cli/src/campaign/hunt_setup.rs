@@ -3,6 +3,9 @@
 use std::ops::Range;
 use std::path::Path;
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::NemesisKind;
+
 use super::known::Sorter;
 use super::runner::Batch;
 use super::settings::Settings;
@@ -12,8 +15,6 @@ use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::results::hunt_result::HuntResult;
 use crate::results::tally::Cause;
-use crate::scenario::Scenario;
-use crate::sim::fault::NemesisKind;
 use crate::subject::Subject;
 
 mod time_limits;

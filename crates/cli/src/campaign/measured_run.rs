@@ -2,16 +2,24 @@
 
 use std::sync::Arc;
 
-use rumormill_engine::internal::plan::{RequestLog, Strategy};
-use rumormill_engine::internal::warnings::{Addition, list_counted_in_search};
-use rumormill_engine::internal::{
-    AmbientKind, DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering,
-    UnknownCause, WarningTopic, is_about_differing_runs, lacks_drawn_faults, lock_driver, move_requests,
-    warn_of_discarded_run, with_abandonment,
-};
+use rumormill_engine::run::judging::warnings::groups::{Addition, list_counted_in_search};
+use rumormill_engine::run::judging::warnings::{WarningTopic, is_about_differing_runs};
+use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario, move_requests};
+use rumormill_engine::run::search::plan::mix::Strategy;
+use rumormill_engine::run::search::plan::pace::RequestLog;
+use rumormill_engine::run::search::protocol::warm_up::warn_of_discarded_run;
+use rumormill_engine::run::search::unknown_runs::{UnknownCause, lacks_drawn_faults};
+use rumormill_engine::run::{RunOptions, Summary};
+use rumormill_engine::scenario::{DEFAULT_MAX_EVENTS, Scenario};
+use rumormill_engine::sim::reactive::steering::Steering;
+use rumormill_engine::sim::script::driver::{SharedDriver, lock_driver};
+use rumormill_engine::sim::{MultiObserver, Observer};
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::abandonment::with_abandonment;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_node::time::Time;
 
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::campaign::findings::FailedRun;
 use crate::campaign::findings::failing_run::ObservedRun;
 use crate::campaign::known::Sorter;
@@ -27,11 +35,7 @@ use crate::failure::Failure;
 use crate::report::outcome::to_outcome;
 use crate::results::reach::{Reach, ReachCounter};
 use crate::results::tally::{RunOutcome, WarningGroup};
-use crate::run::{RunOptions, Summary};
-use crate::scenario::Scenario;
-use crate::sim::{MultiObserver, Observer};
 use crate::subject::{Subject, require_start};
-use crate::workload::Verdict;
 
 pub(super) mod repetition;
 mod tried_steps;
@@ -203,9 +207,9 @@ impl MeasuredRun {
         outcome.forgiven.merge(planned.forgiven);
         reach.walks = planned.walk_count;
 
-        #[cfg(all(unix, feature = "cli"))]
+        #[cfg(all(unix, feature = "programs"))]
         let spins = summary.problems.iter().any(crate::process::is_spin);
-        #[cfg(not(all(unix, feature = "cli")))]
+        #[cfg(not(all(unix, feature = "programs")))]
         let spins = false;
         let is_too_small = match outcome.verdict {
             Verdict::Pass => lacks_drawn_faults(scenario, summary),

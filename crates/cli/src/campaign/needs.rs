@@ -4,8 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_engine::sim::fault::{Fault, FaultKind, NemesisKind, Outage};
+
 use crate::results::reach::FaultGroup;
-use crate::sim::fault::{Fault, FaultKind, NemesisKind, Outage};
 
 /// What takes the place of a crash in a run without crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

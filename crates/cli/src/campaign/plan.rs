@@ -5,9 +5,16 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::internal::plan::{self as shared, Deal, SEEDS_PER_CYCLE};
-use rumormill_engine::internal::script::Rest;
-use rumormill_engine::internal::{Forgivable, is_lost_to_wipes};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan as shared;
+use rumormill_engine::run::search::plan::deal::Deal;
+use rumormill_engine::run::search::unknown_runs::is_lost_to_wipes;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
+use rumormill_engine::sim::script::Rest;
+use rumormill_engine::workload::forgiven::Forgivable;
+use rumormill_harness::variables::SEEDS_PER_CYCLE;
+use rumormill_node::base::hash::stable_hash;
 
 use super::hunt_setup::Hunt;
 use super::settings::{NodeKind, Settings};
@@ -15,13 +22,9 @@ use super::strategies::{self, lasting_outages, nemesis, steps, stress, swarm};
 use super::strategy_parts::planner::{Measurements, Planner};
 use super::strategy_parts::strategy::{Refusal, Strategy};
 use super::strategy_parts::{Basis, PlannedRun, placement};
-use crate::base::hash::stable_hash;
 use crate::failure::Failure;
 use crate::results::hunt_result::{Calibrated, HuntResult, NotTried};
 use crate::results::step_coverage::StepCoverage;
-use crate::run::Protocol;
-use crate::scenario::Scenario;
-use crate::sim::fault::{FaultKind, NemesisKind};
 
 mod rust_nodes;
 
@@ -69,7 +72,7 @@ impl StrategyChoice {
             self.inapplicable.insert(name.to_owned(), "walks take its place".to_owned());
         }
 
-        for strategy in shared::Strategy::ALL {
+        for strategy in shared::mix::Strategy::ALL {
             if let Some(reason) = plan.explain_absence(strategy) {
                 self.inapplicable.insert(strategy.name().to_owned(), reason.to_owned());
             } else {
@@ -118,7 +121,7 @@ impl Plan {
         let runs = match rust_nodes::offer(&planner) {
             Ok(plan) => choice.adopt(&planner, plan),
             Err(refusal) => {
-                choice.refuse(shared::Strategy::Walks.name(), refusal)?;
+                choice.refuse(shared::mix::Strategy::Walks.name(), refusal)?;
                 choice.deal(&planner)?
             }
         };

@@ -7,29 +7,33 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_engine::internal::retest::{
+use rumormill_engine::run::judging::warnings::WarningTopic;
+use rumormill_engine::run::judging::warnings::groups::list_relevant;
+use rumormill_engine::run::search::passing_runs::add_neighbours;
+use rumormill_engine::run::search::retest::{
     AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, RunCount, Trial, TrialVerdict, expect_pass, retest,
 };
-use rumormill_engine::internal::warnings::list_relevant;
-use rumormill_engine::internal::{ScenarioFile, SystemChoices, Timeline, WarningTopic, add_neighbours};
+use rumormill_engine::run::{Protocol, Summary};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_engine::sim::Observer;
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::hash::IndexSet;
 
 use super::save::{save_failing_scenario, with_identity};
 use super::saved_requests::find_unserved_type;
 use super::tracing;
-use crate::base::hash::IndexSet;
-use crate::base::thread_pool::lock;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::packets::new_timeline;
 use crate::report::outcome::to_outcome;
 use crate::results::progress::now;
 use crate::results::tally::Tally;
-use crate::run::{Protocol, Summary};
-use crate::scenario::Scenario;
-use crate::sim::Observer;
 use crate::subject::{Subject, require_start};
 use crate::test_mode::extend_in_tests;
-use crate::workload::Verdict;
 
 mod progress;
 

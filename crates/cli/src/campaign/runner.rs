@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use rumormill_engine::internal::with_abandonment;
+use rumormill_harness::abandonment::with_abandonment;
+use rumormill_harness::thread_pool::{core_count, run_in_order};
 
-use crate::base::thread_pool::{core_count, run_in_order};
 use crate::cancellation::{IS_REQUESTED, has_cancelled};
 use crate::failure::Failure;
 use crate::results::progress::{ProgressBar, ProgressOutput, now};
@@ -225,7 +225,7 @@ mod tests {
         let all_have_begun = std::sync::Barrier::new(3);
         let run = |number| {
             all_have_begun.wait();
-            while number > 0 && !rumormill_engine::internal::check_abandonment() {
+            while number > 0 && !rumormill_harness::abandonment::check_abandonment() {
                 std::thread::yield_now();
             }
             Ok(number)
@@ -242,7 +242,7 @@ mod tests {
         let batch =
             Batch { abandonment, ..Batch::of_seeds(0..10, Some(2), EarlyStop::default(), &NO_INTERRUPT) };
         let result =
-            batch.run(|_| Ok(rumormill_engine::internal::check_abandonment()), |_| false, |_| Ok(()));
+            batch.run(|_| Ok(rumormill_harness::abandonment::check_abandonment()), |_| false, |_| Ok(()));
         assert_eq!(result.unwrap(), (BatchEnd::Stopped(StopReason::For), 1));
     }
 

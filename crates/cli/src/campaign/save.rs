@@ -5,23 +5,26 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::internal::{
-    AnchoredFault, FoundRun, SavedProgram, ScenarioFile, UNKNOWN_FOLDER, find_anchors, to_found_run,
-    with_node_names,
-};
+use rumormill_engine::run::search::anchors::find_anchors;
+use rumormill_engine::run::search::finding::to_found_run;
+use rumormill_engine::run::search::unknown_runs::UNKNOWN_FOLDER;
+use rumormill_engine::run::{Protocol, Summary, explicit};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::expect::Expect;
+use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
+use rumormill_engine::scenario::names::with_node_names;
+use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::sim::script::AnchoredFault;
+use rumormill_engine::workload::Verdict;
 
 use crate::atomic_file;
 use crate::deployment::REQUESTS;
 use crate::failure::Failure;
 use crate::output_files::choose_path;
 use crate::report::commands::to_public_option;
-use crate::run::{Protocol, Summary, explicit};
-use crate::scenario::Scenario;
-use crate::scenario::document::Document;
-use crate::scenario::expect::Expect;
-use crate::sim::ENGINE;
 use crate::subject::Subject;
-use crate::workload::Verdict;
 
 /// The key of a scenario that has a [`SavedProgram`].
 pub(crate) const PROGRAM_KEY: &str = "tested_program";

@@ -3,6 +3,9 @@
 
 use std::time::Duration;
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+
 use super::known::{SortedRun, Sorter};
 use super::runner::{Batch, BatchEnd, Deadlines};
 use super::scenario_run::ScenarioRun;
@@ -11,10 +14,8 @@ use crate::report::{Overridden, Report};
 use crate::results::progress::now;
 use crate::results::seed_stats::{FAULT_EVENTS, SeedOutcome};
 use crate::results::tally::{RunOutcome, SeedResults};
-use crate::scenario::Scenario;
 use crate::subject::require_start;
 use crate::sweep::columns::Column;
-use crate::workload::Verdict;
 
 /// A run of one seed.
 pub(crate) struct SeedRun<T> {

@@ -3,20 +3,20 @@
 //! A setting is `None` while it is open. It takes the first value of these: the option, the file, the
 //! calibration of a hunt, the default. Only this module knows that order.
 
-use rumormill_engine::internal::{DiskModel, find_chosen_settle};
+use rumormill_engine::run::judging::patience::find_chosen_settle;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::saved_program::DiskModel;
+use rumormill_engine::scenario::{Scenario, maelstrom_timeout};
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::network::Profile;
+use rumormill_engine::workload::load::ClientAssignment;
+use rumormill_node::base::byte_size::ByteSize;
+use rumormill_node::time::Span;
 use serde_json::Value;
 
 use super::save::has_key;
-use crate::base::byte_size::ByteSize;
-use crate::base::time::Span;
-use crate::deployment::DEFAULT_SETTLE;
-use crate::deployment::Deployment;
+use crate::deployment::{DEFAULT_SETTLE, Deployment};
 use crate::registry::command;
-use crate::scenario::document::Document;
-use crate::scenario::{Scenario, maelstrom_timeout};
-use crate::sim::fault::NemesisKind;
-use crate::sim::network::Profile;
-use crate::workload::load::ClientAssignment;
 
 mod document;
 pub(super) mod event_budget;

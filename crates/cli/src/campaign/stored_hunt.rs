@@ -3,14 +3,15 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::text::file_names::from_os;
+
 use super::save::FOLDER;
 use crate::atomic_file;
-use crate::base::text::file_names::from_os;
-use crate::base::text::shell_word;
 use crate::failure::Failure;
 use crate::output_files::choose_path_for;
 use crate::results::hunt_result::{Finding, HuntResult, UnknownRun};
-use crate::workload::Verdict;
 
 /// The file of the result in a folder.
 const RESULT: &str = "hunt.json";

@@ -4,21 +4,27 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_engine::internal::plan::Turn;
-use rumormill_engine::internal::script::{Clients, Interruptions, ListedLoad, RequestOrder, Script, scale};
-use rumormill_engine::internal::{
-    FailingWalk, FaultScope, Forgiven, SharedDriver, to_driver, with_random_rare_paths,
-};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::run::search::walks::FailingWalk;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::system::to_driver;
+use rumormill_engine::scenario::variation::with_random_rare_paths;
+use rumormill_engine::sim::fault::scope::FaultScope;
+use rumormill_engine::sim::fault::{Fault, NemesisKind};
+use rumormill_engine::sim::script::aftermath::Interruptions;
+use rumormill_engine::sim::script::driver::SharedDriver;
+use rumormill_engine::sim::script::look::{ListedLoad, RequestOrder};
+use rumormill_engine::sim::script::{Script, scale};
+use rumormill_engine::sim::step::Clients;
+use rumormill_engine::workload::forgiven::Forgiven;
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Key;
+use rumormill_node::time::{Span, Time};
 
 use super::settings::NodeKind;
-use crate::base::id::NodeId;
-use crate::base::rng::Key;
-use crate::base::time::{Span, Time};
 use crate::results::step_coverage::StepFault;
 use crate::results::tally::WarningGroup;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, NemesisKind};
 
 pub(super) mod placement;
 pub(super) mod planner;

@@ -4,17 +4,17 @@
 use std::io::Write;
 use std::path::Path;
 
-use rumormill_engine::internal::ScenarioFile;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_node::base::text::file_names::to_path;
+use rumormill_node::base::text::printable;
 
 use super::load::{Overrides, load, load_document, read_scenario};
 use super::tested_program::note_unused;
 use super::{CliResult, Failure, print, system_file};
-use crate::base::text::file_names::to_path;
-use crate::base::text::printable;
 use crate::campaign::save::with_program;
 use crate::deployment::{self, FILE_NAME};
 use crate::registry::{Protocols, schema};
-use crate::scenario::document::Document;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,17 +6,18 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::format_count;
+
 use super::output_paths::{Output, ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{CliResult, Exit, Failure, program};
-use crate::base::text::format_count;
 use crate::output_files::Format;
 use crate::report::Report;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::results::progress::now;
 use crate::results::tally::KnownTally;
-use crate::workload::Verdict;
 
 pub(super) mod github;
 mod junit;

@@ -5,13 +5,14 @@ use std::fmt::Write as _;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use rumormill_node::base::text::format_count;
+
 use super::experiment::{ExportAll, command_for_charts};
 use super::output_paths::{Output, stored_files};
 use super::page::{Html, write_picture_file};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
-use crate::base::text::format_count;
 use crate::output_files::Format;
 use crate::picture::compare::{ComparisonPage, drawing, page, sentence};
 use crate::registry::Protocols;

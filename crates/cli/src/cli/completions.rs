@@ -4,10 +4,10 @@ use std::io::Write;
 
 use clap::builder::PossibleValuesParser;
 use clap_complete::Shell;
+use rumormill_engine::workload::FaultClass;
 
-use super::{CliResult, Failure, builtin};
+use super::{CliResult, Failure};
 use crate::registry::Protocols;
-use crate::workload::FaultClass;
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -51,7 +51,7 @@ const SCENARIO_ARGS: [(&str, &str); 8] = [
 /// Makes zsh and fish complete file names as well as the names of built-in scenarios.
 /// Bash already offers files if no name matches.
 fn add_scenario_completions(script: String, shell: Shell) -> String {
-    let names = builtin::names().join(" ");
+    let names = rumormill_scenarios::names().join(" ");
     match shell {
         Shell::Zsh => script.replace(&format!(":({names})'"), &format!(":{{compadd -- {names}; _files}}'")),
         Shell::Fish => {
@@ -71,7 +71,7 @@ fn add_scenario_completions(script: String, shell: Shell) -> String {
 fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> clap::Command {
     let workloads: Vec<&str> = protocols.one_for_each_workload().map(|protocol| protocol.workload).collect();
     let protocols: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();
-    let scenarios = builtin::names();
+    let scenarios = rumormill_scenarios::names();
     let fault_kinds = [&FaultClass::ALL.map(FaultClass::name)[..], &["churn", "disk", "swarm"]].concat();
     let mut choices = vec![
         ("test", "workload", &workloads),

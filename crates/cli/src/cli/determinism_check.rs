@@ -4,12 +4,12 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use rumormill_engine::internal::AmbientKind;
+use rumormill_node::base::text::file_names::{from_os, to_os};
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::load::LoadedScenario;
 use super::run::{NOT_COMPARED, write_temporary_trace};
 use super::{Failure, program};
-use crate::base::text::file_names::{from_os, to_os};
 use crate::campaign::difference::{find_first_difference, temp_folder};
 use crate::campaign::findings::determinism;
 use crate::interrupt::Interrupt;

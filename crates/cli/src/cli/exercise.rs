@@ -3,6 +3,11 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::run::Protocol;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::broadcast::Broadcast;
+
 use super::program::start_errors::{REAL_TIME_HINT, spawn_failure};
 use super::program::{ExternalProgramArgs, ProgramSyntax};
 use super::{CliResult, Failure, print};
@@ -12,10 +17,6 @@ use crate::process::erase_workload;
 use crate::process::exercise::{run_in_real_time, run_in_virtual_time};
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::results::exit_code;
-use crate::run::Protocol;
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
-use crate::workload::broadcast::Broadcast;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -104,11 +105,11 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
 
 /// Returns the protocol that the program replaces.
 fn gossip() -> &'static dyn Protocol {
-    crate::protocol::built_in("gossip").protocol
+    rumormill_protocols::built_in("gossip").protocol
 }
 
 fn read_scenario(trial: &Trial) -> Result<Scenario, Failure> {
-    crate::run::read(gossip(), "the exercise", &trial.to_scenario()).map_err(Failure::internal)
+    rumormill_engine::run::read(gossip(), "the exercise", &trial.to_scenario()).map_err(Failure::internal)
 }
 
 fn in_virtual_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
@@ -118,7 +119,7 @@ fn in_virtual_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
     Ok(Box::new(move |trial| {
         // This finds out whether the program can run in virtual time.
         let with_program = pool.as_protocol(gossip(), erase_workload::<Broadcast>());
-        crate::run::read(with_program, "the exercise", &trial.to_scenario())
+        rumormill_engine::run::read(with_program, "the exercise", &trial.to_scenario())
             .map_err(|error| Failure::usage(format!("{}\n{REAL_TIME_HINT}", error.text)))?;
 
         let scenario = read_scenario(trial)?;

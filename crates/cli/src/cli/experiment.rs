@@ -4,11 +4,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rumormill_node::base::text::file_names::from_os;
+use rumormill_node::time::Span;
+
 use super::output_paths::{Output, ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{Failure, shell_word};
-use crate::base::text::file_names::from_os;
-use crate::base::time::Span;
 use crate::output_files::Format;
 use crate::report::commands::to_public_option;
 use crate::subject::Subject;

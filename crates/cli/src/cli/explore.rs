@@ -10,7 +10,16 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use rumormill_engine::internal::check_durable_to_explore;
+use rumormill_engine::run::explicit;
+use rumormill_engine::run::explore::{
+    Bounds, Class, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base,
+};
+use rumormill_engine::run::search::protocol::missing_durable::check_durable_to_explore;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::ENGINE;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::id::NodeSet;
+use rumormill_node::time::{Span, Time};
 
 use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario};
@@ -21,18 +30,12 @@ use super::stored_sweep::resume_manifest;
 use super::sweep::restart_sweep;
 use super::tested_program::{RunArgs, load_with_program};
 use super::{CliResult, Failure, print};
-use crate::base::id::NodeSet;
-use crate::base::time::{Span, Time};
 use crate::campaign::runner::seeds_from;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::report::terminal::Terminal;
 use crate::results::progress::{ProgressBar, now};
-use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base};
-use crate::run::{QuietPanics, explicit};
-use crate::scenario::Scenario;
-use crate::sim::ENGINE;
 use crate::sweep::folder::{self, Folder, FolderState};
 use crate::sweep::shard::Shard;
 use crate::sweep::sweep as run_in_parallel;
@@ -177,7 +180,7 @@ impl Args {
     }
 
     fn jobs(&self) -> usize {
-        self.jobs.unwrap_or_else(crate::base::thread_pool::core_count)
+        self.jobs.unwrap_or_else(rumormill_harness::thread_pool::core_count)
     }
 
     /// Returns the scenario without deviations and, unless `--as-drawn` is given, without random network

@@ -3,18 +3,19 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::internal::format_percentage;
+use rumormill_engine::base::percentage::format_percentage;
+use rumormill_engine::base::text::wrapped;
+use rumormill_epidemic::min_fanout::{Criterion, MinFanout, min_fanout};
+use rumormill_epidemic::{Mode, NoAnswer, Sender, Setting, formula};
+use rumormill_node::base::text::format_count;
+use rumormill_node::base::topology::Topology;
+use rumormill_node::ratio::Chance;
 use serde::Serialize;
 
 use super::output_paths::{Output, check_conflicts};
 use super::page::write_picture_file;
 use super::probability_format::{self, count_or_dash, describe_loss, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
-use crate::base::ratio::Chance;
-use crate::base::text::{format_count, wrapped};
-use crate::base::topology::Topology;
-use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout};
-use crate::epidemic::{Mode, NoAnswer, Sender, Setting, formula};
 use crate::interrupt::Interrupt;
 use crate::output_files::Format;
 use crate::picture::rumour::{FORMULA_SERIES, FanoutSeries, sizes_with_answer};

@@ -4,16 +4,16 @@
 //! Both concern a hypothetical cluster that the request describes.
 //! A node has only one thread, so requests are limited to about a second of work.
 
+use rumormill_epidemic::exact::Work;
+use rumormill_epidemic::min_fanout::{Criterion, MinFanout, min_fanout_within};
+use rumormill_epidemic::{Mode, NoAnswer, Sender, Setting, answer_within, formula, monte_carlo};
+use rumormill_node::ratio::Chance;
+use rumormill_node::stdio::ExtraRequestHandler;
+use rumormill_node::wire::encoded;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::probability_format::{method_and_bound, target_chance};
-use crate::base::ratio::Chance;
-use crate::epidemic::exact::Work;
-use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout_within};
-use crate::epidemic::{Mode, NoAnswer, Sender, Setting, answer_within, formula, monte_carlo};
-use crate::node::stdio::ExtraRequestHandler;
-use crate::node::wire::encoded;
 
 /// Maximum number of nodes in a request.
 const MAX_REQUEST_NODES: u64 = 1_000_000;

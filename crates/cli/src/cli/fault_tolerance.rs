@@ -2,11 +2,11 @@
 
 use std::io::Write as _;
 
-use rumormill_engine::internal::KindRow;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::fault::table::KindRow;
+use rumormill_engine::workload::FaultClass;
 
 use crate::registry::ProtocolEntry;
-use crate::sim::fault::NemesisKind;
-use crate::workload::FaultClass;
 
 /// Joins the names of the faults with commas, or returns "nothing" if there are none.
 pub(super) fn format_faults(faults: &[FaultClass]) -> String {

@@ -177,7 +177,7 @@ fn first_sentence(text: &str) -> &str {
 
 #[cfg(test)]
 // Elsewhere, the commands and options for programs are missing.
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 mod tests {
     use std::collections::BTreeSet;
 

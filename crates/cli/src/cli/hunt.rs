@@ -7,8 +7,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
-use rumormill_engine::internal::plan::SEEDS_PER_SHARD;
-use rumormill_engine::internal::{DiagramStyle, IS_OPTIMISED, Timeline};
+use rumormill_engine::IS_OPTIMISED;
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::search::plan::deal::SEEDS_PER_SHARD;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_engine::watch::sequence_diagram::terminal::DiagramStyle;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::file_names::{from_os, to_path};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::NOT_DETERMINISTIC;
@@ -21,15 +27,12 @@ use super::progress::progress_output;
 use super::settings::{ScenarioArgs, load_settings};
 use super::tested_program::{load_to_run, load_with_program};
 use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
-
-use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::hunt::EndedHunt;
 use crate::campaign::hunt_setup::{Hunt, TimeLimits};
 use crate::campaign::runner::{Batch, is_endless, seeds_from};
 use crate::campaign::save::EarlyFolder;
-use crate::campaign::settings::kinds;
-use crate::campaign::settings::{NodeKind, Settings};
+use crate::campaign::settings::{NodeKind, Settings, kinds};
 use crate::cancellation::with_deadline;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
@@ -43,8 +46,6 @@ use crate::results::hunt_result::{HuntResult, Obstacle};
 use crate::results::progress::{StatusLine, now};
 use crate::results::tally::Cause;
 use crate::results::traffic::describe_unfinished_traffic;
-use crate::run::{QuietPanics, Summary};
-use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
 
 /// Height of the diagram of the first failure of programs, in lines.

@@ -4,18 +4,19 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::txn::config::Config as TxnConfig;
+use rumormill_node::base::text::file_names::from_os;
+use rumormill_node::value::Value;
+
 use super::page::{Annotations, Html, RunPage};
 use super::{CliResult, Failure, output_paths, print, shell_words, text_file};
-use crate::base::text::file_names::from_os;
-use crate::base::value::Value;
 use crate::history::{History, MAX_BYTES, Rename, Settings, WorkloadKind, check_size, normalize_numbers};
+use crate::recording::Recorder;
 use crate::report::commands::program_path;
 use crate::report::short::HistoryReport;
 use crate::report::terminal::{Row, Terminal};
-use crate::watch::recording::Recorder;
-use crate::watch::transcript::Window;
-use crate::workload::Verdict;
-use crate::workload::txn::config::Config as TxnConfig;
 
 /// The files in which Jepsen and Maelstrom save the history of a test, the best first.
 const STORED_HISTORIES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];

@@ -3,14 +3,15 @@
 use std::fmt::Write as _;
 use std::io::Write;
 
+use rumormill_engine::scenario::document::{Document, nearest};
+use rumormill_node::base::text::truncate_chars;
+
 use super::load::describe_rust_only_workload;
-use super::{CliResult, Failure, builtin, fault_tolerance, print};
-use crate::base::text::truncate_chars;
+use super::{CliResult, Failure, fault_tolerance, print};
 use crate::registry::Protocols;
 use crate::registry::glossary::{DocumentedSetting, glossary, of_protocols};
 use crate::report::commands::program_path;
 use crate::report::terminal::{Terminal, wrap};
-use crate::scenario::document::{Document, nearest};
 
 #[derive(clap::Args)]
 pub(super) struct Args {
@@ -152,7 +153,7 @@ fn list_protocols(protocols: &Protocols) -> Section {
 
 fn list_scenarios() -> Section {
     let mut items = Vec::new();
-    for builtin in builtin::ALL {
+    for builtin in rumormill_scenarios::ALL {
         let document = Document::parse(builtin.name, builtin.text).ok();
         let about = document.and_then(|document| document.get::<String>("about")?.ok()).unwrap_or_default();
         items.push(Item { name: builtin.name, summary: about.clone(), details: vec![("about", about)] });

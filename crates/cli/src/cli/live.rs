@@ -7,13 +7,14 @@
 use std::io::Write;
 use std::sync::Arc;
 
+use rumormill_harness::panics::QuietPanics;
+
 use self::http::{Request, Response, Server, Status};
 use self::runner::Runner;
 use self::settings::{Changes, Settings};
 use super::load::LoadedScenario;
 use super::{CliResult, Failure, print};
 use crate::interrupt::Interrupt;
-use crate::run::QuietPanics;
 
 mod http;
 mod runner;

@@ -5,35 +5,40 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_engine::internal::hosts::HOST_PROTOCOL;
-use rumormill_engine::internal::plan::SEEDS_PER_CYCLE;
-use rumormill_engine::internal::{
-    AmbientKind, AnchoredFault, DATE_WITHOUT_EFFECT, FoundRun, NodeLabels, SavedProgram, ScenarioFile,
-    SystemChoices, check_durable, show_role_names, with_role_names,
-};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::judging::warnings::DATE_WITHOUT_EFFECT;
+use rumormill_engine::run::search::protocol::missing_durable::check_durable;
+use rumormill_engine::run::search::protocol::role_names::{show_role_names, with_role_names};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::{Document, ScenarioError, nearest};
+use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
+use rumormill_engine::scenario::hosts::HOST_PROTOCOL;
+use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_engine::sim::script::AnchoredFault;
+use rumormill_engine::watch::trace_reader::is_trace;
+use rumormill_engine::workload::Workload as _;
+use rumormill_engine::workload::channel::Channel;
+use rumormill_engine::workload::replicated_log::ReplicatedLog;
+use rumormill_harness::variables::SEEDS_PER_CYCLE;
+use rumormill_node::base::id::labels::NodeLabels;
+use rumormill_node::base::text::file_names::{from_os, to_path};
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_node::time::Span;
 
 use super::output_paths::ReservedFile;
-use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
-use crate::base::text::file_names::{from_os, to_path};
-use crate::base::text::truncate_chars;
-use crate::base::time::Span;
+use super::{Exit, Failure, shell_words, system_file, tested_program};
 use crate::campaign::save::has_key;
 use crate::encoding;
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
 use crate::report::commands::{format_run_command, program_path};
-use crate::run::Protocol;
-use crate::scenario::Scenario;
-use crate::scenario::document::{Document, ScenarioError, nearest};
 use crate::subject::{StartDate, Subject};
 use crate::sweep::columns::{self, Column};
 use crate::sweep::findings::COST;
 use crate::sweep::folder::stored_figure_keys;
 use crate::sweep::short_form;
-use crate::watch::trace_reader::is_trace;
-use crate::workload::Workload as _;
-use crate::workload::channel::Channel;
-use crate::workload::replicated_log::ReplicatedLog;
 
 mod edges;
 mod file;
@@ -112,7 +117,7 @@ pub(super) fn parse_number(text: &str) -> Result<f64, String> {
 
 /// Parses a number such as "0.05", or a percentage such as "5%".
 pub(super) fn parse_fraction(text: &str) -> Result<f64, String> {
-    rumormill_engine::internal::parse_percentage(text).map_or_else(|| parse_number(text), Ok)
+    rumormill_engine::base::percentage::parse_percentage(text).map_or_else(|| parse_number(text), Ok)
 }
 
 /// Parses a duration, and returns it in seconds: "20s", or "20" as in Maelstrom.
@@ -667,7 +672,7 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
 /// Returns `None` if a file has the same name, because the file takes priority.
 pub(super) fn find_builtin_text(name: &str) -> Option<&'static str> {
     let path = to_path(name);
-    let builtin = builtin::ALL.iter().find(|builtin| builtin.name == name);
+    let builtin = rumormill_scenarios::ALL.iter().find(|builtin| builtin.name == name);
     builtin.filter(|_| !path.exists() || path.is_dir()).map(|builtin| builtin.text)
 }
 
@@ -679,7 +684,7 @@ pub(super) fn read_scenario(name: &str) -> Result<String, Failure> {
         return Ok(text.to_owned());
     }
 
-    let names = builtin::names();
+    let names = rumormill_scenarios::names();
     if !path.exists() {
         let error = format!("{name}: no such file, and no scenario of that name");
         if to_path(&format!("{name}.json")).exists() {

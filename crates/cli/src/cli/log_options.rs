@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::path::PathBuf;
 
-use rumormill_engine::internal::LineKind;
+use rumormill_engine::watch::log_sink::LineKind;
 
 use super::Failure;
 use super::tested_program::note_unused;

@@ -5,11 +5,12 @@ use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::scenario::MAX_NODES;
+
 use super::load::equal_ranges;
 use super::{CliResult, Exit, Failure, print, shell_word};
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::commands::program_path;
-use crate::scenario::MAX_NODES;
 
 mod examples;
 mod folder;

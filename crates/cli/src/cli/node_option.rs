@@ -1,9 +1,10 @@
 //! The values of `--node` in `replay` and `view`, and of `--nodes` in `explore`: an id such as n3, or a name
 //! that the scenario or the system file gives to a node.
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_node::id::{NodeId, NodeSet};
+
 use super::Failure;
-use crate::base::id::{NodeId, NodeSet};
-use crate::scenario::Scenario;
 
 /// Maximum number of names that an error lists.
 const MAX_LISTED_NAMES: usize = 12;

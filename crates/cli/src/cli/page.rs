@@ -3,24 +3,25 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_engine::internal::add_neighbours;
+use rumormill_engine::run::search::passing_runs::add_neighbours;
+use rumormill_engine::run::{Protocol, run_with_stories};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::topology::Topology;
+use rumormill_node::id::{Members, NodeSet};
+use rumormill_node::time::{Span, Time};
 
 use super::Failure;
 use super::output_paths::Output;
 use crate::atomic_file;
-use crate::base::id::{Members, NodeSet};
-use crate::base::time::{Span, Time};
-use crate::base::topology::Topology;
 use crate::output_files::Format;
 use crate::packets::new_recorder;
 use crate::picture::run::{RunDescription, page, svg_file};
 use crate::picture::{RunView, TimeRange};
+use crate::recording::Recording;
+use crate::recording::spread::Spread;
 use crate::report::{Overridden, Report, ReportSummary};
-use crate::run::{Protocol, QuietPanics, run_with_stories};
-use crate::scenario::Scenario;
-use crate::watch::recording::Recording;
-use crate::watch::recording::spread::Spread;
-use crate::watch::transcript::Window;
 
 /// The option `--html`, which many commands share.
 #[derive(Clone, Debug, Default, clap::Args)]

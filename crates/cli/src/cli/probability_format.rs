@@ -1,11 +1,11 @@
 //! Parses and formats the numbers of `fanout` and `spread`, which compute probabilities.
 
-use rumormill_engine::internal::format_percentage;
+use rumormill_engine::base::percentage::format_percentage;
+use rumormill_epidemic::{Answer, Method};
+use rumormill_node::ratio::Chance;
 use serde::Serialize;
 
 use super::load::parse_fraction;
-use crate::base::ratio::Chance;
-use crate::epidemic::{Answer, Method};
 
 /// Maximum number of nodes that `fanout` and `spread` accept.
 const MAX_CALCULATED_NODES: u64 = 1_000_000_000_000;

@@ -8,24 +8,24 @@ use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
 use clap::builder::Resettable;
-use rumormill_engine::internal::{SavedDisk, SavedProgram};
+use rumormill_engine::scenario::Date;
+use rumormill_engine::scenario::saved_program::{SavedDisk, SavedProgram};
+use rumormill_node::base::text::file_names::from_os;
 
 use super::program_support::{self, CAN_RUN_PROGRAMS};
 use super::system_file::HERE;
 use super::{Exit, Failure, PROGRAM, shell_words};
-use crate::base::text::file_names::from_os;
 use crate::cancellation::{self, Shortage};
 use crate::deployment::{Deployment, FILE_NAME};
 use crate::registry::Protocols;
 use crate::report::commands::to_public_option;
-use crate::scenario::Date;
 
 mod disk;
 mod environment;
 mod saved_settings;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 mod start;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 pub(super) mod start_errors;
 
 use disk::DiskArgs;
@@ -35,7 +35,7 @@ pub(super) use saved_settings::{SavedSettings, list_missing_options, without_unk
 
 /// How a command line names a program. Errors and their advice use the same form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 pub(super) enum ProgramSyntax {
     /// `--bin PROGRAM -- ARGUMENTS`
     #[default]
@@ -58,11 +58,11 @@ pub(super) struct ExternalProgramArgs {
     /// Arguments for the program come after --.
     #[arg(long, value_name = "PROGRAM", requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) bin: Option<PathBuf>,
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     #[arg(skip)]
     pub(super) syntax: ProgramSyntax,
     /// Run the program in virtual time, which is fast and deterministic. On x86-64 Linux this works with any
-    /// program. Elsewhere the program must use one of the libraries in contrib/nodes.
+    /// program. Elsewhere the program must use one of the libraries in examples/contrib/nodes.
     #[arg(id = "virtual", long = "virtual", requires = "bin", help_heading = PROGRAM)]
     is_virtual: bool,
     /// Send the program's UDP and TCP packets through the simulated network.
@@ -124,7 +124,7 @@ impl ExternalProgramArgs {
             ),
             "virtual" => arg.help(
                 "Run the program in virtual time. This is fast and deterministic, so that a failure can be repeated and shrunk. On \
-                 x86-64 Linux it works with any program. Elsewhere the program must use one of the libraries in contrib/nodes",
+                 x86-64 Linux it works with any program. Elsewhere the program must use one of the libraries in examples/contrib/nodes",
             ),
             "system" => arg.conflicts_with_all(["protocol", "node_count", "nodes"]),
             "args" => arg.requires(Resettable::Reset).last(false),
@@ -173,7 +173,7 @@ impl ExternalProgramArgs {
             ));
         }
 
-        #[cfg(all(unix, feature = "cli"))]
+        #[cfg(all(unix, feature = "programs"))]
         if self.is_given() && !self.is_real_time() {
             return Ok(Cow::Owned(protocols.clone().with_running_program(self.start(protocols)?)));
         }
@@ -270,11 +270,11 @@ pub(super) fn format_options(program: &SavedProgram) -> String {
 /// files or memory.
 pub(super) fn resource_failure() -> Option<Failure> {
     let Shortage { program, error } = cancellation::shortage()?;
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     if error.raw_os_error().is_some() {
         return Some(start_errors::spawn_failure(ProgramSyntax::Positional, program, error));
     }
-    #[cfg(not(all(unix, feature = "cli")))]
+    #[cfg(not(all(unix, feature = "programs")))]
     let _ = program;
     Some(Failure { exit: Exit::Io, text: error.to_string() })
 }

@@ -7,7 +7,7 @@ use clap::error::{ContextKind, ErrorKind};
 use super::Failure;
 
 /// Whether this build has the code that runs external programs.
-pub(super) const CAN_RUN_PROGRAMS: bool = cfg!(all(unix, feature = "cli"));
+pub(super) const CAN_RUN_PROGRAMS: bool = cfg!(all(unix, feature = "programs"));
 
 /// How to get a build that runs external programs.
 const REMEDY: &str = if cfg!(unix) {

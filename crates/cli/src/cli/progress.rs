@@ -4,8 +4,9 @@ use std::io::Write as _;
 use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
+use rumormill_harness::thread_pool::lock;
+
 use super::{print_note, supports_ansi};
-use crate::base::thread_pool::lock;
 use crate::results::progress::{ProgressOutput, format_seconds, now};
 use crate::test_mode;
 

@@ -10,10 +10,18 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::internal::retest::{Effort, TrialVerdict};
-use rumormill_engine::internal::{
-    SavedProgram, ScenarioFile, Timeline, explain_outdated, explain_unknown_setting,
-};
+use rumormill_engine::run::search::outdated::{explain_outdated, explain_unknown_setting};
+use rumormill_engine::run::search::retest::{Effort, TrialVerdict};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_harness::thread_pool::{core_count, lock};
+use rumormill_node::base::text::file_names::{from_os, to_path};
+use rumormill_node::base::text::printable;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
@@ -26,10 +34,6 @@ use super::progress::progress_output;
 use super::system_file::{HERE, needs_system_file};
 use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, update_to_system_file};
 use super::{CliResult, Failure, print, shell_word, shell_words};
-use crate::base::text::file_names::{from_os, to_path};
-use crate::base::text::printable;
-use crate::base::thread_pool::core_count;
-use crate::base::thread_pool::lock;
 use crate::campaign::known::excuse_known_failures;
 use crate::campaign::regression::{Neighbours, Progress, Retest, Retester};
 use crate::campaign::runner::{Batch, BatchEnd};
@@ -42,10 +46,6 @@ use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::progress::{ProgressOutput, now};
-use crate::run::QuietPanics;
-use crate::scenario::Scenario;
-use crate::scenario::document::Document;
-use crate::workload::Verdict;
 
 mod files;
 mod report;

@@ -4,7 +4,18 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::internal::{Extent, StateComparison};
+use rumormill_engine::base::json_difference::Extent;
+use rumormill_engine::run::{Summary, run_with_stories};
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::watch::states::StateComparison;
+use rumormill_engine::watch::trace_reader::{Header, TraceReader, header, replay_trace};
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::file_names::to_path;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 
 use super::load::LoadedScenario;
 use super::node_option::{find_in_scenario, find_in_trace};
@@ -13,10 +24,6 @@ use super::run::write_temporary_trace;
 use super::tested_program::{RunArgs, note_unused, note_unused_program};
 use super::view::read_host_names;
 use super::{CliResult, Failure, print};
-use crate::base::id::NodeId;
-use crate::base::text::file_names::to_path;
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::campaign::difference::{
     find_first_difference, is_trace_file, open_text, read_first_line, temp_folder,
 };
@@ -26,11 +33,6 @@ use crate::packets::new_transcript;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::report::{Report, ReportSummary};
-use crate::run::{QuietPanics, Summary, run_with_stories};
-use crate::sim::ENGINE;
-use crate::watch::trace_reader::{Header, TraceReader, header, replay_trace};
-use crate::watch::transcript::Window;
-use crate::workload::Verdict;
 
 const FILE_HELP: &str = "A scenario file, the name of a built-in scenario, or a trace that `--trace` wrote";
 

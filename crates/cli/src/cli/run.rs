@@ -4,6 +4,11 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::run::Summary;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::panics::QuietPanics;
+
 use super::determinism_check::{
     NOT_DETERMINISTIC, describe_same_runs, find_nondeterminism, format_difference, format_difference_as_json,
 };
@@ -21,12 +26,9 @@ use crate::report::short::{Findings, list_quote_rows};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::progress::now;
-use crate::run::{QuietPanics, Summary};
 use crate::subject::variables::describe_difference;
-use crate::watch::transcript::Window;
-use crate::workload::Verdict;
 
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 mod exec;
 
 const EXAMPLES: &str = "\
@@ -55,7 +57,7 @@ pub(super) struct Args {
     /// Run a shell command on a node at a moment, and stop. The run up to that moment, such as n1@4.2s, is
     /// the same. What the node logs meanwhile goes to stderr. If the node is down or paused, or runs --bin
     /// --disk, the command sees only its files. Exit with 1 if it fails.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     #[arg(long, num_args = 2, action = clap::ArgAction::Set, value_names = ["NODE@TIME", "COMMAND"])]
     #[arg(conflicts_with_all = ["trace", "html", "check_determinism", "json"])]
     exec: Vec<String>,
@@ -68,7 +70,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let started_at = now();
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     if let [moment, command] = &args.exec[..] {
         return exec::run(&loaded, moment, command, terminal, out);
     }

@@ -5,15 +5,16 @@ use std::hash::{BuildHasher, Hasher};
 use std::io;
 use std::path::PathBuf;
 
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::workload::broadcast::Broadcast;
+use rumormill_engine::workload::{FaultClass, Workload as _};
+use rumormill_node::data_folder::DataError;
+use rumormill_node::stdio;
+
 use super::fanout_requests::FanoutRequests;
 use super::{CliResult, Exit, Failure};
-use crate::data_folder::DataError;
-use crate::node::stdio;
 use crate::registry::Protocols;
-use crate::scenario::document::Document;
 use crate::sweep::short_form::ShortForm;
-use crate::workload::broadcast::Broadcast;
-use crate::workload::{FaultClass, Workload as _};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -1,28 +1,26 @@
 //! Converts the options of `test` and `hunt` to [`Settings`], and loads the scenario of those.
 
-use rumormill_engine::internal::{FaultNeed, TCP_KINDS, check_fault_needs};
-
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::needs::check_fault_needs;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::fault::program::FaultNeed;
+use rumormill_engine::sim::fault::tcp::TCP_KINDS;
+use rumormill_engine::sim::network::Profile;
+use rumormill_engine::workload::load::ClientAssignment;
+use rumormill_node::time::Span;
 use serde_json::{Value, json};
 
 use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol, unknown_workload};
 use super::program::ExternalProgramArgs;
 use super::{Failure, print_note, topology};
-use crate::base::time::Span;
-use crate::campaign::settings::kinds::check_long_outage;
-use crate::campaign::settings::kinds::is_strategy;
-use crate::campaign::settings::kinds::with_strategy;
+use crate::campaign::settings::kinds::{check_long_outage, is_strategy, with_strategy};
 use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
     Settings, TransactionSettings,
 };
-use crate::deployment::ALL_KINDS;
-use crate::deployment::{Deployment, REQUESTS};
+use crate::deployment::{ALL_KINDS, Deployment, REQUESTS};
 use crate::registry::{Protocols, command};
-use crate::scenario::document::Document;
-use crate::sim::fault::NemesisKind;
-use crate::sim::network::Profile;
 use crate::sweep::short_form::ShortForm;
-use crate::workload::load::ClientAssignment;
 
 mod options;
 

@@ -4,15 +4,17 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::internal::SearchPosition;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::shrink::position::SearchPosition;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::file_names::{from_os, to_path};
+use rumormill_node::base::text::{format_count, printable};
 
 use super::output_paths::{Output, check_conflicts};
 use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::progress_output;
 use super::tested_program::RunArgs;
 use super::{CliResult, Exit, Failure, extend_json, format_row, print, regress};
-use crate::base::text::file_names::{from_os, to_path};
-use crate::base::text::{format_count, printable};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{Destination, SearchEnd, SearchLimits, ShrinkResult, search};
@@ -25,7 +27,6 @@ use crate::report::terminal::{Row, Terminal};
 use crate::report::verbose::paragraph;
 use crate::report::{Overridden, Report};
 use crate::results::progress::now;
-use crate::run::{Protocol, QuietPanics};
 
 const EXAMPLES: &str = "\
 Examples:

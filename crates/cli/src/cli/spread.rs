@@ -6,19 +6,20 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use rumormill_engine::internal::format_percentage;
+use rumormill_engine::base::percentage::format_percentage;
+use rumormill_engine::base::text::plus_minus;
+use rumormill_epidemic::estimate::Estimate;
+use rumormill_epidemic::monte_carlo::{self, Trials, TrialsError};
+use rumormill_epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
+use rumormill_node::base::text::format_count;
+use rumormill_node::base::topology::Topology;
+use rumormill_node::ratio::Chance;
 
 use super::output_paths::{Output, check_conflicts};
 use super::page::write_picture_file;
 use super::probability_format::{self, format_json, format_percent, method_and_bound};
 use super::progress::progress_output;
 use super::{CliResult, Failure, print, print_note, topology};
-use crate::base::ratio::Chance;
-use crate::base::text::{format_count, plus_minus};
-use crate::base::topology::Topology;
-use crate::epidemic::estimate::Estimate;
-use crate::epidemic::monte_carlo::{self, Trials, TrialsError};
-use crate::epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
 use crate::interrupt::Interrupt;
 use crate::output_files::Format;
 use crate::picture::rumour::rounds;
@@ -180,7 +181,7 @@ fn run_trials(
     count: u64,
     interrupt: &Interrupt,
 ) -> Result<Option<Trials>, Failure> {
-    let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
+    let jobs = args.jobs.unwrap_or_else(rumormill_harness::thread_pool::core_count);
     let mut bar = ProgressBar::new(progress_output(), "trials", count, 0);
     let progress = |done| bar.show(done, None);
     let stop = interrupt.flag();

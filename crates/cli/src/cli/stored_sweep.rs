@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
+use rumormill_engine::scenario::document::Document;
+
 use super::Failure;
 use super::load::{LoadedScenario, Overrides, apply_assignment, find_builtin_text, load_document};
 use crate::registry::Protocols;
-use crate::scenario::document::Document;
 use crate::sweep::folder::{MANIFEST, manifest, read_available};
 use crate::sweep::manifest::{Manifest, id};
 use crate::sweep::run_line::RunLine;

@@ -5,12 +5,15 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use clap::ArgMatches;
-use rumormill_engine::internal::{StuckHandler, report_stuck_handlers_with, write_without_lock};
+use rumormill_engine::run::execution::supervision::report::{StuckHandler, report_stuck_handlers_with};
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::output::write_without_lock;
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::text::file_names::from_os;
+use rumormill_node::base::text::printable;
 
 use super::ci::{Case, CiArgs, Outcome};
 use super::experiment::command_without;
-use crate::base::text::file_names::from_os;
-use crate::base::text::{printable, shell_word};
 use crate::campaign::hunt::store_stuck_handler;
 use crate::campaign::save::save_as_drawn;
 use crate::report::ci_log::escape_commands;
@@ -19,7 +22,6 @@ use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::results::exit_code;
 use crate::results::hunt_result::Finding;
 use crate::results::reach::FaultGroup;
-use crate::workload::Verdict;
 
 static OUTPUT: OnceLock<Output> = OnceLock::new();
 

@@ -5,6 +5,13 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::base::figure::Figure;
+use rumormill_engine::run::METRICS;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::time::Span;
+
 use super::early_stop::CoveredSeeds;
 use super::experiment::{ExportAll, command_for_charts};
 use super::load::{self, LoadedScenario, Overrides};
@@ -14,23 +21,17 @@ use super::{
     CliResult, Failure, extend_json, print, print_note, regress, shell_word, shell_words, tested_program,
 };
 use crate::atomic_file;
-use crate::base::figure::Figure;
-use crate::base::time::Span;
 use crate::campaign::save;
 use crate::output_files::Format;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
 use crate::report::terminal::{Terminal, format_rows};
-use crate::run::METRICS;
-use crate::scenario::Scenario;
-use crate::scenario::document::Document;
 use crate::sweep::brief::BriefOptions;
 use crate::sweep::findings::{COST, Findings, LATENCY, LOAD, SaveOutcome};
 use crate::sweep::manifest::{Manifest, format_seeds};
 use crate::sweep::survey::{First, SweepSummary};
 use crate::sweep::vary::{Point, format_unquoted};
-use crate::workload::Verdict;
 
 /// Figures that the charts always show, if the workload has them.
 const CHART_FIGURES: [&str; 8] = [

@@ -6,6 +6,14 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rumormill_engine::run::Protocol;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Raw;
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::file_names::to_path;
+
 use super::ci::{Case, CiArgs, Suite};
 use super::early_stop::{CoveredSeeds, StopArgs};
 use super::load::{self, LoadedScenario, Overrides, load};
@@ -16,7 +24,6 @@ use super::stored_sweep::{load_original_scenario, resume_manifest};
 use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{assigned_keys, check_program_given, stored_document};
 use super::{CliResult, Exit, Failure, print_note, shell_words};
-use crate::base::text::file_names::to_path;
 use crate::campaign::runner::{Batch, BatchEnd, StopReason, is_endless, seeds_from};
 use crate::campaign::save::sanitize_file_name;
 use crate::interrupt::Interrupt;
@@ -26,17 +33,12 @@ use crate::report::outcome::to_outcome;
 use crate::report::terminal::{Terminal, join_facts};
 use crate::results::progress::now;
 use crate::results::tally::{RunOutcome, Tally};
-use crate::run::{Protocol, QuietPanics};
-use crate::scenario::Scenario;
-use crate::scenario::document::Raw;
-use crate::sim::ENGINE;
 use crate::sweep::folder::{Folder, FolderState};
 use crate::sweep::manifest::{self, Manifest};
 use crate::sweep::run_line::RunLine;
 use crate::sweep::shard::Shard;
 use crate::sweep::survey::SweepSummary;
 use crate::sweep::vary::{Point, Vary, grid};
-use crate::workload::Verdict;
 
 #[derive(Default, clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -8,22 +8,23 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
-use rumormill_engine::internal::{MIN_SECRET_BYTES, list_secret_values};
-use rumormill_engine::internal::{SystemChoices, with_node_names};
+use rumormill_engine::run::testing::secret_variables::{MIN_SECRET_BYTES, list_secret_values};
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::maelstrom_timeout;
+use rumormill_engine::scenario::names::with_node_names;
+use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_node::base::text::file_names::to_path;
+use rumormill_node::time::Span;
 use serde_json::{Value, json};
 
 use super::load::read_bytes;
 use super::{Exit, Failure, print_note, program_support, regress};
-use crate::base::text::file_names::to_path;
-use crate::base::time::Span;
 use crate::campaign::known;
 use crate::campaign::save::{has_key, sanitize_file_name};
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::encoding;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, set_secret_options, to_public_option};
-use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::maelstrom_timeout;
 
 /// The value of `--system` that stands for no option. Commands in reports leave it out.
 pub(super) const HERE: &str = ".";
@@ -113,7 +114,7 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
         _ => path.to_owned(),
     };
     let name = path.display().to_string();
-    if cfg!(not(feature = "cli")) {
+    if cfg!(not(feature = "programs")) {
         return Err(program_support::reject(&name));
     }
 

@@ -7,7 +7,13 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use rumormill_engine::internal::ProblemKind;
+use rumormill_engine::run::Summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Problem, Verdict};
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::id::NodeId;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::{
@@ -23,13 +29,11 @@ use super::page::Html;
 use super::program::ExternalProgramArgs;
 use super::settings::{ScenarioArgs, load_settings};
 use super::{CliResult, FAILURES, Failure, SEEDS, fault_tolerance, print, print_note};
-use crate::base::id::NodeId;
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::known::Sorter;
 use crate::campaign::runner::seeds_from;
 use crate::campaign::save;
-use crate::campaign::settings::kinds;
-use crate::campaign::settings::{NodeKind, Settings};
+use crate::campaign::settings::{NodeKind, Settings, kinds};
 use crate::interrupt::Interrupt;
 use crate::output_files::Format;
 use crate::registry::Protocols;
@@ -38,17 +42,13 @@ use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::{Row, Terminal};
 use crate::results::progress::now;
 use crate::results::tally::NO_FAULT_BEGAN;
-use crate::run::{QuietPanics, Summary};
-use crate::scenario::Scenario;
-use crate::sim::fault::NemesisKind;
 use crate::subject::Subject;
-use crate::workload::{Problem, Verdict};
 
 mod failure;
 mod findings;
 mod many_seeds;
 mod nodes;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 mod real_time;
 mod single_seed;
 
@@ -227,7 +227,7 @@ fn load_and_test(
     check_conflicts(&[], &outputs)?;
     note_unfair_faults(&settings, &loaded);
     let _quiet = QuietPanics::begin();
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     if args.program.is_real_time() {
         let virtual_only = [
             ("--shrink", args.shrink),

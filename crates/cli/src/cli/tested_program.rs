@@ -1,22 +1,22 @@
 //! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the
 //! key `tested_program`, and commands that run it again require `--bin`.
 
-use rumormill_engine::internal::SavedProgram;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_engine::sim::WhenBusy;
+use rumormill_node::base::text::printable;
 
 use super::load::{LoadedScenario, Overrides, load};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options};
 use super::system_file::HERE;
 use super::{Failure, print_note, shell_word, shell_words};
-use crate::base::text::printable;
 use crate::campaign::save::{PROGRAM_KEY, has_key, with_program};
 use crate::campaign::saved_requests;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
-use crate::run::Protocol;
-use crate::scenario::Scenario;
-use crate::scenario::document::Document;
-use crate::sim::WhenBusy;
 
 mod migration;
 

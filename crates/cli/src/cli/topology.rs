@@ -1,7 +1,8 @@
 //! Topologies on the command line.
 
+use rumormill_node::base::topology::Topology;
+
 use super::Failure;
-use crate::base::topology::Topology;
 
 /// Converts the value of `--topology` to JSON.
 /// The value is a word such as grid, or an object such as {"random-regular": 8}.

@@ -4,9 +4,15 @@
 use std::io::Write;
 use std::num::{NonZeroU32, NonZeroUsize};
 
+use rumormill_engine::run::{Protocol, Summary, explicit};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::problem_kind::Fingerprint;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::format_count;
+use rumormill_node::rng::Reseed;
+use rumormill_node::time::Time;
 use serde::Serialize;
-
-use rumormill_engine::internal::Fingerprint;
 
 use super::load::{LoadedScenario, MAX_JOBS};
 use super::output_paths::check_conflicts;
@@ -15,18 +21,12 @@ use super::probability_format::format_json;
 use super::progress::progress_output;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
-use crate::base::rng::Reseed;
-use crate::base::text::format_count;
-use crate::base::time::Time;
 use crate::interrupt::Interrupt;
 use crate::packets::new_transcript;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::results::progress::ProgressBar;
-use crate::run::why::{Curve, Instants, Point, PointOfNoReturn, ReplayOutcome, SearchBudget, why_on_threads};
-use crate::run::{Protocol, QuietPanics, Summary, explicit};
-use crate::scenario::Scenario;
-use crate::watch::transcript::Window;
+use crate::why::{Curve, Instants, Point, PointOfNoReturn, ReplayOutcome, SearchBudget, why_on_threads};
 
 mod text;
 
@@ -72,7 +72,8 @@ pub(super) fn why(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
     check_conflicts(&[loaded.reserved_file()], &[args.html.to_output()])?;
-    let jobs = args.jobs.map_or_else(crate::base::thread_pool::core_count, |jobs| jobs.get().min(MAX_JOBS));
+    let jobs =
+        args.jobs.map_or_else(rumormill_harness::thread_pool::core_count, |jobs| jobs.get().min(MAX_JOBS));
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();

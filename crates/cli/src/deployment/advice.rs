@@ -1,9 +1,10 @@
 //! Says which key of the system file has led to an error of the built-in client, and what to change there.
 
+use rumormill_engine::scenario::document::ScenarioError;
+
 use super::Deployment;
 use super::http::{Cause, HttpError, HttpRequest, Objection, SPEAKS_TLS, Silence, Stage};
 use super::templates::RequestTemplate;
-use crate::scenario::document::ScenarioError;
 
 const NO_TLS: &str = "the client has no TLS, so name a port for plain HTTP";
 

@@ -1,12 +1,13 @@
 //! Where the faults of a system file may happen: its roles, its links and its actions. It draws none itself.
 
-use rumormill_engine::internal::{ACTION_TIME, Action, FaultScope, LinkSet};
+use rumormill_engine::sim::deviations::InjectionTarget;
+use rumormill_engine::sim::fault::scope::{ACTION_TIME, FaultScope, LinkSet};
+use rumormill_engine::sim::fault::system::Action;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_node::id::{Members, NodeId, NodeSet};
+use rumormill_node::time::{Span, Time};
 
 use super::{CLIENTS, Deployment, RoleId, UPGRADE};
-use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::time::{Span, Time};
-use crate::sim::deviations::InjectionTarget;
-use crate::sim::fault::{Fault, FaultKind};
 
 impl Deployment {
     pub(super) fn has_client_links(&self) -> bool {

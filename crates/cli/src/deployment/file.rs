@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_node::base::text::truncate_chars;
 use serde_json::json;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{Deployment, Role};
-use crate::base::text::truncate_chars;
 use crate::descriptions::join_lines;
 use crate::encoding;
-use crate::scenario::document::{Document, ScenarioError};
 
 /// The system file of a folder.
 pub(crate) const FILE_NAME: &str = "rumormill.toml";

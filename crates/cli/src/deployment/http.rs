@@ -4,10 +4,9 @@
 
 use std::fmt;
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::node::Rejection;
 use serde::{Deserialize, Serialize};
-
-use crate::base::hash::IndexMap;
-use crate::node::Rejection;
 
 mod error;
 pub(crate) mod selector;

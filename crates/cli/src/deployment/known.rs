@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_engine::scenario::document::{ScenarioError, nearest};
+use rumormill_node::base::hash::IndexSet;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::http::to_write_kind;
 use super::templates::{RequestTemplate, Values};
 use super::{Check, Clients, Pattern};
-use crate::base::hash::IndexSet;
 use crate::results::reach::FaultGroup;
-use crate::scenario::document::{ScenarioError, nearest};
 
 /// A failure that is counted and shown, but does not fail `test`, `hunt` or `merge`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -4,13 +4,13 @@
 use std::sync::LazyLock;
 
 use regex_lite::{NoExpand, Regex};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::rng::Key;
 use serde_json::value::RawValue;
 
 use super::http::{HttpRequest, Layout, is_write};
 use super::templates::{Flow, RequestId, RequestTemplate, Values, Variable};
 use super::{Check, Clients, Deployment};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::rng::Key;
 
 /// Number of values of `$KEY`, unless the file sets it.
 const DEFAULT_KEY_COUNT: u64 = 5;

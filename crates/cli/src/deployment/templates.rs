@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
+use rumormill_node::base::hash::IndexMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::http::{HttpRequest, METHODS, Selector, Statuses, is_write, validate_target};
-use crate::base::hash::IndexMap;
 
 mod flow;
 mod text;

@@ -1,12 +1,12 @@
 //! Checks the names, limits and references of a system file. It knows neither the workloads nor the machine.
 
-use rumormill_engine::internal::is_usable_name;
+use rumormill_engine::scenario::document::ScenarioError;
+use rumormill_engine::scenario::names::is_usable_name;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Span;
 
 use super::values::MAX_NODES;
 use super::{CLIENTS, Clients, Deployment, REQUESTS, Role, UPGRADE};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::scenario::document::ScenarioError;
 
 mod http;
 mod names;

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Mutex;
 
-use rumormill_engine::internal::{LineKind, LogSink};
+use rumormill_engine::watch::log_sink::{LineKind, LogSink};
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 use serde_json::Value;
 
 use super::trial::{Trial, VALUES};
-use crate::base::id::NodeId;
-use crate::base::thread_pool::lock;
-use crate::base::time::{Span, Time};
 
 /// Maximum number of arrivals, and of sends, that are kept for one value on one node.
 /// Only a storm of messages exceeds it.

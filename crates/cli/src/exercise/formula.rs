@@ -3,11 +3,11 @@
 //! The text does not say whether the target is for a given node or for all.
 //! One reading must fit all responses.
 
+use rumormill_epidemic::formula::miss;
 use serde_json::{Value, json};
 
 use super::conduct::Conduct;
 use super::mistakes::{Finding, Mistake, quote};
-use crate::epidemic::formula::miss;
 
 #[derive(Clone, Copy, Debug)]
 struct Question {

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+
 use super::conduct::{Conduct, Handling, SentCopy};
 use super::mistakes::{Finding, Mistake, format_nodes, format_source};
 use super::randomness::{self, Draw};
 use super::trial::{MAX_FORWARDING_DELAY, Trial};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 
 /// Maximum time between the first and the last send of one round of gossip.
 const MAX_ROUND_DURATION: Span = Span::from_millis(10);

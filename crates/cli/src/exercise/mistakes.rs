@@ -1,9 +1,8 @@
 //! The mistakes that a solution can make, and the words for them.
 
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::id::NodeId;
 use serde_json::Value;
-
-use crate::base::id::NodeId;
-use crate::base::text::truncate_chars;
 
 /// Maximum number of characters of a quoted response.
 const MAX_QUOTE_CHARS: usize = 100;

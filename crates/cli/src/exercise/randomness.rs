@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rumormill_node::base::text::format_count;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+
 use super::forwarding::is_same_round;
 use super::mistakes::{Finding, Mistake, format_nodes, format_source};
 use super::trial::Trial;
-use crate::base::id::NodeId;
-use crate::base::text::format_count;
-use crate::base::time::{Span, Time};
 
 /// Probability below which a pattern is no coincidence. A run has fewer than 1,000 tests for patterns.
 const COINCIDENCE: f64 = 1e-9;

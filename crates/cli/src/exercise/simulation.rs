@@ -3,11 +3,11 @@
 //! The text defines neither the gossip nor the two figures. A reading is a model with a definition of each
 //! figure, and one reading must fit all responses within their statistical error.
 
+use rumormill_node::rng::Key;
 use serde_json::{Value, json};
 
 use super::conduct::Conduct;
 use super::mistakes::{Finding, Mistake, quote};
-use crate::base::rng::Key;
 
 mod model;
 

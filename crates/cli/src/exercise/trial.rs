@@ -2,11 +2,10 @@
 
 use std::ops::Range;
 
+use rumormill_node::base::text::format_count;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 use serde_json::{Value, json};
-
-use crate::base::id::NodeId;
-use crate::base::text::format_count;
-use crate::base::time::{Span, Time};
 
 /// The values whose way through a cluster is followed. They are too large to be taken for a message id or a
 /// counter, and fit into 32 bits.

@@ -1,13 +1,14 @@
 //! A CSV table with one row for each event. It uses the event names of the trace (docs/reference/formats.md).
 
-use crate::base::text::csv_field;
-use crate::base::time::Time;
-use crate::node::wire::Payload;
-use crate::sim::{Cause, TraceEvent};
-use crate::watch::descriptions::{describe_wait, fault};
-use crate::watch::event_fields::EventFields;
-use crate::watch::recording::body_type;
-use crate::watch::trace::cause_name;
+use rumormill_engine::base::text::csv_field;
+use rumormill_engine::sim::{Cause, TraceEvent};
+use rumormill_engine::watch::descriptions::{describe_wait, fault};
+use rumormill_engine::watch::event_fields::EventFields;
+use rumormill_engine::watch::trace::cause_name;
+use rumormill_node::time::Time;
+use rumormill_node::wire::Payload;
+
+use crate::recording::body_type;
 
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 

@@ -4,16 +4,16 @@
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 
-use crate::base::hash::IndexSet;
-use crate::base::id::{ClientId, NodeId};
-use crate::base::text::{format_count, truncate_chars};
-use crate::base::time::Time;
-use crate::node::wire::Payload;
-use crate::sim::{Envelope, TraceEvent};
-use crate::watch::descriptions::{
+use rumormill_engine::sim::{Envelope, TraceEvent};
+use rumormill_engine::watch::descriptions::{
     describe_drop, describe_payload, describe_stall, describe_wait, fault, format_seconds, split_losses,
     summarize_losses,
 };
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::Time;
+use rumormill_node::wire::Payload;
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 const MAX_LABEL_CHARS: usize = 48;
@@ -162,6 +162,7 @@ impl Diagram {
             | TraceEvent::Timer(..)
             | TraceEvent::Event(..)
             | TraceEvent::Packet { .. } => {}
+            _ => {}
         }
     }
 

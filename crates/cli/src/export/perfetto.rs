@@ -7,18 +7,18 @@
 use std::fmt::Write as _;
 use std::ops::Range;
 
-use serde_json::{Value as Json, json};
-
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{ClientId, NodeId};
-use crate::base::text::truncate_chars;
-use crate::base::time::Time;
-use crate::node::wire::Payload;
-use crate::sim::{Cause, Envelope, TraceEvent};
-use crate::watch::descriptions::{
+use rumormill_engine::sim::{Cause, Envelope, TraceEvent};
+use rumormill_engine::watch::descriptions::{
     describe_drop, describe_stall, describe_wait, fault, split_losses, summarize_losses,
 };
-use crate::watch::recording::body_type;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::Time;
+use rumormill_node::wire::Payload;
+use serde_json::{Value as Json, json};
+
+use crate::recording::body_type;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
 
@@ -169,7 +169,7 @@ impl PerfettoEncoder {
                 let name = format!("log: {}", truncate_chars(text, MAX_LOG_NAME_CHARS));
                 self.add_slice(node_track(node), &name, now..now, json!({ "text": text }));
             }
-            TraceEvent::Request(..) | TraceEvent::Event(..) | TraceEvent::Packet { .. } => {}
+            _ => {}
         }
         std::mem::take(&mut self.lines)
     }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_engine::protocol::gossip::Gossip;
+use rumormill_engine::run::{of, read};
 use serde_json::Value as Json;
 
 use super::*;
-use crate::protocol::gossip::Gossip;
-use crate::run::{of, read};
 
 /// A run with message loss, a partition and a crash.
 const STORM: &str = r#"{

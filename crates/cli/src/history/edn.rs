@@ -7,8 +7,9 @@
 
 use std::borrow::Cow;
 
+use rumormill_node::value::MAX_DEPTH;
+
 use super::quote;
-use crate::base::value::MAX_DEPTH;
 
 /// What is wrong with a form.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,23 +1,24 @@
 //! Judges a history with the judge of a workload. The files in `judging/` have what a recorded history needs
 //! besides: a run knows its initial state and has final reads, but a file may begin and end anywhere.
 
+use rumormill_engine::base::text::capitalized;
+use rumormill_engine::run::{Summary, summarize};
+use rumormill_engine::sim::{Counters, Observer};
+use rumormill_engine::workload::broadcast::Broadcast;
+use rumormill_engine::workload::counter::{GCounter, PnCounter};
+use rumormill_engine::workload::echo::Echo;
+use rumormill_engine::workload::g_set::GSet;
+use rumormill_engine::workload::lin_kv::LinKv;
+use rumormill_engine::workload::txn::config::Config as TxnConfig;
+use rumormill_engine::workload::txn::{ListAppend, RwRegister};
+use rumormill_engine::workload::unique_ids::UniqueIds;
+use rumormill_engine::workload::{EntryOf, Outcome, RunContext, Verdict, Workload};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::id::Members;
+use rumormill_node::value::Value;
+
 use super::requests::{Fit, Recorded, Translation, assess, translate};
 use super::{History, HistoryError, quote_keys};
-use crate::base::hash::IndexSet;
-use crate::base::id::Members;
-use crate::base::text::capitalized;
-use crate::base::value::Value;
-use crate::run::{Summary, summarize};
-use crate::sim::{Counters, Observer};
-use crate::workload::broadcast::Broadcast;
-use crate::workload::counter::{GCounter, PnCounter};
-use crate::workload::echo::Echo;
-use crate::workload::g_set::GSet;
-use crate::workload::lin_kv::LinKv;
-use crate::workload::txn::config::Config as TxnConfig;
-use crate::workload::txn::{ListAppend, RwRegister};
-use crate::workload::unique_ids::UniqueIds;
-use crate::workload::{EntryOf, Outcome, RunContext, Verdict, Workload};
 
 mod counters;
 mod events;

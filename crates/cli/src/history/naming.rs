@@ -1,8 +1,9 @@
 //! Gives the processes and the nodes of a history the numbers by which a report calls them.
 
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::{ClientId, NodeId};
+
 use super::{Naming, Operation};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{ClientId, NodeId};
 
 /// Numbers of processes and nodes are kept if they are below this.
 /// Pages have a table with a row for each number.

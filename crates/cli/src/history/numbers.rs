@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::scenario::Date;
+use rumormill_engine::scenario::Date;
 
 /// A time of the file, in units of 10^-18 s, so that fractions of any unit keep their order.
 pub(super) type Attos = i128;

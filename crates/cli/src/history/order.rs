@@ -3,10 +3,11 @@
 //! As in Jepsen, indices decide.
 //! Without them times do, so that the logs of several clients can be joined, and without times the file does.
 
+use rumormill_engine::workload::{HistoryIndex, Outcome};
+use rumormill_node::time::{Span, Time};
+
 use super::numbers::{ATTOS_PER_NANO, Attos};
 use super::{Clock, HistoryError, Operation, Place};
-use crate::base::time::{Span, Time};
-use crate::workload::{HistoryIndex, Outcome};
 
 /// Minimum mean time between events, in nanoseconds.
 /// Smaller times are counters, or have another unit, and are not shown.

@@ -2,6 +2,14 @@
 
 use std::rc::Rc;
 
+use rumormill_engine::workload::{HistoryIndex, Outcome, Phase, Reason};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::id::{ClientId, Members, NodeId, NodeSet};
+use rumormill_node::node::{ErrorCode, Rejection};
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
+
 use super::entry::Entry;
 use super::names::{EntryType, Field, READS};
 use super::naming::{NO_NODE, assign_numbers};
@@ -12,13 +20,6 @@ use super::{
     History, HistoryError, MAX_OPERATIONS, MAX_QUOTED_CHARS, MAX_QUOTED_KEYS, NemesisEntry, Operation, Place,
     quote, quote_keys,
 };
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{ClientId, Members, NodeId, NodeSet};
-use crate::base::text::{format_count, truncate_chars};
-use crate::base::time::Time;
-use crate::base::value::Value;
-use crate::node::{ErrorCode, Rejection};
-use crate::workload::{HistoryIndex, Outcome, Phase, Reason};
 
 /// A history whose entries are still being read.
 #[derive(Default)]

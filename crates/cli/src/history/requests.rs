@@ -1,23 +1,23 @@
 //! Translates the operations of a history into the requests and responses of a workload.
 //! The functions and values are Jepsen's.
 
+use rumormill_engine::workload::broadcast::{self, Broadcast};
+use rumormill_engine::workload::counter::{self, Counter, Deltas};
+use rumormill_engine::workload::echo::{self, Echo};
+use rumormill_engine::workload::g_set::{self, GSet};
+use rumormill_engine::workload::lin_kv::{self, LinKv};
+use rumormill_engine::workload::txn::step::{Step, Store};
+use rumormill_engine::workload::txn::{self, Txn};
+use rumormill_engine::workload::unique_ids::{self, UniqueIds};
+use rumormill_engine::workload::{Entry, EntryOf, Outcome, Phase, Workload};
+use rumormill_node::value::{Value, ValueList};
+use rumormill_node::wire::decode;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::names::READS;
 use super::{History, HistoryError, Operation, describe_json_error, quote};
-use crate::base::value::{Value, ValueList};
-use crate::node::wire::decode;
-use crate::watch::recording::body_type;
-use crate::workload::broadcast::{self, Broadcast};
-use crate::workload::counter::{self, Counter, Deltas};
-use crate::workload::echo::{self, Echo};
-use crate::workload::g_set::{self, GSet};
-use crate::workload::lin_kv::{self, LinKv};
-use crate::workload::txn::step::{Step, Store};
-use crate::workload::txn::{self, Txn};
-use crate::workload::unique_ids::{self, UniqueIds};
-use crate::workload::{Entry, EntryOf, Outcome, Phase, Workload};
+use crate::recording::body_type;
 
 /// Maximum number of operations that do not fit a workload, after which the others are not tried.
 const MAX_COUNTED_MISFITS: usize = 100;

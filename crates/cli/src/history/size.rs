@@ -5,9 +5,10 @@
 
 use std::io::Read;
 
+use rumormill_node::base::text::format_thousands;
+
 use super::names::{Names, Rename};
 use super::{HistoryError, MAX_BYTES, MAX_OPERATIONS};
-use crate::base::text::format_thousands;
 
 /// Size of the pieces in which the text is read, in bytes.
 const CHUNK_BYTES: usize = 1 << 16;

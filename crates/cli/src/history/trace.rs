@@ -2,19 +2,19 @@
 
 use std::rc::Rc;
 
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::watch::trace_reader::replay_trace;
+use rumormill_engine::workload::{
+    EventCollector as _, HistoryIndex, Outcome, Phase, ReadOrWrite, Reason, Verdict, Workload,
+};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::wire::decode;
 use serde::Deserialize;
 
 use super::{Clock, History, HistoryError, Naming, Operation};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::node::wire::decode;
-use crate::sim::{Observer, TraceEvent};
-use crate::watch::recording::body_type;
-use crate::watch::trace_reader::replay_trace;
-use crate::workload::{
-    EventCollector as _, HistoryIndex, Outcome, Phase, ReadOrWrite, Reason, Verdict, Workload,
-};
+use crate::recording::body_type;
 
 /// Maximum time between the first and the last final request. It is 0 in virtual time.
 const MAX_FINAL_SPREAD: Span = Span::from_millis(100);

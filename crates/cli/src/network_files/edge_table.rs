@@ -1,11 +1,12 @@
 //! Reads a table with one link in each row: finds its heading, if it has one, and the two columns of nodes.
 
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+
 use super::Message;
 use super::graph::{Graph, is_node_name, node_number};
 use super::headings::{self, Content};
 use super::latencies::{is_missing, is_quantity};
 use super::rows::{Row, Table, is_spreadsheet_error};
-use crate::base::hash::{IndexMap, IndexSet};
 
 /// Headings that show that the first column only numbers the rows.
 const ROW_IDS: [&str; 9] = ["", "#", "id", "index", "nr", "no", "number", "row", "link"];

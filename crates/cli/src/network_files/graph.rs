@@ -1,7 +1,8 @@
 //! A graph as a file has it: nodes and attributes are text, and links may be repeated.
 
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+
 use super::Message;
-use crate::base::hash::{IndexMap, IndexSet};
 
 #[derive(Debug, Default)]
 pub(super) struct Graph {

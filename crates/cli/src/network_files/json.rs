@@ -1,11 +1,11 @@
 //! Reads graphs and matrices in JSON, in the shapes that networkx, d3, Cytoscape, pandas and cloudping write.
 
+use rumormill_engine::scenario::document::Document;
 use serde_json::{Map, Value};
 
 use super::graph::{Attributes, Graph, take_attribute};
 use super::latencies::is_time;
 use super::{Message, headings};
-use crate::scenario::document::Document;
 
 /// Keys under which a matrix that is a list of lists has the names of its columns.
 const LABEL_KEYS: [&str; 6] = ["columns", "regions", "names", "labels", "nodes", "locations"];

@@ -1,12 +1,12 @@
 //! Finds the column of a graph that has the latencies, and parses its numbers with their units and decimal
 //! signs.
 
+use rumormill_node::time::Span;
 use serde::Deserialize;
 
 use super::Message;
 use super::graph::Graph;
 use super::headings::{self, Content, UnitWord};
-use crate::base::time::Span;
 
 /// Maximum latency in a file. Larger numbers are something else, such as timestamps or bit rates.
 const MAX_LATENCY: Span = Span::from_secs(3_600);

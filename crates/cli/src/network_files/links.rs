@@ -1,15 +1,16 @@
 //! Turns the graph in a file into the nodes, names and links of a scenario.
 
+use rumormill_engine::scenario::MAX_NODES;
+use rumormill_engine::scenario::links::Links;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::text::format_count;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Span;
+
 use super::graph::{Graph, is_node_name, node_number};
 use super::headings::{self, Content};
 use super::latencies::{Flaw, find_column, has_unit, parse_column, read_unit};
 use super::{LatencyChoice, LatencyColumn, Message, Unit, read_graph};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
-use crate::base::text::format_count;
-use crate::base::time::Span;
-use crate::scenario::MAX_NODES;
-use crate::scenario::links::Links;
 
 /// What the scenario says about the number of nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,13 +1,14 @@
 //! Reads measured round-trip times between places: a matrix, a table with one pair in each row, or JSON.
 
+use rumormill_engine::scenario::document::nearest;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::time::Span;
+
 use super::graph::Graph;
 use super::latencies::{find_column, has_unit, is_quantity, is_time, parse_column, read_unit};
 use super::links::{describe_unused, mean};
-use super::rows::{Row, Table};
-use super::{Format, LatencyColumn, Message, Unit, edge_table, headings, json, read_graph, rows};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::time::Span;
-use crate::scenario::document::nearest;
+use super::rows::{self, Row, Table};
+use super::{Format, LatencyColumn, Message, Unit, edge_table, headings, json, read_graph};
 
 /// Round-trip times between named places.
 #[derive(Debug)]

@@ -1,11 +1,12 @@
 //! Reads Pajek's format: `*Vertices` with a count, lines with an id and a label, then `*Edges` or `*Arcs`
 //! with two ids and a weight.
 
+use rumormill_engine::scenario::MAX_NODES;
+use rumormill_node::base::hash::IndexMap;
+
 use super::Message;
 use super::graph::Graph;
 use super::latencies::is_quantity;
-use crate::base::hash::IndexMap;
-use crate::scenario::MAX_NODES;
 
 /// Splits a line at spaces outside quotes.
 fn split_words(line: &str) -> Vec<&str> {

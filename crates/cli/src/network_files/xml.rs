@@ -6,10 +6,10 @@
 use quick_xml::escape::unescape;
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::{Reader, XmlVersion};
+use rumormill_node::base::hash::IndexMap;
 
 use super::graph::{Attributes, Graph, take_attribute};
 use super::{LineCounter, Message};
-use crate::base::hash::IndexMap;
 
 /// Maximum number of attributes of edges that have a default. Each edge gets a copy of them.
 const MAX_DEFAULTS: usize = 64;

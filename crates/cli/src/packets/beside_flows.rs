@@ -3,13 +3,20 @@
 //! The calls tell most of the story there. So other messages, the writes of a database and the lines of an
 //! access log would only be noise.
 
-use rumormill_engine::internal::selection::{
-    CLIENT_LANE, Candidate, Content, Events, FEW, Life, Note, Proposals, RequestId, Role, Subject,
-    find_values, is_about_access, is_noise, is_of_client,
-};
+use rumormill_engine::watch::selection::choice::call_rows::CLIENT_LANE;
+use rumormill_engine::watch::selection::choice::candidates::{Candidate, Subject};
+use rumormill_engine::watch::selection::choice::rules::Proposals;
+use rumormill_engine::watch::selection::events::Events;
+use rumormill_engine::watch::selection::events::contrast::FEW;
+use rumormill_engine::watch::selection::events::identifiers::find_values;
+use rumormill_engine::watch::selection::events::indices::RequestId;
+use rumormill_engine::watch::selection::events::requests::Role;
+use rumormill_engine::watch::selection::timeline::{Life, Note};
+use rumormill_engine::watch::selection::wording::labels::Content;
+use rumormill_engine::watch::selection::wording::log_lines::{is_about_access, is_noise, is_of_client};
+use rumormill_node::base::hash::IndexSet;
 
 use super::flows::steps::Steps;
-use crate::base::hash::IndexSet;
 use crate::packets::connections::is_tcp_segment;
 
 /// Maximum number of faults, and of the rows that are neither faults nor calls.

@@ -10,10 +10,9 @@ use std::net::SocketAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_engine::internal::{Arrival, PacketText};
+use rumormill_engine::watch::packets::{Arrival, PacketText};
+use rumormill_node::base::hash::IndexMap;
 use serde::Deserialize;
-
-use crate::base::hash::IndexMap;
 
 mod bytes;
 mod dialogue;

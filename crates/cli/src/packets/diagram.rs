@@ -1,9 +1,15 @@
 //! Divides the rows of a diagram between the calls of a service and its other events.
 
-use rumormill_engine::internal::selection::{
-    Events, Layout, Ranking, Role, choose, count_rows, find_candidates, propose,
-};
-use rumormill_engine::internal::{DrawRows, Focus, Timeline};
+use rumormill_engine::watch::packets::DrawRows;
+use rumormill_engine::watch::selection::choice::candidates::find_candidates;
+use rumormill_engine::watch::selection::choice::choose;
+use rumormill_engine::watch::selection::choice::grouping::count_rows;
+use rumormill_engine::watch::selection::choice::rules::propose;
+use rumormill_engine::watch::selection::events::Events;
+use rumormill_engine::watch::selection::events::requests::Role;
+use rumormill_engine::watch::selection::ranking::Ranking;
+use rumormill_engine::watch::selection::rows::Layout;
+use rumormill_engine::watch::selection::{Focus, Timeline};
 
 use super::beside_flows;
 use super::flows::Flows;

@@ -5,14 +5,17 @@
 //! `suspects` the flows that explain the failure. `steps` takes the calls that fit into a diagram, `faults`
 //! finds what has hit them, and `wording` puts them into words.
 
-use rumormill_engine::internal::selection::{CHECK_LANE, CLIENT_LANE, Events, RequestId};
-use rumormill_engine::internal::{PacketReader as _, label_of};
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::watch::packets::PacketReader as _;
+use rumormill_engine::watch::selection::choice::call_rows::{CHECK_LANE, CLIENT_LANE};
+use rumormill_engine::watch::selection::events::Events;
+use rumormill_engine::watch::selection::events::indices::RequestId;
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::id::labels::label_of;
+use rumormill_node::id::NodeId;
 
 use super::transfers::Transfers;
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
 use crate::packets::connections::message::{Effect, Protocol};
-use crate::sim::PacketHost;
 
 mod calls;
 mod faults;

@@ -3,13 +3,14 @@
 //! They are read when they are observed, because a statement may have been prepared long before the events
 //! that a timeline keeps.
 
-use rumormill_engine::internal::selection::Fate;
-use rumormill_engine::internal::{Arrival, DrawRows, Focus, PacketReader, PacketText, Passage, Timeline};
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::watch::packets::{Arrival, DrawRows, PacketReader, PacketText, Passage};
+use rumormill_engine::watch::selection::timeline::Fate;
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_node::time::Time;
 
 use super::connections::{Connections, Segment};
 use super::diagram::select_with_calls;
-use crate::base::time::Time;
-use crate::sim::PacketHost;
 
 /// Maximum memory for the segments of a run, in bytes.
 const MAX_BYTES: usize = 32 << 20;

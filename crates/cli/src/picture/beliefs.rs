@@ -7,15 +7,16 @@
 
 use std::fmt::Write as _;
 
+use rumormill_engine::workload::membership::Event;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::RunView;
 use super::overview::{draw_faults, draw_time_axis};
 use super::periods::{Period, PeriodKind, downtimes, group_by_node, leaves};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing};
-use crate::watch::recording::Lifecycle;
-use crate::workload::membership::Event;
+use crate::recording::Lifecycle;
 
 /// Maximum number of rows. If there are more members, those that were removed by the most nodes are shown.
 const MAX_BELIEF_ROWS: usize = 60;

@@ -5,10 +5,11 @@
 
 use std::fmt::Write as _;
 
+use rumormill_engine::base::figure::{NEVER, Unit};
+use rumormill_node::time::Span;
+
 use super::scale::Scale;
 use super::words::{figure_label, format_duration};
-use crate::base::figure::{NEVER, Unit};
-use crate::base::time::Span;
 use crate::numbers::trim_decimal_zeros;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::results::seed_stats::Rate;
@@ -118,7 +119,7 @@ fn finite_extremes(values: &[f64]) -> (f64, f64) {
 }
 
 fn shorten_label(name: &str) -> String {
-    crate::base::text::truncate_chars(name, 42).into_owned()
+    rumormill_node::base::text::truncate_chars(name, 42).into_owned()
 }
 
 /// Draws vertical grid lines with their labels below.

@@ -1,8 +1,13 @@
 //! The data that the scripts in `script/` draw on a run's page.
 //!
 //! It has three parts: `run` is [`PageData`] as JSON; `columns` and `bodies` are the tables of `tables.rs`,
-//! packed by `columns.rs`. `src/picture/page-data.md` describes every key and column.
+//! packed by `columns.rs`. `crates/cli/src/picture/page-data.md` describes every key and column.
 
+use rumormill_engine::sim::network::Cut;
+use rumormill_engine::watch::states::StateComparison;
+use rumormill_node::base::id::labels::label_of;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::time::{Span, Time};
 use serde::Serialize;
 
 use super::columns::ColumnHeader;
@@ -15,11 +20,7 @@ use super::tables::{add_activity, add_logs, add_states, add_steps, body_columns,
 use super::thinned::ThinnedRun;
 use super::words::describe_fault;
 use super::{RunView, page};
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::time::{Span, Time};
-use crate::sim::network::Cut;
-use crate::watch::recording::{RecordedFault, Recording};
-use rumormill_engine::internal::{StateComparison, label_of};
+use crate::recording::{RecordedFault, Recording};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use rumormill_engine::run::explore::{Class, ExploreResults, Level};
+use rumormill_node::base::text::format_thousands;
+
 use super::Scale;
-use crate::base::text::format_thousands;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::run::explore::{Class, ExploreResults, Level};
 
 /// Left edge of the bars, on a scale where the drawing is 10,000 wide.
 const LEFT: u32 = 1_400;

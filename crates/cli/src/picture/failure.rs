@@ -1,18 +1,19 @@
 //! Where and when a run failed, and the drawings that explain it.
 //! Both come from the evidence for the worst problem.
 
-use rumormill_engine::internal::{Focus, ProblemKind, Selection};
+use rumormill_engine::watch::selection::{Focus, Selection};
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
 
 use super::proof::draw_proof;
 use super::sequence::draw_sequence;
 use super::svg::Drawing;
-use crate::base::id::NodeId;
-use crate::base::text::truncate_chars;
-use crate::base::time::Time;
-use crate::base::value::Value;
+use crate::recording::Recording;
 use crate::report::ReportSummary;
-use crate::watch::recording::Recording;
-use crate::workload::Verdict;
 
 /// Maximum length of [`Failure::text`], in characters.
 const MAX_TEXT_CHARS: usize = 120;

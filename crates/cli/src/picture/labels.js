@@ -1,5 +1,5 @@
 // Finds room for the labels of all drawings: moves them into their drawing, and hides those that would overlap. The more important label
-// stays. src/picture/svg/fit.rs has the same rules for files.
+// stays. crates/cli/src/picture/svg/fit.rs has the same rules for files.
 
 const LABELS_BY_PRIORITY = [".large", ".title", ".tick", ".strong", ".bad", ".name", ":not(.quiet)", ".quiet"];
 const NAME_SHIFTS = [0, 26, -13, 39, 52];

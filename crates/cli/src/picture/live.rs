@@ -2,19 +2,19 @@
 //!
 //! The page and each update carry the data that `data.rs` builds. This module knows nothing about the server.
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::watch::descriptions::fault_without_index;
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::id::abbreviate_nodes;
 use serde::Serialize;
 
 use super::RunView;
 use super::page::{Page, RUN_SCRIPTS, json};
 use super::run::{RunDescription, StaticDrawings, build_page};
 use super::svg::escaped;
-use crate::base::id::abbreviate_nodes;
-use crate::base::text::{format_count, truncate_chars};
-use crate::scenario::Scenario;
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::Fault;
-use crate::watch::descriptions::fault_without_index;
-use crate::watch::recording::Recording;
+use crate::recording::Recording;
 
 /// A setting that the page can change.
 #[derive(Debug, Serialize)]

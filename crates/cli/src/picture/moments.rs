@@ -3,14 +3,15 @@
 
 use std::cmp::Reverse;
 
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::time::{Span, Time};
+
 use super::RunView;
 use super::data::Subject;
 use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
 use super::words::{describe_fault, format_duration};
-use crate::base::text::truncate_chars;
-use crate::base::time::{Span, Time};
-use crate::watch::recording::spread::ValueSpread;
-use crate::watch::recording::{Operation, Outcome, RecordedFault};
+use crate::recording::spread::ValueSpread;
+use crate::recording::{Operation, Outcome, RecordedFault};
 
 const MAX_MOMENTS: usize = 4;
 /// Maximum number of moments that mark the end of a fault.

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_engine::sim::network::Cut;
+use rumormill_node::base::topology::Topology;
+use rumormill_node::id::{Members, NodeId, NodeSet};
 use serde::Serialize;
 
 use super::RunView;
 use super::data::Subject;
-use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::topology::Topology;
-use crate::sim::network::Cut;
-use crate::watch::recording::{RecordedFault, Recording};
+use crate::recording::{RecordedFault, Recording};
 
 /// Returns each node's group in a partition, by node index, or `None` if the fault cuts no links.
 ///

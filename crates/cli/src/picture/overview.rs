@@ -3,12 +3,13 @@
 
 use std::fmt::Write as _;
 
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::watch::descriptions;
+
 use super::by_group::{HEIGHT as COMPLETENESS_HEIGHT, draw_group_curves};
 use super::{RunView, TimeRange};
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
-use crate::sim::fault::{Fault, FaultKind};
-use crate::watch::descriptions;
-use crate::watch::recording::{Outcome, RecordedFault};
+use crate::recording::{Outcome, RecordedFault};
 
 // Heights in pixels.
 const FAULT_NAMES_HEIGHT: u32 = 16;

@@ -3,9 +3,9 @@
 
 use std::fmt::Write as _;
 
+use rumormill_node::base::hash::hash_of;
 use serde::Serialize;
 
-use crate::base::hash::hash_of;
 use crate::picture::svg::{self, escaped};
 
 /// An HTML page under construction.

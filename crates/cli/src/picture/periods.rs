@@ -1,15 +1,14 @@
 //! The periods in which something was wrong with a node: it lagged behind, was down or paused, or others
 //! suspected or had removed it.
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::RunView;
 use super::beliefs::belief_periods;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
-use crate::watch::recording::Lifecycle::{
-    self, Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync,
-};
-use crate::watch::recording::Outcome;
+use crate::recording::Lifecycle::{self, Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync};
+use crate::recording::Outcome;
 
 /// The state of a node during a period. The page's scripts depend on these discriminants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

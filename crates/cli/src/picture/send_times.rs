@@ -4,10 +4,11 @@
 //! inputs that the sender has handled since then. The page (`script/recording.js`) counts the same inputs to
 //! decode the time.
 
+use rumormill_node::id::NodeId;
+
 use super::columns::Columns;
 use super::data::TimeUnit;
-use crate::base::id::NodeId;
-use crate::watch::recording::{Lifecycle, Recording};
+use crate::recording::{Lifecycle, Recording};
 
 /// For each node, the distinct times at which it handled an input, in ascending order.
 #[derive(Default)]
@@ -87,11 +88,12 @@ fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::protocol::gossip::Gossip;
+    use rumormill_engine::run::{of, read};
+    use rumormill_engine::watch::transcript::Window;
+
     use super::*;
-    use crate::protocol::gossip::Gossip;
-    use crate::run::{of, read};
-    use crate::watch::recording::Recorder;
-    use crate::watch::transcript::Window;
+    use crate::recording::Recorder;
 
     /// A scenario with delayed, lost and duplicated messages.
     const STORM: &str = r#"{

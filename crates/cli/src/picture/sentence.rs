@@ -1,7 +1,8 @@
 //! The sentence at the top of the pictures of a run.
 
+use rumormill_node::base::text::format_count;
+
 use super::RunView;
-use crate::base::text::format_count;
 use crate::report::ReportSummary;
 use crate::report::sentence::{describe_faults, describe_verdict, format_cause};
 

@@ -6,9 +6,11 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::internal::{LaneState, Mark, Row, Selection, Shape, mark_symbol, wrap_row};
+use rumormill_engine::watch::selection::{LaneState, Mark, Row, Selection, Shape};
+use rumormill_engine::watch::sequence_diagram::draw::symbol as mark_symbol;
+use rumormill_engine::watch::sequence_diagram::fit::wrap as wrap_row;
+use rumormill_node::id::NodeId;
 
-use crate::base::id::NodeId;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 
 /// Maximum length of a line of text, in characters. It fits the width of a phone.

@@ -5,7 +5,8 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::internal::{Arrow, LaneState, Mark, Row, Selection, Shape, mark_symbol};
+use rumormill_engine::watch::selection::{Arrow, LaneState, Mark, Row, Selection, Shape};
+use rumormill_engine::watch::sequence_diagram::draw::symbol as mark_symbol;
 
 use super::svg::escaped;
 

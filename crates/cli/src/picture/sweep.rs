@@ -3,19 +3,20 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::internal::{format_percentage, parse_percentage};
+use rumormill_engine::base::figure::{Metric, Unit};
+use rumormill_engine::base::percentage::{format_percentage, parse_percentage};
+use rumormill_engine::base::text::capitalized;
+use rumormill_engine::scenario::document::{Document, Raw};
+use rumormill_engine::scenario::expect::valid_bounds;
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::time::Span;
 
 use super::charts::over_seeds::{SeedValues, caption, line_chart, strip_chart};
 use super::charts::{CostPoint, cost_chart, heat_map, rate_chart};
 use super::page::{Page, prose_html};
 use super::run::text_lines;
 use super::words::figure_label;
-use crate::base::figure::{Metric, Unit};
-use crate::base::text::{capitalized, format_count, truncate_chars};
-use crate::base::time::Span;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::scenario::document::{Document, Raw};
-use crate::scenario::expect::valid_bounds;
 use crate::sweep::columns::Column;
 use crate::sweep::findings::{COST, Findings, INTERVAL_HEADING, LATENCY, Standing};
 use crate::sweep::survey::Row;

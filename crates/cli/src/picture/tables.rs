@@ -1,6 +1,10 @@
 //! The tables in the data of a run's page: messages, values, requests and the states of nodes.
 //!
-//! `src/picture/page-data.md` describes every column, and `script/recording.js` has the same codes.
+//! `crates/cli/src/picture/page-data.md` describes every column, and `script/recording.js` has the same codes.
+
+use rumormill_engine::sim::Cause;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 
 use super::RunView;
 use super::columns::Columns;
@@ -9,11 +13,8 @@ use super::log_excerpt::LogExcerpt;
 use super::node_order::{sorted_by_links, sorted_by_partition};
 use super::periods::{Period, stale_counts};
 use super::send_times::add_send_times;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
-use crate::sim::Cause;
-use crate::watch::recording::spread::ValueSpread;
-use crate::watch::recording::{
+use crate::recording::spread::ValueSpread;
+use crate::recording::{
     Lifecycle, Message, Operation, Outcome, RecordedLine, Recording, UpdateKind, ValueUpdate,
 };
 

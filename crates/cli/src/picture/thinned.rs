@@ -6,12 +6,13 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+
 use super::RunView;
 use super::periods::{Period, PeriodKind};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::watch::recording::{Recording, Texts};
+use crate::recording::{Recording, Texts};
 
 /// Number of messages and timers above which the recording of a page is thinned.
 pub(super) const MAX_PAGE_EVENTS: usize = 100_000;
@@ -215,13 +216,14 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::protocol::gossip::Gossip;
+    use rumormill_engine::run::{of, read};
+    use rumormill_engine::watch::transcript::Window;
+
     use super::*;
     use crate::picture::TimeRange;
-    use crate::protocol::gossip::Gossip;
-    use crate::run::{of, read};
-    use crate::watch::recording::spread::Spread;
-    use crate::watch::recording::{Recorder, UpdateKind};
-    use crate::watch::transcript::Window;
+    use crate::recording::spread::Spread;
+    use crate::recording::{Recorder, UpdateKind};
 
     #[test]
     fn suspicions_are_merged_outside_the_windows() {

@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+
 pub(super) use crate::report::sentence::format_duration;
-use crate::sim::fault::{Fault, FaultKind};
 
 /// Describes a fault by its kind and its targets.
 /// The text of a cut of clients is a sentence, and needs no kind.
 pub(super) fn describe_fault(fault: &Fault) -> String {
-    let text = crate::watch::descriptions::fault_without_index(fault);
+    let text = rumormill_engine::watch::descriptions::fault_without_index(fault);
     match fault.fault {
         FaultKind::CutClients(_) => text.trim_start_matches(fault.fault.name()).trim_start().to_owned(),
         _ => text,

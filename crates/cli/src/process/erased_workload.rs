@@ -1,32 +1,34 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
-use rumormill_engine::internal::{
-    EndedCluster, JudgedFaults, PastFaults, Recovery, WarningKind, check_recovery,
+use rumormill_engine::base::typed::Typed;
+use rumormill_engine::run::judging::recovery::{EndedCluster, PastFaults, Recovery, check_recovery};
+use rumormill_engine::run::judging::summary::{
     list_nodes_without_clients, resolve_citation, summarize_excusing,
 };
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::run::{MAX_TRACED_VALUES, Summary};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::draw::ClientSchedule;
+use rumormill_engine::scenario::gone_nodes::JudgedFaults;
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::FaultHistory;
+use rumormill_engine::workload::{
+    Citation, ClientSession, Entry, EntryOf, EventCollector as _, Evidence, Operation, Outcome, Phase,
+    Problem, ReadOrWrite, ResponseAction, RunContext, Verdict, Workload,
+};
+use rumormill_node::base::byte_size::ByteSize;
+use rumormill_node::id::{ClientId, Members, NodeId};
+use rumormill_node::node::Data;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::value::{Value, ValueSizes};
+use rumormill_node::wire::{DecodeError, Payload as _, decode};
 
 use super::sized_values::to_sized_text;
 use super::violations::{maelstrom_aborts, maelstrom_mutes, to_verdict};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
-use crate::base::byte_size::ByteSize;
-use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::time::{Span, Time};
-use crate::base::typed::Typed;
-use crate::base::value::{Value, ValueSizes};
-use crate::node::Data;
-use crate::node::wire::{DecodeError, Payload as _, decode};
-use crate::run::{MAX_TRACED_VALUES, Summary};
-use crate::scenario::Scenario;
-use crate::scenario::draw::ClientSchedule;
-use crate::sim::Setup;
-use crate::sim::fault::FaultHistory;
-use crate::watch::lost_values::LostValueTraces;
-use crate::watch::recording::Recording;
-use crate::workload::{
-    Citation, ClientSession, Entry, EntryOf, EventCollector as _, Evidence, Operation, Outcome, Phase,
-    Problem, ReadOrWrite, ResponseAction, RunContext, Verdict, Workload,
-};
+use crate::recording::Recording;
+use crate::recording::lost_values::trace_lost_values;
 
 mod power_losses;
 mod typed_cluster;
@@ -43,7 +45,7 @@ pub trait ErasedWorkload: Sync {
     ///
     /// # Panics
     /// If the scenario does not fit the workload's types, as in
-    /// [`Protocol::run_with`](crate::run::Protocol::run_with).
+    /// [`Protocol::run_with`](rumormill_engine::run::Protocol::run_with).
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode>;
 
     /// Returns the sizes of the values that clients send in a scenario. Empty if values have no size.
@@ -304,7 +306,7 @@ impl EngineEvidence {
 pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Members) -> Summary {
     let values = summary.problems.iter().filter_map(|problem| problem.value.clone());
     let lost_values: Vec<Value> = values.take(MAX_TRACED_VALUES).collect();
-    let traces = LostValueTraces::from_recording(recording, &lost_values, members, summary.settled);
+    let traces = trace_lost_values(recording, &lost_values, members, summary.settled);
     summary.stories.extend(traces.explain_losses(&summary.faults));
     summary
 }
@@ -358,15 +360,18 @@ impl<Q: Data, A: Data> ClientSession<Body, Body> for JsonSession<Q, A> {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::workload::broadcast::Broadcast;
+    use rumormill_engine::workload::counter::{GCounter, PnCounter};
+    use rumormill_engine::workload::echo::Echo;
+    use rumormill_engine::workload::g_set::GSet;
+    use rumormill_engine::workload::kafka::Kafka;
+    use rumormill_engine::workload::lin_kv::LinKv;
+    use rumormill_engine::workload::txn::Txn;
+    use rumormill_engine::workload::txn::append::Lists;
+    use rumormill_engine::workload::txn::register::Registers;
+    use rumormill_engine::workload::unique_ids::UniqueIds;
+
     use super::*;
-    use crate::workload::broadcast::Broadcast;
-    use crate::workload::counter::{GCounter, PnCounter};
-    use crate::workload::echo::Echo;
-    use crate::workload::g_set::GSet;
-    use crate::workload::kafka::Kafka;
-    use crate::workload::lin_kv::LinKv;
-    use crate::workload::txn::{Txn, append::Lists, register::Registers};
-    use crate::workload::unique_ids::UniqueIds;
 
     #[test]
     fn clients_wait_after_a_timeout_as_in_maelstrom() {

@@ -5,21 +5,23 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use rumormill_engine::internal::{LogSink, ProblemKind, ProgramFailure};
+use rumormill_engine::run::judging::summary::programs::ProgramFailure;
+use rumormill_engine::run::{Protocol, RunOptions, Summary};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::{Setup, WhenBusy};
+use rumormill_engine::watch::log_sink::LogSink;
+use rumormill_engine::workload::broadcast::Broadcast;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Operation, Phase, Problem, ReadOrWrite};
+use rumormill_node::id::ClientId;
+use rumormill_node::time::Span;
+use rumormill_node::wire::DecodeError;
 
 use super::violations::{ViolationKind, is_caused_by_node, is_caused_by_slowness};
 use super::{
     Body, ErasedWorkload, ExternalNode, Observed, Program, ProgramPool, erase_workload, run_in_full,
 };
-use crate::base::id::ClientId;
-use crate::base::time::Span;
 use crate::exercise::{Attempt, ConductLog, RunProblem, Trial};
-use crate::node::wire::DecodeError;
-use crate::run::{Protocol, RunOptions, Summary};
-use crate::scenario::Scenario;
-use crate::sim::{Setup, WhenBusy};
-use crate::workload::broadcast::Broadcast;
-use crate::workload::{Operation, Phase, Problem, ReadOrWrite};
 
 /// Runs the scenario of a trial with the program of `pool` in place of `protocol`.
 pub(crate) fn run_in_virtual_time(

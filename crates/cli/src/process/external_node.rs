@@ -3,16 +3,18 @@
 //! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its
 //! run. In real time, the runner manages the processes and uses only the types of this module.
 
-use rumormill_engine::internal::{ClientHosts, Kernel, KernelEvent, ProgramDisks};
+use rumormill_engine::node::service::Answer;
 use rumormill_linux::PACKET_SENDER;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::client_hosts::ClientHosts;
+use rumormill_node::node::kernel::{Kernel, KernelEvent};
+use rumormill_node::node::program_disks::ProgramDisks;
+use rumormill_node::node::{Call, Context, Durability, Input, Interface, Node, Rejection};
+use rumormill_node::time::Time;
+pub use rumormill_node::wire::JsonBody as Body;
 
 use super::system::Task;
 use super::virtual_time::SharedRunState;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
-use crate::node::service::Answer;
-pub use crate::node::wire::JsonBody as Body;
-use crate::node::{Call, Context, Durability, Input, Interface, Node, Rejection};
 
 /// A node that runs as an external program.
 #[derive(Debug)]

@@ -1,10 +1,11 @@
-//! The parts of a [`ProgramFailure`](rumormill_engine::internal::ProgramFailure) that both engines derive
+//! The parts of a [`ProgramFailure`](rumormill_engine::run::judging::summary::programs::ProgramFailure) that both engines derive
 //! from a process.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
 
-use rumormill_engine::internal::{ProcessEnd, clean_log_line, decode_log_line};
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_node::base::text::log_line::{clean as clean_log_line, decode as decode_log_line};
 
 /// Maximum number of bytes of the last input that are kept.
 const MAX_INPUT_BYTES: usize = 1_000;

@@ -7,12 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_engine::internal::Forwarding;
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::programs::Forwarding;
+use rumormill_engine::scenario::Scenario;
+use rumormill_node::id::NodeId;
 
-use crate::base::id::NodeId;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::watch::recording::{Recording, UpdateKind};
+use crate::recording::{Recording, UpdateKind};
 
 /// Minimum number of values from which random choices can be told from fixed ones.
 const MIN_VALUES: usize = 5;

@@ -1,14 +1,14 @@
 //! The history of a run as checks read it: one line for each operation, in the plain form that `judge` reads,
 //! too.
 
+use rumormill_engine::workload::{Entry, Outcome, Phase, Reason};
+use rumormill_node::time::Time;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::Body;
 use super::line::type_tag;
-use crate::base::time::Time;
 use crate::deployment::http::{Cause, HttpError};
-use crate::workload::{Entry, Outcome, Phase, Reason};
 
 /// The file from which a check reads the history, on the disk of its host.
 pub(super) const HISTORY_FILE: &str = "tmp/history.jsonl";

@@ -11,21 +11,21 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::time::Duration;
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{ErrorCode, Rejection};
+use rumormill_node::time::Span;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::guard::CURRENT_EXE;
 use super::program::Program;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Span;
 use crate::deployment::Deployment;
 use crate::deployment::http::{
     Cause, HttpError, HttpRequest, HttpResponse, Layout, Objection, Selector, Silence, Stage, Statuses,
     is_write,
 };
 use crate::deployment::templates::{NamedValue, TextTemplate};
-use crate::node::{ErrorCode, Rejection};
 
 mod attempts;
 mod connection;

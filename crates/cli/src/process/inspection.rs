@@ -4,10 +4,9 @@
 //! Until that moment the run is the same as without the command.
 //! It stops soon after the command has ended, and has no verdict.
 
-use rumormill_engine::internal::LogQueue;
-
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::log::LogQueue;
+use rumormill_node::time::{Span, Time};
 
 /// Maximum virtual time of a command.
 pub(crate) const MAX_COMMAND_TIME: Span = Span::from_secs(60);

@@ -5,15 +5,15 @@
 
 use std::fmt;
 
+use rumormill_engine::node::service::Service;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{ClientId, Members, NodeId};
+use rumormill_node::node::{ErrorCode, Rejection};
+use rumormill_node::wire::DecodeError;
 use serde_json::value::RawValue;
 
 use super::violations::ViolationKind;
 use super::{Body, ErasedWorkload};
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, Members, NodeId};
-use crate::node::service::Service;
-use crate::node::wire::DecodeError;
-use crate::node::{ErrorCode, Rejection};
 
 /// A valid message from a node.
 #[derive(Debug)]
@@ -314,11 +314,12 @@ pub(super) fn shorten_line(text: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::workload::broadcast::Broadcast;
+    use rumormill_engine::workload::echo::Echo;
+    use rumormill_engine::workload::txn::ListAppend;
+
     use super::*;
     use crate::process::erase_workload;
-    use crate::workload::broadcast::Broadcast;
-    use crate::workload::echo::Echo;
-    use crate::workload::txn::ListAppend;
 
     /// Parses a line of n0 in a cluster of two nodes. Returns the kind of the problem if the line is invalid.
     fn parse(text: &str) -> Result<ParsedMessage, ViolationKind> {

@@ -3,12 +3,13 @@
 //!
 //! This module knows neither the nodes nor the outcomes of operations.
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::ClientId;
+use rumormill_node::time::{Span, Time};
+
 use super::line::{Address, Violation, shorten_line};
 use super::startup::StartupRound;
 use super::violations::ViolationKind;
-use crate::base::hash::IndexMap;
-use crate::base::id::ClientId;
-use crate::base::time::{Span, Time};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RequestKind {

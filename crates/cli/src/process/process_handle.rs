@@ -9,11 +9,11 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use rumormill_linux::system::proc::read_proc;
+use rumormill_node::base::text::file_names::to_os;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
 use super::program::{Guard, Program};
 use super::{guard, java};
-use crate::base::text::file_names::to_os;
 
 /// Maximum wait for the exit and the remaining stderr of a process that has closed its stdout.
 pub(super) const EXIT_TIMEOUT: Duration = Duration::from_millis(500);

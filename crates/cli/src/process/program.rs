@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use rumormill_engine::internal::LineKind;
+use rumormill_engine::watch::log_sink::LineKind;
 
 use crate::report::node_logs::LogSettings;
 

@@ -4,8 +4,8 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use crate::base::text::file_names::from_os;
-use crate::base::text::shell_word;
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::text::file_names::from_os;
 
 /// The interpreters of scripts, by the extension of their files.
 const INTERPRETERS: [(&str, &str); 7] = [

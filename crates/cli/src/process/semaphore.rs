@@ -7,7 +7,7 @@ use super::lock;
 
 /// Maximum number of queued bytes for each direction of a process: enough for two lines of the maximum
 /// length.
-pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
+pub(super) const MAX_QUEUED_BYTES: usize = 2 * rumormill_node::wire::LONGEST_LINE;
 
 /// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the
 /// limit.

@@ -13,9 +13,18 @@
 use std::fmt::Display;
 use std::sync::Mutex;
 
-use rumormill_engine::internal::{
-    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket, RECOVERY_TIME,
+use rumormill_engine::run::judging::recovery::RECOVERY_TIME;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::workload::{Entry, Outcome, Phase, Problem};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{Members, NodeId, NodeSet};
+use rumormill_node::node::client_hosts::{
+    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket,
 };
+use rumormill_node::node::{Input, InputOf};
+use rumormill_node::time::{Span, Time};
 
 use super::external_node::{Body, ExternalNode, NodeContext, Timer};
 use super::lock;
@@ -25,15 +34,7 @@ use super::virtual_time::nodes::{Machines, Nodes, Warnings};
 use super::virtual_time::run_state::RunState;
 use super::virtual_time::stepped_process::{ProcessFailure, StepInput};
 use super::virtual_time::traced::{TracedMachines, TracedProcess};
-use crate::base::hash::IndexMap;
-use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::time::{Span, Time};
 use crate::deployment::{Deployment, RoleId};
-use crate::node::{Input, InputOf};
-use crate::scenario::Scenario;
-use crate::sim::Setup;
-use crate::sim::fault::Fault;
-use crate::workload::{Entry, Outcome, Phase, Problem};
 
 mod agenda;
 mod boot;

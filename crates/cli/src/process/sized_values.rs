@@ -4,19 +4,20 @@
 //! A text consists of the value's number, a `~`, and random letters. Such a text hardly compresses, and never
 //! occurs in a message by chance. So redundant copies can be counted without help from the program.
 
+use rumormill_engine::base::figure::Metric;
+use rumormill_engine::run::Summary;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_node::base::byte_size::ByteSize;
+use rumormill_node::base::hash::{IndexMap, IndexSet, stable_hash};
+use rumormill_node::id::NodeId;
+use rumormill_node::ratio::Quotient;
+use rumormill_node::rng::Key;
+use rumormill_node::time::Time;
+use rumormill_node::value::{self, Value, ValueSizes};
+use rumormill_node::wire::Payload;
+
 use super::Body;
 use super::external_node::is_packet;
-use crate::base::byte_size::ByteSize;
-use crate::base::figure::Metric;
-use crate::base::hash::{IndexMap, IndexSet, stable_hash};
-use crate::base::id::NodeId;
-use crate::base::ratio::Quotient;
-use crate::base::rng::Key;
-use crate::base::time::Time;
-use crate::base::value::{self, Value, ValueSizes};
-use crate::node::wire::Payload;
-use crate::run::Summary;
-use crate::sim::{Observer, TraceEvent};
 
 /// The figures that [`CopyCounter`] measures.
 pub(super) const FIGURES: [&str; 2] = ["redundant", "rmr"];

@@ -1,9 +1,10 @@
 //! Cluster startup: each node gets `init`. After all nodes have answered `init`, each node gets `topology`.
 
+use rumormill_node::base::topology::{Adjacency, Topology};
+use rumormill_node::id::{Members, NodeId};
+
 use super::line::{check_keys, shorten_line, type_tag};
 use super::violations::ViolationKind;
-use crate::base::id::{Members, NodeId};
-use crate::base::topology::{Adjacency, Topology};
 
 /// The two rounds of startup. In each round, every node gets one request from a client of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,14 +8,16 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::sync::Arc;
 
-use rumormill_engine::internal::{
-    CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, ProcessEnd, clean_log_line,
-    decode_log_line, describe_left_out,
+use rumormill_engine::run::judging::summary::programs::{MAX_STDERR_CHARS, ProcessEnd};
+use rumormill_engine::watch::log_sink::{LineKind, LogSink};
+use rumormill_node::base::text::log_line::{
+    CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::log::{LogQueue, describe_left_out};
+use rumormill_node::time::{Span, Time};
 
-use crate::base::id::NodeId;
-use crate::base::text::printable;
-use crate::base::time::{Span, Time};
 use crate::report::error_lines::{NEAR_FRAMES, is_frame, looks_like_error};
 
 mod crash_place;

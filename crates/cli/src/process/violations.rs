@@ -1,15 +1,15 @@
 //! Violations of the process protocol by nodes.
 //! Each kind is reported once, with the number of occurrences, the nodes, and what Maelstrom would do.
 
-use rumormill_engine::internal::{IgnoredOutput, WarningCause, WarningKind};
+use rumormill_engine::node::service::Service;
+use rumormill_engine::run::judging::summary::programs::IgnoredOutput;
+use rumormill_engine::run::judging::warnings::{WarningCause, WarningKind};
+use rumormill_engine::workload::{Evidence, Problem, Verdict};
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::id::{NodeId, abbreviate_nodes};
+use rumormill_node::time::Time;
 
-use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::rounded::format_time;
-use crate::base::time::Time;
-use crate::node::service::Service;
-use crate::workload::{Evidence, Problem, Verdict};
-
-rumormill_engine::identifiers! {
+rumormill_node::identifiers! {
     /// A kind of violation. Its identifier becomes [`Problem::kind`], and so a part of stored fingerprints.
     #[derive(Hash)]
     pub(crate) enum ViolationKind {

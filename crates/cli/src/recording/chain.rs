@@ -5,9 +5,10 @@
 //! sender received just before. If there are several, the shortest chain counts, so that messages triggered
 //! by a timer are not mistaken for a long chain.
 
+use rumormill_engine::sim::Envelope;
+use rumormill_node::time::{Span, Time};
+
 use super::Recording;
-use crate::base::time::{Span, Time};
-use crate::sim::Envelope;
 
 /// A message counts as a reply if it follows an incoming one by less than the node's mean gap between
 /// arrivals, divided by this.
@@ -57,10 +58,11 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::sim::Envelope;
+    use rumormill_node::id::NodeId;
+
     use super::*;
-    use crate::base::id::NodeId;
-    use crate::sim::Envelope;
-    use crate::watch::recording::Message;
+    use crate::recording::Message;
 
     fn at(micros: u64) -> Time {
         Time::ZERO + Span::from_nanos(1_000 * micros)

@@ -2,12 +2,13 @@
 //!
 //! This runs after the run, because only then is it known which JSON paths contain values.
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::value_paths::PathHash;
 use super::values::ValueTable;
 use super::{Lifecycle, Recording, UpdateKind, ValueUpdate};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 
 /// Number of stored claims above which redundant ones are discarded.
 /// A protocol that resends its whole state produces millions.

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::texts::truncate;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 
 /// Maximum number of log lines in a recording, not counting one earlier line for each node.
 const MAX_RECORDED_LINES: usize = 50_000;

@@ -3,12 +3,13 @@
 
 use std::ops::Range;
 
+use rumormill_engine::workload::EventCollector;
+use rumormill_engine::workload::time_to_all::Idle;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
+
 use super::{Lifecycle, Recording};
-use crate::base::id::NodeId;
-use crate::base::time::Time;
-use crate::base::value::Value;
-use crate::workload::EventCollector;
-use crate::workload::time_to_all::Idle;
 
 /// The times at which nodes received values, and at which nodes were available again after a fault.
 /// Both are in order of time.

@@ -3,14 +3,15 @@
 //! Each read of a set repeats the values of the previous one, so looking up all of them would take quadratic
 //! time. If a read only appends to the previous one, only the appended values are looked up.
 
+use rumormill_engine::workload::{broadcast, g_set};
+use rumormill_node::time::Time;
+use rumormill_node::value::ValueList;
+use rumormill_node::wire::{Payload, decode};
+
 use super::body_type;
 use super::texts::MAX_TEXT_BYTES;
 use super::value_paths::{PathHash, ValueMatches};
 use super::values::ValueTable;
-use crate::base::time::Time;
-use crate::base::value::ValueList;
-use crate::node::wire::{Payload, decode};
-use crate::workload::{broadcast, g_set};
 
 /// What a recording needs of a successful response.
 pub(super) struct Response {

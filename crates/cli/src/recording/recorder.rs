@@ -2,6 +2,23 @@
 
 use std::fmt::{self, Write as _};
 
+use rumormill_engine::node::inspection::InspectedState;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::sim::{Cause, Envelope, Observer, TraceEvent};
+use rumormill_engine::watch::descriptions::{
+    describe_payload, describe_wait, format_seconds, payload_type, split_losses, summarize_losses,
+};
+use rumormill_engine::watch::node_events::{NodeEvent, decode_event};
+use rumormill_engine::watch::packets::{NewPacketReader, PacketReader, read_event};
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::ReadOrWrite;
+use rumormill_engine::workload::time_to_all::Basis;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::Time;
+use rumormill_node::wire::Payload;
+
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::logs::LastLogLines;
 use super::reads::{Read, Response};
@@ -12,22 +29,6 @@ use super::{
     Evidence, LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind,
     ValueUpdate, body_type, texts,
 };
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::Time;
-use crate::node::inspection::InspectedState;
-use crate::node::wire::Payload;
-use crate::sim::fault::Fault;
-use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::{
-    describe_payload, describe_wait, format_seconds, payload_type, split_losses, summarize_losses,
-};
-use crate::watch::node_events::{NodeEvent, decode_event};
-use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
-use crate::watch::selection::Timeline;
-use crate::watch::transcript::Window;
-use crate::workload::ReadOrWrite;
-use crate::workload::time_to_all::Basis;
 
 /// The input that a node is handling, as an index into `Recording::messages` or `Recording::operations`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -120,7 +121,6 @@ impl Recorder {
     }
 
     /// Describes packets with a reader from this function.
-    #[doc(hidden)]
     pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Recorder {
         self.packets = Some(new_reader());
         if let Some(timeline) = &mut self.timeline {
@@ -601,6 +601,7 @@ impl Observer for Recorder {
             TraceEvent::Log(node, text) => {
                 self.logs.push(now, *node, text, self.recording.messages.len() as u32)
             }
+            _ => {}
         }
     }
 

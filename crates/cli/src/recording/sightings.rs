@@ -4,11 +4,12 @@
 //! A message shows only that a value was delivered to the node. The next read shows whether the node kept it.
 //! This module knows neither messages nor operations.
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::Evidence;
 use super::value_paths::{PathHash, ValueMatches};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 
 /// The evidence about the values of each node, by node id.
 #[derive(Debug, Default)]
@@ -120,8 +121,9 @@ impl Sightings {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::time::Span;
+
     use super::*;
-    use crate::base::time::Span;
 
     const NODE: NodeId = NodeId(1);
 

@@ -2,13 +2,14 @@
 //! nodes lag behind.
 //!
 //! The time until all nodes have a value has the same definition as in the
-//! [figures](crate::workload::time_to_all).
+//! [figures](rumormill_engine::workload::time_to_all).
+
+use rumormill_engine::workload::time_to_all::{Arrivals, Uptimes};
+use rumormill_node::base::bit_set::BitSet;
+use rumormill_node::id::{Members, NodeId, NodeSet};
+use rumormill_node::time::{Span, Time};
 
 use super::{Lifecycle, Outcome, Recording, UpdateKind};
-use crate::base::bit_set::BitSet;
-use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::time::{Span, Time};
-use crate::workload::time_to_all::{Arrivals, Uptimes};
 
 /// How all values of a run spread.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

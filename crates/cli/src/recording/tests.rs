@@ -1,19 +1,19 @@
 //! Checks that recordings agree with the judges.
 
+use rumormill_engine::protocol::gossip::Gossip;
+use rumormill_engine::run::{Protocol, of, read};
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::Metric;
+use rumormill_node::time::Span;
+use rumormill_node::wire::Payload;
+use rumormill_protocols::counter::GCounter;
+use rumormill_protocols::flood::Flood;
+use rumormill_protocols::relay::Relay;
 use test_size::choose_size;
 
 use super::spread::{Spread, at_instant};
 use super::*;
-use crate::base::time::Span;
-use crate::node::wire::Payload;
-use crate::protocol::counter::GCounter;
-use crate::protocol::flood::Flood;
-use crate::protocol::gossip::Gossip;
-use crate::protocol::relay::Relay;
-use crate::run::{Protocol, of, read};
-use crate::sim::{Observer, TraceEvent};
-use crate::watch::transcript::Window;
-use crate::workload::Metric;
 
 fn storm(protocol: &str, workload: &str, seed: u64) -> String {
     format!(

@@ -1,7 +1,7 @@
 //! Bounded string storage for recordings: interned names, and truncated message bodies.
 
-use crate::base::hash::IndexSet;
-use crate::base::text::{printable, truncate_chars};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::{printable, truncate_chars};
 
 /// A string interner: maps each distinct name to a small index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

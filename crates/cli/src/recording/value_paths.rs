@@ -4,12 +4,12 @@
 //! client sent, as a hop count does. It is also ruled out if it matches only the earliest values while
 //! clients send new ones, as a round number does.
 
+use rumormill_engine::watch::descriptions::Fields;
+use rumormill_node::base::hash::{IndexMap, IndexSet, fold, hash_of};
+use rumormill_node::value::Value;
 use serde_json::value::RawValue;
 
 use super::values::ValueTable;
-use crate::base::hash::{IndexMap, IndexSet, fold, hash_of};
-use crate::base::value::Value;
-use crate::watch::descriptions::Fields;
 
 /// The hash of a path of JSON keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -1,16 +1,17 @@
 //! The values that spread in a run: their labels, and which nodes have them.
 
+use rumormill_engine::watch::descriptions::Fields;
+use rumormill_engine::workload::counter::{self, Slot};
+use rumormill_node::base::bit_set::BitSet;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::{printable, truncate_chars};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
+use rumormill_node::wire::decode;
+
 use super::body_type;
 use super::value_paths::RESERVED_KEYS;
-use crate::base::bit_set::BitSet;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::text::{printable, truncate_chars};
-use crate::base::time::Time;
-use crate::base::value::Value;
-use crate::node::wire::decode;
-use crate::watch::descriptions::Fields;
-use crate::workload::counter::{self, Slot};
 
 const MAX_VALUE_LABEL_CHARS: usize = 60;
 

@@ -3,21 +3,21 @@
 //!
 //! This module does not know how the program runs. To the judge, a run of it is one request.
 
-use rumormill_engine::internal::RecoveryPlan;
-use serde::{Deserialize, Serialize};
-
-use super::placeholder::Stub;
-use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::rng::Key;
-use crate::base::rounded::format_time;
-use crate::base::time::Time;
-use crate::node::Interface;
-use crate::workload::echo::Event;
-use crate::workload::load::Load;
-use crate::workload::{
+use rumormill_engine::workload::echo::Event;
+use rumormill_engine::workload::load::Load;
+use rumormill_engine::workload::recovery::RecoveryPlan;
+use rumormill_engine::workload::{
     Citation, Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
     Reason, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::id::{ClientId, Members, NodeId};
+use rumormill_node::node::Interface;
+use rumormill_node::rng::Key;
+use rumormill_node::time::Time;
+use serde::{Deserialize, Serialize};
+
+use super::placeholder::Stub;
 
 /// The name of the workload, and of the protocol that a program replaces.
 pub(crate) const NAME: &str = "command";

@@ -3,9 +3,9 @@
 
 use std::marker::PhantomData;
 
-use crate::base::id::NodeId;
-use crate::node::{Call, Context, Node};
-use crate::workload::Workload;
+use rumormill_engine::workload::Workload;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, Node};
 
 /// The description of every placeholder.
 pub(super) const ABOUT: &str = "a placeholder for the programs of a system, at which every request succeeds";
@@ -22,8 +22,8 @@ impl<W: Stub + std::fmt::Debug> Node for Placeholder<W> {
     const ABOUT: &'static str = ABOUT;
     type Config = ();
     type Workload = W;
-    type Message = crate::protocol::echo::Message;
-    type Timer = crate::protocol::echo::Timer;
+    type Message = rumormill_protocols::echo::Message;
+    type Timer = rumormill_protocols::echo::Timer;
     type Durable = ();
 
     fn start((): &(), (): (), _: &mut Context<'_, Self>) -> Self {

@@ -7,27 +7,29 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use rumormill_engine::internal::{Forgivable, ProblemKind, RecoveryPlan, forgive};
+use rumormill_engine::watch::descriptions::describe_payload;
+use rumormill_engine::workload::echo::Event;
+use rumormill_engine::workload::forgiven::{Forgivable, forgive};
+use rumormill_engine::workload::load::Load;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::recovery::RecoveryPlan;
+use rumormill_engine::workload::{
+    Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, Reason, RunContext,
+    RunFigures, Synopsis, Verdict, Workload,
+};
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::{format_count, printable, truncate_chars};
+use rumormill_node::id::Members;
+use rumormill_node::node::Interface;
+use rumormill_node::rng::Key;
+use rumormill_node::time::Time;
+use rumormill_node::wire::JsonBody;
 use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::placeholder::Stub;
-use crate::base::id::Members;
-use crate::base::rng::Key;
-use crate::base::rounded::format_time;
-use crate::base::text::{format_count, printable, truncate_chars};
-use crate::base::time::Time;
 use crate::deployment::REQUESTS;
 use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_quote};
-use crate::node::Interface;
-use crate::node::wire::JsonBody;
-use crate::watch::descriptions::describe_payload;
-use crate::workload::echo::Event;
-use crate::workload::load::Load;
-use crate::workload::{
-    Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, Reason, RunContext,
-    RunFigures, Synopsis, Verdict, Workload,
-};
 
 /// Maximum length of a request or a response in a report, in characters.
 const MAX_TEXT_CHARS: usize = 160;

@@ -4,11 +4,12 @@
 //! checker. If it gives a pass, the reason is the strict rule that it lacks, which follows from the kind of
 //! the worst problem.
 
+use rumormill_engine::run::Summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+
 use super::map;
 use crate::maelstrom_rules::missing_rule;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
 
 /// Returns a clause that continues "Maelstrom says fail, since".
 /// `None` if the verdicts agree, or if Maelstrom would give none.

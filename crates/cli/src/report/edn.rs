@@ -7,10 +7,10 @@
 //!
 //! Long lists are truncated. Their lengths are reported as separate figures, and `--json` has all elements.
 
+use rumormill_node::base::hash::IndexSet;
 use serde_json::value::RawValue;
 
 use super::RawFields;
-use crate::base::hash::IndexSet;
 
 mod value;
 

@@ -1,12 +1,13 @@
 //! Compares a run with the `expect` section of its scenario.
 
+use rumormill_engine::run::Summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::expect::{Bound, valid_bounds};
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::workload::{Metric, Verdict};
+
 use super::Overridden;
 use super::summary::UNEXPECTED_VERDICT;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::scenario::expect::{Bound, valid_bounds};
-use crate::sim::ENGINE;
-use crate::workload::{Metric, Verdict};
 
 /// Advice for a run that passes although the scenario expects a failure.
 const FIXED_BUG_ADVICE: &str =

@@ -3,14 +3,15 @@
 //! Reports and the shrinker are about the first problem of a summary. So a failure is represented by the
 //! summary of its run, with its own problem first.
 
-use rumormill_engine::internal::{ProblemKind, WarningKind};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Problem, Verdict};
+use rumormill_node::id::NodeId;
 
 use super::error_lines::exit_cause;
-use crate::base::id::NodeId;
 use crate::deployment::REQUESTS;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::workload::{Problem, Verdict};
 
 /// The start of the heading of what a check said before its final answer.
 pub(crate) const FIRST_ANSWER_HEADING: &str = "At first the check";

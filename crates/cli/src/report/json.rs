@@ -1,18 +1,19 @@
 //! The report as one JSON object. `json.md` beside this file describes its keys.
 
-use rumormill_engine::internal::{Forgiven, count_forgiven};
+use rumormill_engine::run::judging::summary::count_forgiven;
+use rumormill_engine::run::{Stats, Summary};
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::workload::forgiven::Forgiven;
+use rumormill_engine::workload::{Evidence, Metric, Verdict};
+use rumormill_node::base::hash::IndexMap;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use super::failures::split_failures;
 use super::{FORMAT, Report, difference, load, map, network};
-use crate::base::hash::IndexMap;
 use crate::report::outcome::find_cause;
 use crate::results::tally::Cause;
-use crate::run::{Stats, Summary};
-use crate::sim::ENGINE;
-use crate::workload::{Evidence, Metric, Verdict};
 
 impl Report<'_> {
     /// Returns the report as JSON. `deterministic` is `None` if determinism was not checked.

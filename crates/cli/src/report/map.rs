@@ -4,14 +4,13 @@
 //! `:perf`, `:timeline` and `:exceptions` are left out: they are about plots, and about errors of Maelstrom
 //! itself.
 
+use rumormill_engine::run::{Stats, Summary};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::validity::Validity;
+use rumormill_engine::workload::{Metric, Verdict};
+use rumormill_node::ratio::Quotient;
 use serde::Serialize;
 use serde_json::value::RawValue;
-
-use crate::base::ratio::Quotient;
-use crate::run::{Stats, Summary};
-use crate::scenario::Scenario;
-use crate::workload::validity::Validity;
-use crate::workload::{Metric, Verdict};
 
 /// The results of a run, with one field for each of Maelstrom's checkers.
 #[derive(Serialize)]

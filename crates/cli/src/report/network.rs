@@ -1,13 +1,14 @@
 //! What a report says about the network: its links, which times are only estimated, and which node has which
 //! name.
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::network::Latency;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Span;
+
 use super::terminal::{Row, join_facts};
-use crate::base::id::NodeId;
-use crate::base::rounded::format_span;
-use crate::base::text::{format_count, truncate_chars};
-use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::sim::network::Latency;
 
 /// Maximum number of names in the short report of a pass, and in that of a failure.
 const MAX_NAMES_OF_PASS: usize = 4;
@@ -60,8 +61,9 @@ fn estimate_row(scenario: &Scenario) -> Option<Row> {
 
 fn names_row(scenario: &Scenario, nodes: impl Iterator<Item = NodeId>, max_count: usize) -> Option<Row> {
     // Nodes with roles are already called by their names.
-    let nodes = nodes
-        .filter(|node| scenario.system.is_none() && rumormill_engine::internal::label_of(*node).is_none());
+    let nodes = nodes.filter(|node| {
+        scenario.system.is_none() && rumormill_node::base::id::labels::label_of(*node).is_none()
+    });
     let describe = |node: NodeId| {
         Some(format!("{node} {}", truncate_chars(scenario.names.get(node.index())?, MAX_NAME_CHARS)))
     };

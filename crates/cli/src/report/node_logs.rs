@@ -6,12 +6,12 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rumormill_engine::internal::{LineKind, LogSink};
+use rumormill_engine::watch::log_sink::{LineKind, LogSink};
+use rumormill_node::base::text::printable;
+use rumormill_node::id::{Members, NodeId};
+use rumormill_node::time::Time;
 
 use super::ci_log::escape_commands;
-use crate::base::id::{Members, NodeId};
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::output_files::{Format, is_empty, is_empty_or_own};
 
 mod logged_protocol;

@@ -2,20 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::warnings::list_counted;
-use rumormill_engine::internal::{
-    FaultEffect, Forgivable, count_forgiven, fault_coverage, fault_effects, identify_failure,
-    list_untried_paths, list_wrong_writes,
-};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_coverage, fault_effects};
+use rumormill_engine::run::judging::rare_paths::list_untried_paths;
+use rumormill_engine::run::judging::summary::programs::list_wrong_writes;
+use rumormill_engine::run::judging::summary::{count_forgiven, identify_failure};
+use rumormill_engine::run::judging::warnings::groups::list_counted;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::forgiven::Forgivable;
+use rumormill_node::base::hash::IndexMap;
 
 use super::failures::list_failed_servers;
 use super::{Overridden, Report, storm};
-use crate::base::hash::IndexMap;
 use crate::results::reach::FaultGroup;
 use crate::results::tally::{Cause, KnownTally, RunOutcome};
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
 
 /// Returns the cause of a run that fails: its first problem, or else an expectation that it misses.
 pub(crate) fn find_cause(scenario: &Scenario, summary: &Summary) -> Cause {

@@ -1,17 +1,21 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
-use rumormill_engine::internal::{
-    FaultCoverage, FaultEffect, FaultTiming, ProblemKind, fault_coverage, fault_effects, synopsis,
+use rumormill_engine::base::text::capitalized;
+use rumormill_engine::run::judging::fault_effects::{
+    FaultCoverage, FaultEffect, fault_coverage, fault_effects,
 };
+use rumormill_engine::run::judging::summary::synopsis;
+use rumormill_engine::sim::fault::program::FaultTiming;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::id::abbreviate_nodes;
+use rumormill_node::time::Span;
 
 use super::Report;
 use super::storm::{count_by_name, count_faults};
-use crate::base::id::abbreviate_nodes;
-use crate::base::text::{capitalized, format_count, truncate_chars};
-use crate::base::time::Span;
 use crate::numbers::trim_decimal_zeros;
-use crate::sim::fault::{Fault, FaultKind};
-use crate::workload::Verdict;
 
 /// What the first line of a pass says if the scenario asks for faults, but none has touched anything.
 pub(crate) const NO_FAULT_TOOK_EFFECT: &str = "no fault took effect";
@@ -144,7 +148,7 @@ fn shorten_problem(text: &str) -> String {
 pub(crate) fn as_sentence_start(text: &str) -> String {
     let first = text.split(' ').next().unwrap_or_default();
     let is_word = first.chars().all(char::is_alphabetic)
-        && rumormill_engine::internal::NodeLabels::shown().find(first).is_none();
+        && rumormill_node::base::id::labels::NodeLabels::shown().find(first).is_none();
     if is_word { capitalized(text) } else { text.to_owned() }
 }
 

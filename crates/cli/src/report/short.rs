@@ -6,15 +6,16 @@
 
 use std::time::Duration;
 
+use rumormill_engine::base::figure::Unit;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::base::text::format_count;
+use rumormill_node::time::Span;
+
 use super::Report;
 use super::terminal::{Row, Terminal, join_facts};
-use crate::base::figure::Unit;
-use crate::base::rounded::format_span;
-use crate::base::text::format_count;
-use crate::base::time::Span;
 use crate::numbers::{format_number, format_percent};
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
 
 mod failure;
 mod figures;

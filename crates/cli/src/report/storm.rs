@@ -2,18 +2,19 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::internal::{FaultTiming, name_program_fault, program_fault};
+use rumormill_engine::run::Summary;
+use rumormill_engine::sim::Counters;
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::program::words::name_program_fault;
+use rumormill_engine::sim::fault::program::{FaultTiming, program_fault};
+use rumormill_engine::sim::fault::{Activity, Fault, FaultKind, Group, Outage, Partition};
+use rumormill_engine::watch::descriptions::{self, fault_without_index, format_seconds};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::base::text::printable;
+use rumormill_node::time::Time;
 
-use crate::base::hash::IndexMap;
-use crate::base::rounded::format_span;
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::deployment::UPGRADE;
-use crate::run::Summary;
-use crate::sim::Counters;
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Activity, Fault, FaultKind, Group, Outage, Partition};
-use crate::watch::descriptions::{self, fault_without_index, format_seconds};
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;

@@ -1,15 +1,15 @@
 //! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused
 //! exits. The drawn settings and the rare paths of a Rust node appear in the same place.
 
-use rumormill_engine::internal::describe_variation;
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::rare_paths::describe_variation;
+use rumormill_engine::scenario::Scenario;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::format_count;
 
 use super::terminal::{Row, join_facts};
-use crate::base::hash::IndexMap;
-use crate::base::text::format_count;
 use crate::deployment::Scalar;
 use crate::results::tally::KnownTally;
-use crate::run::Summary;
-use crate::scenario::Scenario;
 
 /// Returns the facts about a run, as (label, text). A run that does not pass needs only its settings.
 pub(super) fn list_facts(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {

@@ -4,15 +4,16 @@
 
 use std::borrow::Cow;
 
-use rumormill_engine::internal::{Colour, DiagramStyle, Focus, Timeline, draw_diagram};
+use rumormill_engine::run::Summary;
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_engine::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::printable;
 use textwrap::core::Word;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 use unicode_width::UnicodeWidthStr as _;
 
 use super::ColourMode;
-use crate::base::text::printable;
-use crate::run::Summary;
-use crate::workload::Verdict;
 
 /// Width of output that does not go to a terminal, in columns.
 pub(crate) const DEFAULT_WIDTH: usize = 100;

@@ -3,14 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use rumormill_engine::internal::plan::Pace;
-use rumormill_engine::internal::{AmbientKind, RunQuotes, UnknownCause};
+use rumormill_engine::run::search::plan::pace::Pace;
+use rumormill_engine::run::search::quotes::RunQuotes;
+use rumormill_engine::run::search::unknown_runs::UnknownCause;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::node::ambient::AmbientKind;
 use serde::{Deserialize, Serialize};
 
 use super::reach::{FaultGroup, Reach};
 use super::stress::Stress;
 use super::tally::{Breakdown, CountedWarning, Tally};
-use crate::workload::Verdict;
 
 mod entries;
 

@@ -2,20 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use rumormill_engine::internal::FaultGroup;
-use rumormill_engine::internal::{BusiestFinder, FaultEffect, describes_state, fault_effects};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_engine::run::judging::summary::describes_state;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::FaultKind;
+pub(crate) use rumormill_engine::sim::fault::group::FaultGroup;
+use rumormill_engine::sim::reactive::busiest::BusiestFinder;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::workload::ReadOrWrite;
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::step_coverage::StepCoverage;
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::text::printable;
-use crate::base::time::{Span, Time};
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::sim::fault::FaultKind;
-use crate::sim::{Observer, TraceEvent};
-use crate::workload::ReadOrWrite;
 
 /// Time for which a node must be the busiest before that counts.
 /// Among equal nodes another one leads at almost every message.
@@ -150,7 +152,7 @@ impl ReachCounter {
         }
 
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
-        let paths = rumormill_engine::internal::rare_path_uses(summary).iter();
+        let paths = rumormill_engine::run::judging::rare_paths::rare_path_uses(summary).iter();
         let paths =
             paths.map(|path| (format!("the rare path `{}`", path.name), u64::from(path.taken_count > 0)));
         Reach { seen: seen.chain(paths).collect(), ..self.reach }

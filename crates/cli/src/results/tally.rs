@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::FaultCoverage;
-pub(crate) use rumormill_engine::internal::warnings::WarningGroup;
-pub(crate) use rumormill_engine::internal::{CountedWarning, Tally};
+use rumormill_engine::run::judging::fault_effects::FaultCoverage;
+pub(crate) use rumormill_engine::run::judging::warnings::groups::WarningGroup;
+pub(crate) use rumormill_engine::run::search::tally::{CountedWarning, Tally};
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::hash::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::base::hash::IndexMap;
 use crate::results::seed_stats::{SeedOutcome, SeedStats};
-use crate::workload::Verdict;
 
 mod known;
 mod outcome;
@@ -136,7 +136,7 @@ impl Breakdown {
 
 #[cfg(test)]
 mod tests {
-    use rumormill_engine::internal::Forgiven;
+    use rumormill_engine::workload::forgiven::Forgiven;
 
     use super::*;
 

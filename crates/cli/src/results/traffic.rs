@@ -4,10 +4,10 @@
 
 use std::sync::Mutex;
 
-use crate::base::rounded::format_time;
-use crate::base::text::format_thousands;
-use crate::base::thread_pool::lock;
-use crate::base::time::Time;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::format_thousands;
+use rumormill_node::time::Time;
 
 /// The latest sample of the run with the most messages. A run that comes to its end removes its sample.
 pub(crate) static BUSIEST_RUN: Mutex<Option<TrafficSample>> = Mutex::new(None);

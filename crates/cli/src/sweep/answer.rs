@@ -1,17 +1,18 @@
 //! The conclusion of a sweep: which setting to choose, and with what confidence.
 
-use rumormill_engine::internal::{Fingerprint, round_up};
+use rumormill_engine::base::bounds::round_up;
+use rumormill_engine::base::text::format_bytes;
+use rumormill_engine::scenario::{Scenario, TopologySeed};
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::problem_kind::Fingerprint;
+use rumormill_node::base::hash::IndexSet;
 
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
 use super::vary::Point;
-use crate::base::hash::IndexSet;
-use crate::base::text::format_bytes;
 use crate::numbers::format_number;
 use crate::report::sentence::format_duration;
 use crate::results::seed_stats::format_excluded_rate;
-use crate::scenario::{Scenario, TopologySeed};
-use crate::workload::Verdict;
 
 /// The figure by which settings are compared for speed.
 const TYPICAL_LATENCY: &str = "time_to_all_p50";

@@ -5,20 +5,22 @@
 
 use std::ops::Range;
 
+use rumormill_engine::base::figure::Unit;
+use rumormill_engine::base::text::format_bytes;
+use rumormill_engine::scenario::expect::valid_bounds;
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::{format_count, printable};
+
 use super::columns::{Column, Quantiles};
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD, SaveOutcome};
 use super::manifest::format_seeds;
 use super::survey::Row;
 use super::table::{Cell, Table};
 use super::vary::{Point, label};
-use crate::base::figure::Unit;
-use crate::base::text::{format_bytes, format_count, printable};
 use crate::report::network::{SHARED_GRAPH, describe_estimates};
 use crate::report::short::format_figure;
 use crate::report::terminal::{self, Screen, Style, Terminal, join_facts};
-use crate::scenario::expect::valid_bounds;
-use crate::sim::ENGINE;
-use crate::workload::Verdict;
 
 /// Headline figures that the short table leaves out, because other columns say nearly the same.
 const MINOR_FIGURES: [&str; 5] =

@@ -2,22 +2,21 @@
 //!
 //! A line that is read back gives the same statistics as the original run.
 
+use rumormill_engine::base::figure::{Metric, NEVER};
+use rumormill_engine::run::Summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Raw;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::problem_kind::Fingerprint;
+use rumormill_node::base::hash::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-
-use rumormill_engine::internal::Fingerprint;
 
 use super::checksum::{verify_checksum, with_checksum};
 use super::columns::Column;
 use super::folder::Line;
 use super::vary::Point;
-use crate::base::figure::{Metric, NEVER};
-use crate::base::hash::IndexMap;
 use crate::report::RawFields;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::scenario::document::Raw;
-use crate::workload::Verdict;
 
 /// Result of one run.
 #[derive(Clone, Debug, PartialEq)]

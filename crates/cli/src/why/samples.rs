@@ -1,7 +1,7 @@
 //! A thread pool for the reruns of `why`.
 //! Its threads live for the whole search, so that each can reuse its snapshots of the simulation.
 //!
-//! Snapshots cannot move between threads, so [`run_in_order`](crate::base::thread_pool::run_in_order) cannot
+//! Snapshots cannot move between threads, so [`run_in_order`](rumormill_harness::thread_pool::run_in_order) cannot
 //! keep them between batches.
 
 use std::panic::AssertUnwindSafe;
@@ -9,9 +9,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::thread::Builder;
 
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::rng::Reseed;
+
 use super::ReplayOutcome;
-use crate::base::rng::Reseed;
-use crate::base::thread_pool::lock;
 
 /// Runs that wait for a thread, and the outcomes of those that have ended.
 #[derive(Debug, Default)]

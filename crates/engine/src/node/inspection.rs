@@ -6,7 +6,7 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use rumormill_node::internal::AmbientScope;
+use rumormill_node::node::ambient::AmbientScope;
 use serde_json::Value as Json;
 
 use super::wire::Payload;

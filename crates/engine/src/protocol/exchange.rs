@@ -45,7 +45,7 @@ pub enum Step {
 
 impl Step {
     /// Begins an exchange.
-    pub(super) fn start(seen: &mut ValueSet) -> Step {
+    pub fn start(seen: &mut ValueSet) -> Step {
         Step::Sums(bucket_sums(seen))
     }
 
@@ -53,7 +53,7 @@ impl Step {
     ///
     /// Inserts the values of a `Repair` into `seen`, and calls `on_value` with each value and whether it was
     /// new.
-    pub(super) fn reply(self, seen: &mut ValueSet, mut on_value: impl FnMut(Value, bool)) -> Option<Step> {
+    pub fn reply(self, seen: &mut ValueSet, mut on_value: impl FnMut(Value, bool)) -> Option<Step> {
         match self {
             Step::Sums(sums) => compare_sums(seen, &sums).map(Step::Differ),
             Step::Differ(differ) => compare_fingerprints(seen, differ).map(Step::Repair),
@@ -69,7 +69,7 @@ impl Step {
 }
 
 /// Returns the event for a value that has arrived in a [`Repair`].
-pub(super) fn repair_event(value: Value, is_new: bool) -> Event {
+pub fn repair_event(value: Value, is_new: bool) -> Event {
     if is_new { Event::Repaired { value } } else { Event::Redundant { value } }
 }
 

@@ -72,7 +72,7 @@ impl Node for Gossip {
 }
 
 /// Returns the reply to [`Request::GossipStats`].
-pub(super) fn stats_response(broadcasts_received: u64, messages_sent: u64, values: &ValueSet) -> Response {
+pub fn stats_response(broadcasts_received: u64, messages_sent: u64, values: &ValueSet) -> Response {
     Response::GossipStatsOk {
         broadcasts_received,
         gossip_messages_sent: messages_sent,

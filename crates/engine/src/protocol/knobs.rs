@@ -25,7 +25,7 @@ fn optional_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp
 }
 
 /// Deserializes the period of a repeated action, or null for never. Rejects zero.
-pub(super) fn period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
+pub fn period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
     match optional_span(deserializer)? {
         Some(Span::ZERO) => Err(de::Error::custom(
             "a period of 0s would repeat the action without end; write a longer period, or null for never",
@@ -35,7 +35,7 @@ pub(super) fn period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Optio
 }
 
 /// Deserializes the interval of an action that a node always repeats. Rejects zero.
-pub(super) fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
+pub fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     match Span::deserialize(deserializer)? {
         Span::ZERO => Err(de::Error::custom("0s would repeat the action without end; write a longer time")),
         interval => Ok(interval),
@@ -43,24 +43,24 @@ pub(super) fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Spa
 }
 
 /// Deserializes a delay. Null means never, and becomes [`Span::FOREVER`].
-pub(super) fn delay_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
+pub fn delay_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     Ok(optional_span(deserializer)?.unwrap_or(Span::FOREVER))
 }
 
 /// Deserializes the interval of a repeated action. Null means never, and becomes [`Span::FOREVER`].
 /// Rejects zero.
-pub(super) fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
+pub fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     Ok(period(deserializer)?.unwrap_or(Span::FOREVER))
 }
 
 /// Serializes a delay. [`Span::FOREVER`] is written as null.
-pub(super) fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Result<S::Ok, S::Error> {
+pub fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Result<S::Ok, S::Error> {
     let delay = if *delay == Span::FOREVER { None } else { Some(delay) };
     delay.serialize(serializer)
 }
 
 /// Deserializes null as zero, for settings where zero means disabled.
-pub(super) fn null_as_zero<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
+pub fn null_as_zero<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
     Ok(Option::deserialize(deserializer)?.unwrap_or_default())
@@ -73,7 +73,7 @@ impl Default for Config {
 }
 
 impl Config {
-    pub(super) fn review(&self, review: &mut SettingsReview) {
+    pub fn review(&self, review: &mut SettingsReview) {
         review.add_period("anti_entropy", self.anti_entropy);
         review.check_node_count("fanout", self.fanout, Config::default().fanout, 1);
     }
@@ -90,11 +90,7 @@ pub enum Timer {
 ///
 /// The delay is a random part of the period, so that the timers of nodes that start together do not all fire
 /// at the same time.
-pub(super) fn set_timer_with_jitter<N: Node>(
-    timer: N::Timer,
-    period: Option<Span>,
-    ctx: &mut Context<'_, N>,
-) {
+pub fn set_timer_with_jitter<N: Node>(timer: N::Timer, period: Option<Span>, ctx: &mut Context<'_, N>) {
     if let Some(period) = period {
         let delay = ctx.rng().span(Span::from_nanos(1), period);
         ctx.set_timer(timer, delay);
@@ -103,7 +99,7 @@ pub(super) fn set_timer_with_jitter<N: Node>(
 
 /// Starts an anti-entropy exchange by sending `message` to one random peer.
 /// Sets `timer` for the next exchange, unless `period` is `None`.
-pub(super) fn start_exchange<N: Node>(
+pub fn start_exchange<N: Node>(
     message: N::Message,
     timer: N::Timer,
     period: Option<Span>,
@@ -117,10 +113,10 @@ pub(super) fn start_exchange<N: Node>(
 
 #[cfg(test)]
 mod tests {
+    use rumormill_protocols::{caspaxos, flood, heartbeat, plumtree, relay, swim, txn};
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::protocol::{caspaxos, flood, heartbeat, plumtree, relay, swim, txn};
 
     /// Sets a key of the default settings to null, and returns its value after a round trip through `C`.
     fn with_null<C: Default + Serialize + for<'de> Deserialize<'de>>(key: &str) -> Value {

@@ -71,22 +71,22 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 /// A node's replica of the set.
 /// To save memory in very large clusters, it reads the settings from the context instead of storing them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Rumors {
+pub struct Rumors {
     /// All values, in order of arrival. A value is on disk before its client receives an acknowledgement.
-    pub(super) seen: ValueSet,
+    pub seen: ValueSet,
     /// Number of rumours sent since the node started.
     pub(super) sent_count: u64,
 }
 
 impl Rumors {
     /// Starts with the values on disk, and sets the first timer.
-    pub(super) fn start<N: Spreads>(seen: ValueSet, ctx: &mut Context<'_, N>) -> Rumors {
+    pub fn start<N: Spreads>(seen: ValueSet, ctx: &mut Context<'_, N>) -> Rumors {
         set_timer_with_jitter(Timer::AntiEntropy, ctx.config().anti_entropy, ctx);
         Rumors { seen, sent_count: 0 }
     }
 
     /// Adds a value from a client, and sends it on if it is new.
-    pub(super) fn add<N: Spreads>(&mut self, value: Value, ctx: &mut Context<'_, N>) {
+    pub fn add<N: Spreads>(&mut self, value: Value, ctx: &mut Context<'_, N>) {
         let (_, is_new) = self.seen.insert_cloned(&value);
         if is_new {
             self.send_rumour(value, 0, None, ctx);
@@ -94,12 +94,7 @@ impl Rumors {
     }
 
     /// Handles a message from a peer.
-    pub(super) fn on_message<N: Spreads>(
-        &mut self,
-        from: NodeId,
-        message: Message,
-        ctx: &mut Context<'_, N>,
-    ) {
+    pub fn on_message<N: Spreads>(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, N>) {
         match message {
             Message::Rumor { message, hops } => {
                 let (_, is_new) = self.seen.insert_cloned(&message);
@@ -141,7 +136,7 @@ impl Rumors {
     }
 
     /// Starts an exchange with a random peer.
-    pub(super) fn on_timer<N: Spreads>(&mut self, timer: Timer, ctx: &mut Context<'_, N>) {
+    pub fn on_timer<N: Spreads>(&mut self, timer: Timer, ctx: &mut Context<'_, N>) {
         let sums = exchange::bucket_sums(&mut self.seen).into();
         start_exchange(Message::Digest { sums }, timer, ctx.config().anti_entropy, ctx);
     }

@@ -2,9 +2,7 @@
 //! It knows nothing of verdicts.
 
 pub(crate) mod build;
-pub(crate) mod callers;
 pub(crate) mod panics;
-pub(crate) mod run_to_end;
-pub(crate) mod stack_text;
-pub(crate) mod supervision;
-pub(crate) mod trace_header;
+pub mod run_to_end;
+pub mod supervision;
+pub mod trace_header;

@@ -5,19 +5,19 @@
 //! `recovery` sends further requests, `late_power_loss` follows up a failed sync, `order` repeats the end of
 //! a run of replicas, and `warnings` says why a pass proves little.
 
-pub(crate) mod fault_effects;
+pub mod fault_effects;
 pub(crate) mod figures;
 mod late_power_loss;
 mod order;
-pub(crate) mod patience;
+pub mod patience;
 pub(crate) mod pipeline;
 pub(crate) mod progress;
-pub(crate) mod rare_paths;
-pub(crate) mod recovery;
-pub(crate) mod silence;
+pub mod rare_paths;
+pub mod recovery;
+pub mod silence;
 pub(crate) mod simulated;
-pub(crate) mod stats;
-pub(crate) mod summary;
-pub(crate) mod warnings;
+pub mod stats;
+pub mod summary;
+pub mod warnings;
 
 pub(crate) use summary::Summary;

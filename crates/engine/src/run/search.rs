@@ -4,28 +4,22 @@
 //! Commands and tests share four answers: `plan` says what a seed runs, `tally` what many runs have shown,
 //! `finding` what is saved of a shrunk failure, and `retest` whether a saved failure is fixed.
 
-pub(crate) mod advice;
-pub(crate) mod anchors;
-pub(crate) mod explicit;
-#[cfg(feature = "full")]
+pub mod advice;
+pub mod anchors;
+pub mod explicit;
 pub mod explore;
-pub(crate) mod finding;
-pub(crate) mod lasting_outage;
-pub(crate) mod lookahead;
-pub(crate) mod outdated;
-pub(crate) mod overflow_checks;
-pub(crate) mod passing_runs;
-pub(crate) mod plan;
-pub(crate) mod protocol;
-pub(crate) mod quotes;
-pub(crate) mod retest;
-#[doc(hidden)]
+pub mod finding;
+pub mod lasting_outage;
+pub mod lookahead;
+pub mod outdated;
+pub mod passing_runs;
+pub mod plan;
+pub mod protocol;
+pub mod quotes;
+pub mod retest;
 pub mod shrink;
-pub(crate) mod tally;
-pub(crate) mod unknown_runs;
+pub mod tally;
+pub mod unknown_runs;
 pub(crate) mod variation;
 mod views;
-pub(crate) mod walks;
-#[cfg(feature = "full")]
-#[doc(hidden)]
-pub mod why;
+pub mod walks;

@@ -3,15 +3,13 @@
 
 pub(crate) mod assertions;
 pub mod cluster;
-pub(crate) mod determinism;
+pub mod determinism;
 mod durable;
 pub(crate) mod notes;
-#[cfg(feature = "proptest")]
-pub mod replicas;
 pub(crate) mod saved_failures;
-pub(crate) mod secret_variables;
+pub mod secret_variables;
 pub mod strategy;
-pub(crate) mod test_failure;
+pub mod test_failure;
 mod totals;
 mod unshrunk_file;
 mod whole_run;

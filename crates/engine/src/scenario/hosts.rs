@@ -1,6 +1,8 @@
 //! The scenarios that `rumormill-hosts` writes. Their users see neither keys nor commands, so reports must
 //! name none.
 
+use rumormill_harness::failure_file::FailureFile;
+
 use super::Scenario;
 
 /// The name of their protocol.
@@ -19,4 +21,10 @@ impl Scenario {
 /// other test can run them.
 pub fn to_host_folder(test_name: &str) -> String {
     format!("host-failures/{test_name}")
+}
+
+/// Writes a file to the folder of a test of hosts, and returns rows that say so.
+pub(crate) fn save_for_hosts(file: &FailureFile, test_name: &str) -> String {
+    let rows = file.save_in(&to_host_folder(test_name), &[]);
+    rows + "  rerun   run this test again: it begins with its saved failures\n"
 }

@@ -39,13 +39,11 @@ impl Link {
 
 impl Links {
     /// Returns the links between these pairs of nodes, each with its latency, if it has one.
-    #[doc(hidden)]
     pub fn from_pairs(pairs: impl IntoIterator<Item = ([NodeId; 2], Option<Span>)>) -> Links {
         Links(pairs.into_iter().map(|(ends, latency)| Link { ends, latency }).collect())
     }
 
     /// Returns the latency of each link, if it has one.
-    #[doc(hidden)]
     pub fn list_latencies(&self) -> Vec<Option<Span>> {
         self.0.iter().map(|link| link.latency).collect()
     }

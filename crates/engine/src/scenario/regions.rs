@@ -266,7 +266,6 @@ impl Regions {
     }
 
     /// Returns the round-trip times that are estimated from a distance, one for each such pair of regions.
-    #[doc(hidden)]
     pub fn estimates(&self) -> Vec<Span> {
         if self.places.is_empty() && self.pairs.is_empty() {
             return Vec::new();
@@ -337,7 +336,6 @@ impl Regions {
     }
 
     /// Replaces each node list in a text by the name of the region that has exactly those nodes.
-    #[cfg(feature = "cli")]
     pub fn name_nodes(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (name, nodes) in &self.nodes {

@@ -2,7 +2,8 @@
 //! `names`: gateway0, replica0, replica1 and so on. Other scenarios may have such names, too, so only the
 //! protocol tells whether there are roles.
 
-use rumormill_node::internal::{NodeLabels, RoleLayout, show_to_handlers};
+use rumormill_node::base::id::labels::NodeLabels;
+use rumormill_node::node::roles::layout::{RoleLayout, show_to_handlers};
 
 use super::document::{Document, ScenarioError};
 use super::{Choice, Scenario};

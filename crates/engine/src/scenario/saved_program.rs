@@ -2,7 +2,7 @@
 //! replay a built-in protocol by mistake. It is used only in messages: a scenario file never starts a
 //! program.
 
-pub use rumormill_node::internal::DiskModel;
+pub use rumormill_node::node::machine_settings::DiskModel;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 

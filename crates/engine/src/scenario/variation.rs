@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use rumormill_node::internal::{RarePathChances, RarePathSwitch, RarePathUse};
+use rumormill_node::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse};
 
 use super::document::{Document, Item, Raw, ScenarioError};
 use super::types::SettingsReader;

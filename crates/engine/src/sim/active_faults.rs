@@ -5,7 +5,8 @@
 
 use std::collections::VecDeque;
 
-use rumormill_node::internal::{RoleLayout, StateLoss, find_host_faults};
+use rumormill_node::node::invariants::history::StateLoss;
+use rumormill_node::node::roles::layout::{RoleLayout, find_host_faults};
 
 use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::{DataLoss, Disks};

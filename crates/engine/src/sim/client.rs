@@ -22,7 +22,7 @@ use crate::workload::{
     ClientSession, Entry, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason, ResponseAction,
 };
 
-pub(crate) mod outcomes;
+pub mod outcomes;
 pub(super) mod pacing;
 mod snapshot;
 pub(super) mod when_busy;
@@ -107,7 +107,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Numbers the clients from `first_client`, and assigns `nodes` to them round-robin.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(unix)]
     pub fn numbered_from(mut self, first_client: u32, nodes: Vec<NodeId>) -> Clients<Q, A> {
         for worker in &mut self.workers {
             worker.client.0 += first_client;
@@ -444,14 +444,13 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Returns when a node has last served or refused a request after its timeout.
-    #[doc(hidden)]
     pub fn late_answers_of(&self, node: NodeId) -> LateAnswers {
         self.late_answers.get(&node).copied().unwrap_or_default()
     }
 
     /// Ends an operation with an unknown outcome after an invalid response.
     /// Returns `false` if the operation had already ended.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(unix)]
     pub fn end_as_unknown(&mut self, operation: usize, rejection: Rejection, now: Time) -> bool {
         self.complete(operation, Outcome::Info(Reason::Rejected(rejection)), now)
     }

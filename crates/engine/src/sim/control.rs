@@ -4,7 +4,7 @@
 //! Searches and tests use them. The event loop does not depend on them.
 
 mod by_hand;
-pub(crate) mod continuation;
+pub mod continuation;
 pub(crate) mod late_messages;
 mod snapshot;
 pub(crate) mod stepping;

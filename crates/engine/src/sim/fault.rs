@@ -14,21 +14,21 @@ use crate::sim::network::LinkOverride;
 mod aimed;
 mod cycles;
 mod duration;
-pub(crate) mod group;
+pub mod group;
 mod history;
-pub(crate) mod long_outage;
-pub(crate) mod machine;
+pub mod long_outage;
+pub mod machine;
 mod names;
 mod nemesis;
 mod partition;
-pub(crate) mod program;
+pub mod program;
 mod schedule;
-pub(crate) mod scope;
+pub mod scope;
 mod stall;
 pub(crate) mod swarm;
-pub(crate) mod system;
-pub(crate) mod table;
-pub(crate) mod tcp;
+pub mod system;
+pub mod table;
+pub mod tcp;
 mod validation;
 
 pub use super::disk::DiskFault;
@@ -238,7 +238,6 @@ impl Fault {
     }
 
     /// Returns whether the fault cuts links.
-    #[cfg(feature = "cli")]
     pub fn is_cut(&self) -> bool {
         matches!(self.fault, FaultKind::Partition(_) | FaultKind::Cut { .. })
     }

@@ -3,9 +3,28 @@
 //!
 //! They know no workload, and do not judge what the nodes answer.
 
+use std::sync::Arc;
+
+use rumormill_harness::handler_status::HandlerStatus;
+
+use super::Sim;
+use crate::node::Node;
+
 pub(super) mod endless_exchanges;
-pub(crate) mod handler_status;
 pub(super) mod livelock;
 mod quiescence;
 pub(super) mod serialization_check;
 pub(super) mod timer_storm;
+
+impl<N: Node, W> Sim<'_, N, W> {
+    /// Makes the simulation write to this status, which an earlier one may have used.
+    pub(crate) fn report_handlers_to(&mut self, status: &Arc<HandlerStatus>) {
+        status.reset();
+        self.handler = Arc::clone(status);
+        self.hosts.handler = Some(Arc::clone(status));
+    }
+
+    pub(crate) fn handler_status(&self) -> &HandlerStatus {
+        &self.handler
+    }
+}

@@ -3,13 +3,14 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use rumormill_harness::handler_status::InputKind;
 use rumormill_node::base::date::Date;
-use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, begin_handler, read_back};
+use rumormill_node::node::ambient::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
+use rumormill_node::node::durability::read_back;
 
 use super::clock::Clocks;
 use super::disk::Disk;
 use super::disk::file_faults::excuse;
-use super::guards::handler_status::InputKind;
 use super::host::NodeState;
 use super::{Observer as _, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};

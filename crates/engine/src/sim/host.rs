@@ -6,11 +6,11 @@
 use std::collections::VecDeque;
 use std::hash::Hash;
 
-use rumormill_node::internal::files::has_files;
-use rumormill_node::internal::streams::KernelOf;
+use rumormill_harness::panics::discard;
+use rumormill_node::node::file_support::has_files;
+use rumormill_node::node::streams::KernelOf;
 
 use super::disk::Disk;
-use super::teardown::discard;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;

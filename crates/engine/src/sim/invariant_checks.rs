@@ -7,10 +7,13 @@
 use std::any::{Any, TypeId};
 use std::cell::{Cell, OnceCell, RefCell};
 
-use rumormill_node::internal::{
-    ChangedNodes, Exposure, HostedNodes, RoleLayout, StateLoss, ambient_values_at, begin_ambient,
-    check_changes, check_eventually, find_role_disk, find_unfinished_invariant, note_outage, view_of,
+use rumormill_node::node::ambient::{ambient_values_at, begin_ambient};
+use rumormill_node::node::invariants::checks::{
+    check_changes, check_eventually, find_unfinished_invariant, note_outage, view_of,
 };
+use rumormill_node::node::invariants::history::{Exposure, StateLoss};
+use rumormill_node::node::invariants::{ChangedNodes, HostedNodes};
+use rumormill_node::node::roles::layout::{RoleLayout, find_role_disk};
 
 use super::Sim;
 use super::host::NodeState;

@@ -17,11 +17,11 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-pub(crate) mod busiest;
+pub mod busiest;
 pub(crate) mod cues;
-pub(crate) mod reactor;
+pub mod reactor;
 pub(crate) mod rules;
-pub(crate) mod steering;
+pub mod steering;
 
 use reactor::Reactor;
 

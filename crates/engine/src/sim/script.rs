@@ -16,12 +16,12 @@ use super::step::log::can_be_anchored;
 use crate::base::id::{Members, NodeId, by_name};
 use crate::base::time::{Span, Time};
 
-pub(crate) mod aftermath;
+pub mod aftermath;
 pub(crate) mod chains;
-pub(crate) mod driver;
-pub(crate) mod effect;
-pub(crate) mod failovers;
-pub(crate) mod look;
+pub mod driver;
+pub mod effect;
+pub mod failovers;
+pub mod look;
 mod player;
 #[cfg(test)]
 mod tests;

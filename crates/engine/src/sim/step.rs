@@ -17,7 +17,7 @@ use crate::node::wire::Payload;
 use crate::workload::ReadOrWrite;
 
 mod causes;
-pub(crate) mod log;
+pub mod log;
 pub(crate) mod roles;
 #[cfg(test)]
 pub(super) mod tests;

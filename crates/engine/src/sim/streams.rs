@@ -3,10 +3,10 @@
 //!
 //! This module runs no code of a node, and is compiled only for nodes that can have streams.
 
-use rumormill_node::internal::streams::{
+use rumormill_node::node::streams::{
     KernelOf, Output, Segment, SharedStack, Stack, StreamKernel, find_kernel, note_release,
 };
-use rumormill_node::internal::tcp::Peer;
+use rumormill_node::node::tcp::Peer;
 
 use super::fault::program::FaultTiming;
 use super::fault::tcp::to_connection_fault;

@@ -4,36 +4,19 @@
 //! simulation has a failure already or gets no verdict, and ignores the panics of destructors. Async nodes
 //! and hosts put off their destructors until the simulation is dropped.
 
-use std::cell::Cell;
 use std::ops::{Deref, DerefMut};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use rumormill_node::internal::DEFERRED_CLEANUP;
-use rumormill_node::internal::files::{Scope, has_files};
+use rumormill_harness::handler_status::{HandlerStatus, InputKind};
+use rumormill_harness::panics::discard;
+use rumormill_node::node::adapters::DEFERRED_CLEANUP;
+use rumormill_node::node::file_support::{Scope, has_files};
 
 use super::Sim;
 use super::disk::file_faults::NodeFiles;
-use super::handler_status::{HandlerStatus, InputKind};
 use super::host::Host;
 use crate::base::id::NodeId;
 use crate::node::Node;
-
-thread_local! {
-    static IS_DISCARDING: Cell<bool> = const { Cell::new(false) };
-}
-
-/// Returns whether this thread is running destructors whose panics are ignored.
-pub(crate) fn is_discarding_nodes() -> bool {
-    IS_DISCARDING.get()
-}
-
-/// Drops a value, and ignores a panic of its destructor.
-pub(crate) fn discard(value: impl Sized) {
-    let was_discarding = IS_DISCARDING.replace(true);
-    _ = catch_unwind(AssertUnwindSafe(|| drop(value)));
-    IS_DISCARDING.set(was_discarding);
-}
 
 /// The hosts of a simulation, indexed by [`NodeId`]. Dropping them does not panic.
 pub(super) struct Hosts<N: Node> {

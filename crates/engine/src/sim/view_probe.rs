@@ -5,8 +5,9 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use rumormill_harness::handler_status::InputKind;
+
 use super::Sim;
-use super::guards::handler_status::InputKind;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::{

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::tcp::{Packet, PacketType};
 
 use super::descriptions::describe_drop;
 use super::transcript::{Window, format_time};

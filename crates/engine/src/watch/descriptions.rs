@@ -16,7 +16,7 @@ use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 use crate::sim::network::LinkOverride;
 
-pub(super) mod bodies;
+pub mod bodies;
 pub(super) mod carried;
 pub(super) mod digits;
 
@@ -25,7 +25,6 @@ use digits::{round_link, round_offset, round_ratio, round_span};
 use carried::CarriedText;
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
-#[doc(hidden)]
 pub fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     // For a frame of a connection, describe the message in it.
@@ -69,7 +68,7 @@ pub fn payload_type(payload: &dyn Payload) -> String {
 }
 
 /// The fields of a JSON object in their order, with unparsed values.
-pub(super) type Fields<'a> = IndexMap<String, &'a RawValue>;
+pub type Fields<'a> = IndexMap<String, &'a RawValue>;
 
 /// Splits a JSON object into its `type` ("" if missing) and its other non-null fields, as (key, compact
 /// value).
@@ -103,18 +102,18 @@ fn compact_json(json: &str) -> String {
             format!("[{}]", items.join(", "))
         }
         // The name of a node needs no quotes.
-        Err(_) if unquoted.parse::<crate::NodeId>().is_ok() => unquoted.to_owned(),
+        Err(_) if unquoted.parse::<rumormill_node::NodeId>().is_ok() => unquoted.to_owned(),
         Err(_) => json.to_owned(),
     }
 }
 
 /// Iterates over the losses that the text of a [`FilesLost`](crate::sim::TraceEvent::FilesLost) lists.
-pub(crate) fn split_losses(text: &str) -> impl Iterator<Item = &str> {
+pub fn split_losses(text: &str) -> impl Iterator<Item = &str> {
     text.split("; ")
 }
 
 /// Joins losses to a phrase: "a, b and c" for up to three, and "a, b and 5 other changes" for more.
-pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> String {
+pub fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> String {
     const MAX_NAMED: usize = 3;
     let losses: Vec<_> = losses.into_iter().collect();
     if losses.len() > MAX_NAMED {
@@ -130,12 +129,12 @@ pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> Str
 }
 
 /// Describes the stall of a thread: "thread 3 stalls for 4 ms before write".
-pub(crate) fn describe_stall(thread: u32, call: &str, lasts: Span) -> String {
+pub fn describe_stall(thread: u32, call: &str, lasts: Span) -> String {
     format!("thread {thread} stalls for {} before {}", format_span(lasts), printable(call))
 }
 
 /// Describes a wait: "3 threads waiting for a lock since 6.27 s".
-pub(crate) fn describe_wait(waiter: &str, awaited: &str, since: Option<Time>) -> String {
+pub fn describe_wait(waiter: &str, awaited: &str, since: Option<Time>) -> String {
     let since = since.map(|time| format!(" since {}", format_time(time)));
     format!("{waiter} waiting for {awaited}{}", since.unwrap_or_default())
 }
@@ -146,7 +145,6 @@ pub fn fault(index: usize, fault: &Fault) -> String {
 }
 
 /// Describes a fault by its kind, the affected nodes and its parameters: "crash n1". Long texts are cut.
-#[doc(hidden)]
 pub fn fault_without_index(fault: &Fault) -> String {
     const MAX_TARGET_CHARS: usize = 60;
     let targets = match &fault.fault {
@@ -236,9 +234,10 @@ pub fn describe_drop(cause: Cause) -> String {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_protocols::flood::{Message, Receipt, Told};
+
     use super::*;
     use crate::base::value::Value;
-    use crate::protocol::flood::{Message, Receipt, Told};
     use crate::workload::broadcast::{Event, Request};
 
     #[test]

@@ -13,21 +13,21 @@ use crate::sim::{Cause, Envelope, PacketHost, TraceEvent};
 
 /// The fields that several kinds of events have.
 #[derive(Default)]
-pub(super) struct EventFields<'a> {
-    pub(super) kind: &'static str,
+pub struct EventFields<'a> {
+    pub kind: &'static str,
     /// The sender, or the only node of the event.
-    pub(super) src: Option<Endpoint>,
-    pub(super) dst: Option<Endpoint>,
+    pub src: Option<Endpoint>,
+    pub dst: Option<Endpoint>,
     /// Index of the client operation in the schedule.
-    pub(super) operation: Option<usize>,
-    pub(super) dropped: Option<Cause>,
-    pub(super) body: Option<&'a dyn Payload>,
+    pub operation: Option<usize>,
+    pub dropped: Option<Cause>,
+    pub body: Option<&'a dyn Payload>,
 }
 
 impl<'a> EventFields<'a> {
     /// Returns the name of the event's kind, and the common fields that the event has.
     #[inline]
-    pub(super) fn from_event(event: &TraceEvent<'a>) -> Self {
+    pub fn from_event(event: &TraceEvent<'a>) -> Self {
         use Endpoint::{Node, Service};
 
         match *event {
@@ -124,14 +124,14 @@ impl<'a> EventFields<'a> {
     }
 
     /// Returns whether the node takes part in the event. Faults and deviations involve all nodes.
-    pub(super) fn involves(&self, node: NodeId) -> bool {
+    pub fn involves(&self, node: NodeId) -> bool {
         self.src.is_none() || [self.src, self.dst].contains(&Some(Endpoint::Node(node)))
     }
 }
 
 /// The source or destination of a message, request or response.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Endpoint {
+pub enum Endpoint {
     Node(NodeId),
     Client(ClientId),
     Service(Service),

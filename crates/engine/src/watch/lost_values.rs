@@ -17,11 +17,9 @@ use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::format_seconds;
 use crate::workload::ReadOrWrite;
 
-pub(super) mod evidence;
+pub mod evidence;
 mod reads;
-#[cfg(all(unix, feature = "cli"))]
-mod recorded;
-
+#[cfg(unix)]
 use evidence::Evidence;
 use reads::ReadScanner;
 
@@ -31,7 +29,7 @@ const MAX_LISTED_LOSSES: usize = 3;
 /// An observer that records where some values travel in a run, to explain why they were lost.
 #[derive(Debug)]
 pub struct LostValueTraces<'a> {
-    histories: Vec<ValueHistory<'a>>,
+    pub histories: Vec<ValueHistory<'a>>,
     /// The time at which the final reads begin.
     final_reads_from: Time,
     /// When each open read was sent, and to which node, by operation.
@@ -40,14 +38,14 @@ pub struct LostValueTraces<'a> {
 }
 
 #[derive(Debug)]
-struct ValueHistory<'a> {
-    value: &'a Value,
+pub struct ValueHistory<'a> {
+    pub value: &'a Value,
     members: &'a Members,
-    origin: Option<FirstWrite>,
+    pub origin: Option<FirstWrite>,
     /// Operations whose request contains the value.
     operations: Vec<usize>,
     /// What happened to the value at each node, indexed by node.
-    nodes: Vec<ValueAtNode>,
+    pub nodes: Vec<ValueAtNode>,
     /// Whether messages may have carried the value undetected, for example in an encoding that cannot be
     /// decoded.
     may_be_hidden: bool,
@@ -55,31 +53,31 @@ struct ValueHistory<'a> {
 
 /// The first request that wrote a value.
 #[derive(Clone, Copy, Debug)]
-struct FirstWrite {
-    client: ClientId,
-    node: NodeId,
-    sent: Time,
+pub struct FirstWrite {
+    pub client: ClientId,
+    pub node: NodeId,
+    pub sent: Time,
 }
 
 /// What happened to a value at a node.
 #[derive(Clone, Copy, Debug, Default)]
-struct ValueAtNode {
+pub struct ValueAtNode {
     /// The time at which the node first received the value or first reported it.
     reached_at: Option<Time>,
     /// The strongest evidence that the node had the value at some time.
     evidence: Option<Evidence>,
     /// Whether the node has the value, in memory or possibly on disk.
-    has_value: bool,
+    pub has_value: bool,
     /// The most recent dropped message that would have brought the value to this node.
-    last_drop: Option<DroppedMessage>,
+    pub last_drop: Option<DroppedMessage>,
     /// The last crash while the node had the value, and whether the disk was lost, too.
     last_crash: Option<(Time, DiskAfterCrash)>,
     /// Send time of the node's final read, if the response did not contain the value.
-    failed_read_at: Option<Time>,
+    pub failed_read_at: Option<Time>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum DiskAfterCrash {
+pub enum DiskAfterCrash {
     Kept,
     UnsyncedLost,
     Lost,
@@ -149,7 +147,7 @@ impl<'a> ValueHistory<'a> {
 
     /// Records that a node has the value. `evidence` is `Sent` if the value was delivered to the node, and
     /// `Shown` if the node reported it or returned it in a read. `Sent` never replaces an earlier `Shown`.
-    fn record_arrival(&mut self, node: NodeId, time: Time, evidence: Evidence) {
+    pub fn record_arrival(&mut self, node: NodeId, time: Time, evidence: Evidence) {
         let state = &mut self.nodes[node.index()];
         // If a node shows a value that no visible message brought, some message carried it undetected.
         self.may_be_hidden |= evidence == Evidence::Shown && state.reached_at.is_none();
@@ -167,7 +165,7 @@ impl<'a> ValueHistory<'a> {
 
     /// Records a crash as a possible cause of the loss, if the node has the value at that time.
     /// The node may still have the value afterwards, unless its whole disk is lost.
-    fn record_crash(&mut self, node: NodeId, time: Time, disk: DiskAfterCrash) {
+    pub fn record_crash(&mut self, node: NodeId, time: Time, disk: DiskAfterCrash) {
         let state = &mut self.nodes[node.index()];
         if state.has_value {
             state.last_crash = Some((time, disk));
@@ -343,10 +341,10 @@ impl Observer for ValueHistory<'_> {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct DroppedMessage {
-    envelope: Envelope,
-    cause: Cause,
-    time: Time,
+pub struct DroppedMessage {
+    pub envelope: Envelope,
+    pub cause: Cause,
+    pub time: Time,
 }
 
 impl DroppedMessage {

@@ -24,8 +24,15 @@ pub enum UpdateKind {
     Gone,
 }
 
+impl UpdateKind {
+    /// Returns whether this update gives the node a value that it lacked.
+    pub const fn is_new(self) -> bool {
+        matches!(self, UpdateKind::New | UpdateKind::Repair)
+    }
+}
+
 /// A decoded event that a node emitted: about a value, a counter or the membership.
-pub(super) enum NodeEvent {
+pub enum NodeEvent {
     /// The node received a value.
     Value(Value, UpdateKind),
     /// The node added `delta` to its own slot of a counter.
@@ -39,7 +46,7 @@ pub(super) enum NodeEvent {
 
 /// Decodes a delivery, membership or counter event: by a downcast if it has one of these Rust types,
 /// otherwise from its JSON.
-pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
+pub fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
     if let Some(event) = event.as_any() {
         if let Some(event) = event.downcast_ref::<deliveries::Event>() {
             return Some(event.clone().into());

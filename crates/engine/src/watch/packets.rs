@@ -81,7 +81,7 @@ impl Clone for Box<dyn PacketReader> {
 
 /// Passes the message of an event to the reader, and returns the reader's description of it.
 /// The description is empty if there is no reader, no message, or only the message of a Rust node.
-pub(super) fn read_event(reader: &mut Option<Box<dyn PacketReader>>, event: &TraceEvent<'_>) -> PacketText {
+pub fn read_event(reader: &mut Option<Box<dyn PacketReader>>, event: &TraceEvent<'_>) -> PacketText {
     let (body, arrival) = match *event {
         TraceEvent::Deliver(_, body) | TraceEvent::Packet { body, .. } => (body, Arrival::Delivered),
         TraceEvent::Drop(_, _, body) => (body, Arrival::Dropped),

@@ -17,12 +17,12 @@ use crate::workload::{Evidence, Problem};
 #[macro_use]
 mod index_type;
 
-pub(crate) mod choice;
-pub(crate) mod events;
-pub(crate) mod ranking;
-pub(crate) mod rows;
-pub(crate) mod timeline;
-pub(crate) mod wording;
+pub mod choice;
+pub mod events;
+pub mod ranking;
+pub mod rows;
+pub mod timeline;
+pub mod wording;
 
 use choice::call_rows::{CallPlaces, CallRows};
 use choice::{candidates, rules};

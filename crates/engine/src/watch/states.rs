@@ -14,7 +14,7 @@ use crate::base::json_difference::{Difference, Extent, find_differences, list_be
 use crate::node::inspection::InspectedState;
 use crate::sim::TraceEvent;
 
-pub(crate) mod recorded;
+pub mod recorded;
 
 /// The last state of each node.
 #[derive(Clone, Debug, Default)]
@@ -41,7 +41,7 @@ fn total_size(differences: &[Difference]) -> usize {
 
 impl LastStates {
     /// Notes which nodes go down.
-    pub(crate) fn see(&mut self, event: &TraceEvent<'_>) {
+    pub fn see(&mut self, event: &TraceEvent<'_>) {
         if let TraceEvent::Crash(node) | TraceEvent::Wipe(node) = event {
             self.down.insert(*node);
         }

@@ -5,7 +5,7 @@
 
 use std::io::{self, Write};
 
-use rumormill_node::internal::tcp::Packet;
+use rumormill_node::node::tcp::Packet;
 
 use crate::base::id::NodeId;
 use crate::base::json_difference::Extent;
@@ -90,7 +90,6 @@ impl<W: Write> Transcript<W> {
     }
 
     /// Describes packets with a reader from this function.
-    #[doc(hidden)]
     pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Transcript<W> {
         self.packets = Some(new_reader());
         self
@@ -102,14 +101,12 @@ impl<W: Write> Transcript<W> {
     }
 
     /// Shows states and their differences to this extent.
-    #[doc(hidden)]
     pub fn with_extent(mut self, extent: Extent) -> Transcript<W> {
         self.states.extent = extent;
         self
     }
 
     /// Returns the last state of each node that it has seen.
-    #[doc(hidden)]
     pub fn last_states(&self) -> &LastStates {
         &self.states
     }

@@ -2,7 +2,7 @@
 //!
 //! A judge names the operations in a [`Citation`](super::Citation). The summary of the run looks them up, and
 //! keeps the result as [`Evidence`], which has no type parameter and is also stored as JSON.
-//! src/report/json.md describes the keys.
+//! crates/cli/src/report/json.md describes the keys.
 
 use serde::{Deserialize, Serialize};
 

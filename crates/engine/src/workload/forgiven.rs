@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::RunContext;
 use crate::base::text::format_count;
 
-crate::identifiers! {
+rumormill_node::identifiers! {
     /// Something that does not fail a run. Its identifier is a key in JSON.
     pub enum Forgivable {
         /// A write may be missing, because the only node that had it has lost its disk or is gone.

@@ -2,7 +2,7 @@
 //! must behave as one shared register (Maelstrom's lin-kv workload).
 //!
 //! The workload knows no protocol. Each key is judged separately, because linearizability is compositional
-//! (Herlihy and Wing, 1990): see engine/src/workload/lin_kv/figures.rs.
+//! (Herlihy and Wing, 1990): see crates/engine/src/workload/lin_kv/figures.rs.
 
 use crate::base::hash::IndexSet;
 use crate::base::id::Members;
@@ -21,7 +21,7 @@ mod excerpt;
 mod figures;
 mod groups;
 mod keys;
-pub(crate) mod last_write;
+pub mod last_write;
 mod proof;
 mod register;
 

@@ -25,7 +25,6 @@ pub use beliefs::Log;
 pub use config::Config;
 
 use agreement::Agreement;
-#[cfg(feature = "cli")]
 pub use detection::TERMS;
 use detection::{Detection, FIGURES};
 use liveness::NodeLiveness;

@@ -7,7 +7,7 @@ use std::fmt;
 
 use super::Problem;
 
-crate::identifiers! {
+rumormill_node::identifiers! {
     /// A kind of problem of the built-in judges and of the simulator.
     /// Anomalies of logs and transactions have enums of their own.
     pub enum ProblemKind {

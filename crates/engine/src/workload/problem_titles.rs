@@ -1,10 +1,8 @@
 //! Short names of the kinds of problems, for people.
 //! The identifiers of the kinds are stored in files and never change; these names may.
 
-#[cfg(feature = "full")]
 use super::kafka::LogAnomaly;
 use super::problem_kind::{Fingerprint, ProblemKind};
-#[cfg(feature = "full")]
 use super::txn::kind::Kind;
 
 /// Returns the short name of a [kind](super::Problem::kind), such as "not linearizable".
@@ -18,7 +16,6 @@ pub fn problem_title(kind: &str) -> &str {
     {
         return title(built_in);
     }
-    #[cfg(feature = "full")]
     if let Some(title) = Kind::title_of(kind).or_else(|| LogAnomaly::title_of(kind)) {
         return title;
     }
@@ -47,14 +44,13 @@ pub(crate) fn to_file_title(fingerprint: &str) -> String {
 }
 
 /// Returns the identifiers of all kinds of problems that the built-in judges and the simulator report.
-#[cfg(feature = "full")]
 pub fn list_problem_kinds() -> Vec<String> {
     let ids = ProblemKind::IDS.iter().copied().chain(LogAnomaly::list_own_names());
     ids.map(str::to_owned).chain(Kind::list_all().map(|kind| kind.to_string())).collect()
 }
 
 /// Names for those faults of external programs whose identifiers do not speak for themselves
-/// (src/process/violations.rs).
+/// (crates/cli/src/process/violations.rs).
 const PROGRAM_TITLES: [(&str, &str); 13] = [
     ("not a message", "stray output"),
     ("blank line", "blank line on stdout"),

@@ -5,10 +5,8 @@ use serde::Deserialize;
 
 use super::Workload;
 use super::evidence::CitedOperation;
-#[cfg(feature = "full")]
 use super::kafka::Kafka;
 use super::lin_kv::LinKv;
-#[cfg(feature = "full")]
 use super::txn::{ListAppend, RwRegister};
 use crate::node::wire::decode;
 
@@ -16,15 +14,8 @@ use crate::node::wire::decode;
 pub(crate) type DescribeRequest = fn(&str) -> Option<String>;
 
 /// The built-in workloads that have words for their requests.
-const WORDINGS: &[DescribeRequest] = &[
-    describe::<LinKv>,
-    #[cfg(feature = "full")]
-    describe::<Kafka>,
-    #[cfg(feature = "full")]
-    describe::<ListAppend>,
-    #[cfg(feature = "full")]
-    describe::<RwRegister>,
-];
+const WORDINGS: &[DescribeRequest] =
+    &[describe::<LinKv>, describe::<Kafka>, describe::<ListAppend>, describe::<RwRegister>];
 
 /// Finds the function that described the `cited` requests, so that other requests can be described alike.
 /// Evidence does not name its workload, so this tries the built-in ones, and takes the first that gives the

@@ -9,11 +9,8 @@ use super::{
 };
 use crate::base::value::{Value, ValueList};
 
-#[doc(hidden)]
 pub mod deliveries;
-#[doc(hidden)]
 pub mod figures;
-#[doc(hidden)]
 pub mod full;
 mod problems;
 

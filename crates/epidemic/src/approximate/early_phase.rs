@@ -1,10 +1,10 @@
 //! The beginning of an epidemic: while few nodes are informed, the exact distribution of their number is
 //! computed.
 
-use crate::epidemic::exact::Work;
-use crate::epidemic::exact::kernel::Kernel;
-use crate::epidemic::exact::mass::Mass;
-use crate::epidemic::{NoAnswer, Setting};
+use crate::exact::Work;
+use crate::exact::kernel::Kernel;
+use crate::exact::mass::Mass;
+use crate::{NoAnswer, Setting};
 
 /// Maximum number of informed nodes for which the exact distribution is computed.
 /// The limit is lower if the fanout is large.

@@ -1,6 +1,6 @@
 //! Mean and variance of the number of informed nodes after one round of pushes.
 
-use crate::epidemic::Setting;
+use crate::Setting;
 
 /// Parameters for computing the mean and variance of the number of informed nodes after a round of pushes.
 #[derive(Clone, Copy, Debug)]
@@ -72,9 +72,10 @@ impl PushModel {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::ratio::Chance;
+
     use super::*;
-    use crate::base::ratio::Chance;
-    use crate::epidemic::{Mode, exact};
+    use crate::{Mode, exact};
 
     #[test]
     fn the_moments_are_those_of_the_exact_round() {

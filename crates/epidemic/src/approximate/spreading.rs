@@ -4,10 +4,10 @@
 use super::early_phase::EarlyPhase;
 use super::mixture::Mixture;
 use super::push_model::{PushModel, RoundMoments};
-use crate::epidemic::exact::Work;
-use crate::epidemic::exact::mass::Mass;
-use crate::epidemic::exact::trajectory::{SpreadState, rounds_to_all};
-use crate::epidemic::{NoAnswer, RoundsToAll, Setting};
+use crate::exact::Work;
+use crate::exact::mass::Mass;
+use crate::exact::trajectory::{SpreadState, rounds_to_all};
+use crate::{NoAnswer, RoundsToAll, Setting};
 
 /// The late phase begins when the mean number of uninformed nodes falls to this value.
 /// In that phase their exact number is tracked.

@@ -10,7 +10,7 @@ use super::mass::{MIN_MASS, Mass};
 use super::quiescence::Batches;
 use super::trajectory::{SpreadState, Trajectory};
 use super::work::Work;
-use crate::epidemic::{NoAnswer, Setting};
+use crate::{NoAnswer, Setting};
 
 /// Maximum number of states after a round.
 const MAX_AGE_STATES: usize = 2_000_000;

@@ -12,7 +12,7 @@ use super::kernel::{Kernel, hypergeometric};
 use super::mass::Mass;
 use super::trajectory::{SpreadState, Trajectory, add_source_round, rounds_to_all};
 use super::work::Work;
-use crate::epidemic::{Mode, NoAnswer, RoundsToAll, Setting};
+use crate::{Mode, NoAnswer, RoundsToAll, Setting};
 
 /// Cost of one entry of a binomial or hypergeometric distribution, in multiply-adds.
 const ENTRY_COST: u64 = 8;

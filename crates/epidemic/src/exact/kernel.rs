@@ -7,7 +7,7 @@
 
 use super::mass::Mass;
 use super::work::Work;
-use crate::epidemic::NoAnswer;
+use crate::NoAnswer;
 
 /// Number of result entries that are computed together.
 /// A block of this length fits into the processor's cache.

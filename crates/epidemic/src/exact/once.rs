@@ -8,7 +8,7 @@ use super::mass::{MIN_MASS, Mass};
 use super::quiescence::Batches;
 use super::trajectory::{SpreadState, Trajectory, add_source_round};
 use super::work::Work;
-use crate::epidemic::{NoAnswer, Setting};
+use crate::{NoAnswer, Setting};
 
 /// Maximum number of nodes. The matrix of states then takes 128 MB.
 const MAX_PUSH_ONCE_NODES: u64 = 4_000;

@@ -9,7 +9,7 @@ use super::kernel::Kernel;
 use super::mass::Mass;
 use super::trajectory::add_source_round;
 use super::work::Work;
-use crate::epidemic::{Mode, NoAnswer, Sender, Setting};
+use crate::{Mode, NoAnswer, Sender, Setting};
 
 /// Returns the distribution of uninformed nodes when no node has anything left to send, and a bound on its
 /// relative error.

@@ -1,7 +1,7 @@
 //! The states of an exact computation after each round, and the answer that follows from them.
 
 use super::mass::Mass;
-use crate::epidemic::{Answer, Method, Round, RoundsToAll, Setting};
+use crate::{Answer, Method, Round, RoundsToAll, Setting};
 
 /// Minimum probability of informing all nodes for which the number of rounds needed can be computed
 /// accurately.

@@ -1,7 +1,7 @@
 //! A limit on the cost of a computation.
 //! It counts multiply-adds instead of time, so that every machine stops at the same point.
 
-use crate::epidemic::NoAnswer;
+use crate::NoAnswer;
 
 /// A computation budget, in multiply-add operations. A billion take about half a second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

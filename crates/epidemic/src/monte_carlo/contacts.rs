@@ -6,8 +6,8 @@
 
 use std::collections::TryReserveError;
 
-use crate::base::ratio::Chance;
-use crate::base::rng::Stream;
+use rumormill_node::ratio::Chance;
+use rumormill_node::rng::Stream;
 
 /// Number of contacts that are drawn at a time.
 pub(super) const CONTACTS_PER_BLOCK: usize = 256;
@@ -282,9 +282,11 @@ fn uniform_below(bound: u64, bits: u32, stream: &mut Stream) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::base::rng::Key;
     use std::collections::BTreeMap;
+
+    use rumormill_node::rng::Key;
+
+    use super::*;
 
     /// Counts how often node 2 draws each set of peers.
     /// It has six candidates: all others of seven nodes, or of eight nodes without node 5.

@@ -5,11 +5,12 @@
 
 use std::sync::atomic::AtomicBool;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Stream;
+
 use super::results::Wave;
 use super::trial::{Interrupted, TrialRunner, check_stop};
-use crate::base::id::NodeId;
-use crate::base::rng::Stream;
-use crate::epidemic::{Mode, Sender};
+use crate::{Mode, Sender};
 
 /// The neighbours of each node.
 pub(super) type Links = Vec<Vec<NodeId>>;

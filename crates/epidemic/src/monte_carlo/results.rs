@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::epidemic::estimate::{Estimate, Moments};
+use crate::estimate::{Estimate, Moments};
 
 /// The nodes that were informed in the same round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

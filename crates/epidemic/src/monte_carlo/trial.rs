@@ -10,13 +10,14 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use rumormill_node::ratio::Chance;
+use rumormill_node::rng::Stream;
+
 use super::TrialsError;
 use super::contacts::{CONTACTS_PER_BLOCK, ContactSampler, Contacts};
 use super::on_links::Links;
 use super::results::{TrialSums, Wave};
-use crate::base::ratio::Chance;
-use crate::base::rng::Stream;
-use crate::epidemic::{Mode, Sender, Setting};
+use crate::{Mode, Sender, Setting};
 
 /// Simulates trials of a setting one after another and reuses its memory.
 #[derive(Debug)]

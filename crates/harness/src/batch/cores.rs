@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Condvar, LazyLock, Mutex, PoisonError};
 
-use crate::base::thread_pool::{core_count, lock};
+use crate::thread_pool::{core_count, lock};
 
 /// The cores of this process.
 pub(super) static CORES: LazyLock<Cores> = LazyLock::new(|| Cores::new(core_count()));

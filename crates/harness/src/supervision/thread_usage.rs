@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rumormill_node::internal::{AbortContext, BlockingWait};
+use rumormill_node::node::adapters::{AbortContext, BlockingWait};
 
 /// The unit of CPU times in `/proc`, in milliseconds.
 const TICK_MILLIS: u64 = 10;

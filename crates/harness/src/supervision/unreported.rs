@@ -1,38 +1,35 @@
-//! The failures that tests of hosts are still shrinking. If a stuck handler ends the process meanwhile, its
-//! report saves them as they are.
+//! The failures that tests are still shrinking. If a stuck call ends the process meanwhile, its report saves
+//! them as they are.
 
 use std::sync::{Arc, Mutex};
 
-use crate::base::thread_pool::lock;
-use crate::scenario::Scenario;
+use crate::thread_pool::lock;
 
-static FAILURES: Mutex<Vec<Arc<FailedRun>>> = Mutex::new(Vec::new());
+/// Saves a failure, and returns its report.
+type Save = Arc<dyn Fn() -> String + Send + Sync>;
 
-#[derive(Debug)]
-pub(super) struct FailedRun {
-    pub(super) scenario: Scenario,
-    pub(super) problem: String,
-}
+static FAILURES: Mutex<Vec<Save>> = Mutex::new(Vec::new());
 
-/// A guard during which the report of a stuck handler includes a failure.
-#[derive(Debug)]
-pub(crate) struct UnreportedFailure(Arc<FailedRun>);
+/// A guard during which the report of a stuck call includes a failure.
+pub struct UnreportedFailure(Save);
 
 impl UnreportedFailure {
-    /// Keeps a scenario that fails with this problem.
-    pub(crate) fn keep(scenario: &Scenario, problem: &str) -> UnreportedFailure {
-        let run = Arc::new(FailedRun { scenario: scenario.clone(), problem: problem.to_owned() });
-        lock(&FAILURES).push(Arc::clone(&run));
-        UnreportedFailure(run)
+    /// Keeps a function that saves the failure, and returns its report.
+    pub fn keep(save: impl Fn() -> String + Send + Sync + 'static) -> UnreportedFailure {
+        let save: Save = Arc::new(save);
+        lock(&FAILURES).push(Arc::clone(&save));
+        UnreportedFailure(save)
     }
 }
 
 impl Drop for UnreportedFailure {
     fn drop(&mut self) {
-        lock(&FAILURES).retain(|run| !Arc::ptr_eq(run, &self.0));
+        lock(&FAILURES).retain(|save| !Arc::ptr_eq(save, &self.0));
     }
 }
 
-pub(super) fn list_unreported() -> Vec<Arc<FailedRun>> {
-    lock(&FAILURES).clone()
+/// Saves all failures that are kept, and returns their reports.
+pub(super) fn save_unreported() -> String {
+    let failures = lock(&FAILURES).clone();
+    failures.iter().map(|save| save()).collect()
 }

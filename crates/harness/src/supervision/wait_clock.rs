@@ -9,14 +9,14 @@ use super::thread_usage::ProcessUsage;
 
 /// The clock of one wait.
 #[derive(Debug, Default)]
-pub(super) struct WaitClock {
+pub struct WaitClock {
     last_cpu_time: Option<Duration>,
 }
 
 impl WaitClock {
     /// Returns how much of `real_time`, the time since the last call, counts as waiting.
     /// Without `/proc`, all of it counts.
-    pub(super) fn advance(&mut self, real_time: Duration) -> Duration {
+    pub fn advance(&mut self, real_time: Duration) -> Duration {
         ProcessUsage::measure().map_or(real_time, |usage| self.advance_with(real_time, usage))
     }
 

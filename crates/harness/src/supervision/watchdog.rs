@@ -7,14 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
-use super::input::Repeater;
-use super::report::{self, Symptom};
+use rumormill_node::time::Span;
+
 use super::thread_usage::Usage;
 use super::wait_clock::WaitClock;
-use super::{RUNS, SupervisedRun, aborts, spawn_and_wait};
-use crate::base::thread_pool::lock;
-use crate::base::time::Span;
-use crate::sim::handler_status::HandlerCall;
+use super::{RUNS, SpareThread, StuckCall, Symptom, aborts, spawn_and_wait};
+use crate::output::write_to_stderr;
+use crate::thread_pool::lock;
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -126,8 +125,8 @@ pub(super) fn is_running() -> bool {
 
 fn spawn_threads(limit: Duration) -> std::io::Result<()> {
     const STACK_BYTES: usize = 1 << 20;
-    let repeater = Repeater::spawn()?;
-    let watchdog = spawn_and_wait(STACK_BYTES, Box::new(move || watch(limit, &repeater)))?;
+    let spare_thread = SpareThread::spawn()?;
+    let watchdog = spawn_and_wait(STACK_BYTES, Box::new(move || watch(limit, &spare_thread)))?;
     IS_RUNNING.store(true, Ordering::Relaxed);
     aborts::hold_back(watchdog)
 }
@@ -138,7 +137,7 @@ fn spawn_threads(limit: Duration) -> std::io::Result<()> {
 fn read_limit() -> Duration {
     let Ok(text) = std::env::var(LIMIT_VARIABLE) else { return DEFAULT_LIMIT };
     let Ok(limit) = text.parse::<Span>() else {
-        report::write_to_stderr(&format!(
+        write_to_stderr(&format!(
             "warning: {LIMIT_VARIABLE}={text:?} is ignored; write a time such as 30s, or 0s for no limit\n"
         ));
         return DEFAULT_LIMIT;
@@ -148,18 +147,18 @@ fn read_limit() -> Duration {
 
 /// Polls the runs forever, and ends the process with a report when a handler is stuck or aborts.
 /// A handler that only waits gets a warning, once per process.
-fn watch(limit: Duration, repeater: &Repeater) {
+fn watch(limit: Duration, spare_thread: &SpareThread) {
     let mut has_warned = false;
     let mut abort_polls = 0;
     loop {
         std::thread::park_timeout(POLL_INTERVAL);
-        for StuckCall { run, call, symptom } in poll_runs(limit) {
-            if symptom != Symptom::Waits {
-                report::end_process(&run, call, symptom, repeater);
+        for stuck in poll_runs(limit) {
+            if stuck.symptom != Symptom::Waits {
+                stuck.end_process(spare_thread);
             }
             if !has_warned {
                 has_warned = true;
-                report::warn(&run, call, symptom);
+                stuck.warn();
             }
         }
 
@@ -172,13 +171,6 @@ fn watch(limit: Duration, repeater: &Repeater) {
             aborts::release();
         }
     }
-}
-
-/// A call of a handler that shows a symptom.
-struct StuckCall {
-    run: Arc<SupervisedRun>,
-    call: HandlerCall,
-    symptom: Symptom,
 }
 
 /// Looks at each run once, and returns the calls that have lasted too long, abort or exit.
@@ -219,12 +211,12 @@ fn poll_runs(limit: Duration) -> Vec<StuckCall> {
 fn name_aborting_runs() {
     for run in lock(&RUNS).iter() {
         if run.thread.measure().is_some_and(|usage| usage.is_aborting) {
-            report::write_to_stderr(&format!(
+            write_to_stderr(&format!(
                 "note: this happened in the run of seed {}, outside the handlers\n",
                 run.seed
             ));
             for panic in run.status.list_panics() {
-                report::write_to_stderr(&format!(
+                write_to_stderr(&format!(
                     "note: there was a panic at {}: {}\n",
                     panic.location, panic.message
                 ));

@@ -14,9 +14,9 @@ use rumormill_node::base::rng::Stream;
 use rumormill_node::base::rounded::format_seconds;
 use rumormill_node::base::text::format_count;
 use rumormill_node::base::time::Time;
-use rumormill_node::internal::volume::EXPLORED_STATES;
 use rumormill_node::node::file_operation::FileOperation;
 use rumormill_node::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
+use rumormill_node::node::volume::EXPLORED_STATES;
 
 use crate::system::lock;
 use crate::{DiskOptions, Incarnation, MachineOptions, PrivatePaths};
@@ -37,13 +37,14 @@ mod reboot;
 mod resolver;
 mod stand_ins;
 
+pub(crate) use rumormill_node::node::volume::{Inode, NameChange, SizeChange, SyncTarget, WHOLE_FILE};
+
 pub use copies::KeptDisks;
 pub(crate) use disk::Disk;
 pub use full::SpaceFault;
 pub(crate) use log_text::MAX_LOG_BYTES;
 pub(crate) use lower_layer::with_rights;
 pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
-pub(crate) use rumormill_node::internal::volume::{Inode, NameChange, SizeChange, SyncTarget, WHOLE_FILE};
 pub(crate) use stand_ins::{CONTROL_GROUPS, StandIns};
 
 /// Maximum number of crashes whose losses a report lists.

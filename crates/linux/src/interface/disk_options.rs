@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use rumormill_node::base::time::Span;
-use rumormill_node::internal::DiskModel;
+use rumormill_node::node::machine_settings::DiskModel;
 
 /// The settings of every node's disk.
 #[derive(Clone, Debug)]

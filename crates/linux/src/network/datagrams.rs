@@ -5,7 +5,7 @@ use std::mem::offset_of;
 use std::net::{Shutdown, SocketAddr};
 
 use nix::libc::{self, mmsghdr, msghdr};
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::tcp::{Packet, PacketType};
 
 use super::caller::{SocketCaller, fail};
 use super::calls::{encode_netlink_address, netlink_port};

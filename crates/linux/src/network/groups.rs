@@ -10,7 +10,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use nix::libc::{self, IPPROTO_IP, SOL_SOCKET};
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::tcp::{Packet, PacketType};
 
 use super::caller::fail;
 use super::interfaces::{Interface, interface_for, list_interfaces};

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use std::net::SocketAddr;
 
 use nix::libc::{self, IPPROTO_TCP, IPPROTO_UDP};
-use rumormill_node::internal::tcp::Phase;
+use rumormill_node::node::tcp::Phase;
 
 use super::activity::SimulatorEnd;
 use super::addresses::Family;

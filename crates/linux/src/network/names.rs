@@ -5,8 +5,8 @@ use std::net::IpAddr;
 
 use rumormill_node::base::id::NodeId;
 use rumormill_node::base::time::Span;
-use rumormill_node::internal::LookupError;
-use rumormill_node::internal::tcp::Packet;
+use rumormill_node::node::machine_settings::LookupError;
+use rumormill_node::node::tcp::Packet;
 
 use super::{MAX_QUEUED_PACKETS, SocketTable};
 use crate::Gap;

@@ -7,7 +7,7 @@ use std::io;
 
 use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use rumormill_node::base::hash::IndexMap;
-use rumormill_node::internal::tcp::{Keepalive, Reuse, Settings, Timeouts};
+use rumormill_node::node::tcp::{Keepalive, Reuse, Settings, Timeouts};
 
 use super::caller::fail;
 use super::option_names::find_gap;

@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_node::internal::tcp::{Packet, PacketType, TCP_HEADER_BYTES};
+use rumormill_node::node::tcp::{Packet, PacketType, TCP_HEADER_BYTES};
 use rumormill_node::node::wire::JsonBody as Body;
 use serde::{Deserialize, Serialize};
 

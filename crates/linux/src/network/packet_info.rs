@@ -5,7 +5,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 
 use nix::libc::{self, IP_PKTINFO, IPPROTO_IP, IPPROTO_IPV6, IPV6_PKTINFO};
-use rumormill_node::internal::tcp::Packet;
+use rumormill_node::node::tcp::Packet;
 
 use super::addresses::Family;
 use super::caller::fail;

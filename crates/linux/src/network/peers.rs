@@ -1,6 +1,6 @@
 //! Tells from the order of the data on a connection which side is expected to send next, for reports.
 
-use rumormill_node::internal::tcp::Phase;
+use rumormill_node::node::tcp::Phase;
 
 use super::{Connection, SocketTable, names};
 use crate::{Blocker, Peer};

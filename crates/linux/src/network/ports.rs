@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use nix::libc;
 use rumormill_node::base::hash::stable_hash;
-use rumormill_node::internal::tcp::Reuse;
+use rumormill_node::node::tcp::Reuse;
 
 use super::addresses::Family;
 use super::caller::fail;

@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::os::unix::net::UnixStream;
 
 use nix::libc;
-use rumormill_node::internal::tcp::{Failure, Packet, Phase};
+use rumormill_node::node::tcp::{Failure, Packet, Phase};
 use rustix::io::ioctl_fionread;
 
 use super::activity::SimulatorEnd;

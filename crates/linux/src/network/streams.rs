@@ -6,7 +6,7 @@ use std::io;
 use std::net::{Shutdown, SocketAddr};
 
 use nix::libc;
-use rumormill_node::internal::tcp::{Failure, Phase, SocketEnd as _};
+use rumormill_node::node::tcp::{Failure, Phase, SocketEnd as _};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::ioctl_fionread;
 

@@ -4,7 +4,6 @@
 //! it.
 
 /// Defines an enum from pairs `Variant = "identifier"`, with the conversions `id` and `from_id`.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! identifiers {
     ($(#[$doc:meta])* $visibility:vis enum $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $id:literal,)* }) => {

@@ -60,3 +60,21 @@ pub fn format_thousands(number: u64) -> String {
     }
     text
 }
+
+/// Replaces bidirectional and zero-width characters with JSON-compatible `\u` escapes.
+/// Keeps line breaks and ANSI colours.
+pub fn escape_invisible(text: &str) -> Cow<'_, str> {
+    if !text.contains(is_deceptive) {
+        return Cow::Borrowed(text);
+    }
+
+    let mut escaped = String::new();
+    for c in text.chars() {
+        if is_deceptive(c) {
+            escaped += &format!("\\u{:04x}", u32::from(c));
+        } else {
+            escaped.push(c);
+        }
+    }
+    Cow::Owned(escaped)
+}

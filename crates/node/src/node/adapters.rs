@@ -1,5 +1,5 @@
 //! What a node needs from its host to run tasks, which outlive a handler and so cannot borrow its context.
-//! The package `rumormill-tokio` uses this through `internal`. This module knows no runtime.
+//! The package `rumormill-tokio` uses this. This module knows no runtime.
 
 use std::backtrace::Backtrace;
 use std::cell::RefCell;
@@ -8,9 +8,13 @@ use std::panic::{PanicHookInfo, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use super::log::NoteSink;
+use super::file_operation::FileOperation;
+use super::kernel::ThreadStall;
+pub use super::library::wrappers::has_opaque_parts;
+use super::log::{LogQueue, NoteSink};
 use super::rare_paths::SwitchSlot;
-use super::{Context, Invariants, Node};
+pub use super::stdio::sleeper::offer_sleep;
+use super::{Context, Invariants, Node, QueuedEffect};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 
@@ -254,3 +258,18 @@ pub struct DeferredCleanup {
 
 /// Is set before the first such node starts.
 pub static DEFERRED_CLEANUP: OnceLock<DeferredCleanup> = OnceLock::new();
+
+/// Returns the queue to which a handler's notes go, if they are read.
+pub fn log_queue<N: Node>(ctx: &Context<'_, N>) -> Option<LogQueue> {
+    ctx.outbox.notes.0.clone()
+}
+
+/// Tells the simulator that a thread of the handler's node begins to stall.
+pub fn report_stall<N: Node>(ctx: &mut Context<'_, N>, stall: ThreadStall) {
+    ctx.outbox.effects.push(QueuedEffect::Stall(Box::new(stall)));
+}
+
+/// Tells the observers and the nemesis what the handler's node has done to a file.
+pub fn report_file_operation<N: Node>(ctx: &mut Context<'_, N>, operation: FileOperation) {
+    ctx.outbox.effects.push(QueuedEffect::File(Box::new(operation)));
+}

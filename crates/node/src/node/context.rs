@@ -103,7 +103,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// Its seed depends on the time and the source of the input.
     ///
     /// The sequence of numbers stays the same in all future versions. The generator also implements the
-    /// traits of `rand`: after `use rumormill_node::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)`
+    /// traits of `rand`: after `use crate::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)`
     /// works.
     ///
     /// A new version of `rand` may change what its traits return, and so your runs. Prefer the generator's
@@ -252,7 +252,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// `value.read()` converts it back.
     ///
     /// A read of `seq-kv` may stay stale forever. To get the latest state, first write a value that the store
-    /// has never had, which forces it to catch up. `engine/src/protocol/kv_counter.rs` is an example.
+    /// has never had, which forces it to catch up. `crates/protocols/src/kv_counter.rs` is an example.
     ///
     /// # Panics
     /// If the service does not support the request.

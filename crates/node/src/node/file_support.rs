@@ -8,12 +8,18 @@ use crate::base::byte_size::ByteSize;
 
 #[cfg(not(feature = "fs"))]
 mod absent;
-pub(crate) mod order;
+pub mod order;
 
 #[cfg(feature = "fs")]
 pub use super::fs::{
+    calls::{Call, CallNote, CallTiming},
     disk::FileDisk,
-    hosting::{count_calls, has_disk_waiters, wait_for_calls, wake_tasks},
+    faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
+    hosting::{
+        EndedFiles, RunningSync, count_calls, evict_pages, has_disk_waiters, has_synced, is_over_limit,
+        may_stop, note_after_calls, report_failed_read, report_short_write, stall, to_inode, wait_for_calls,
+        wake_tasks,
+    },
     root::{Root, Scope, enter},
 };
 #[cfg(feature = "fs")]

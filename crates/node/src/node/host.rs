@@ -148,9 +148,7 @@ pub struct Outbox<N: Node> {
     pub receivers: Vec<NodeId>,
     /// Where the next reply is inserted into `effects`.
     next_reply: usize,
-    #[doc(hidden)]
     pub syncs: Vec<SyncRequest<N>>,
-    #[doc(hidden)]
     pub notes: NoteSink,
     pub(crate) rare_paths: SwitchSlot,
     /// How far the node's monotonic clock is ahead of the host's time.
@@ -169,10 +167,8 @@ pub enum QueuedEffect<N: Node> {
     /// Any other effect. `None` after the host has taken it.
     Effect(Option<EffectOf<N>>),
     /// Report that a thread stalls. Only traced programs have threads.
-    #[doc(hidden)]
     Stall(Box<ThreadStall>),
     /// Report an operation of a traced program on a file.
-    #[doc(hidden)]
     File(Box<FileOperation>),
 }
 
@@ -199,7 +195,6 @@ impl<N: Node> Outbox<N> {
     }
 
     /// Creates an empty outbox whose handlers write their notes to `log`.
-    #[doc(hidden)]
     pub fn with_log(log: &LogQueue) -> Outbox<N> {
         Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
     }
@@ -279,7 +274,6 @@ impl<N: Node> Outbox<N> {
 
     /// Removes and returns the effects and syncs that follow the first blocking sync.
     /// Returns `None` if no sync blocks.
-    #[doc(hidden)]
     pub fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
         self.move_blocked_to(&mut None)
     }
@@ -287,7 +281,6 @@ impl<N: Node> Outbox<N> {
     /// Moves the effects and syncs that follow the first blocking sync to another outbox, and returns that
     /// outbox. Returns `None` if no sync blocks.
     /// To save an allocation, it takes the empty outbox in `spare`, if there is one.
-    #[doc(hidden)]
     pub fn move_blocked_to(&mut self, spare: &mut Option<Box<Outbox<N>>>) -> Option<Box<Outbox<N>>> {
         // A sync without a timer blocks.
         let index = self.syncs.iter().position(|sync| sync.timer.is_none())?;

@@ -16,7 +16,7 @@ use crate::base::id::NodeId;
 
 mod disk;
 mod hosted;
-pub(crate) mod layout;
+pub mod layout;
 mod list;
 
 use disk::RoleDisks;

@@ -6,10 +6,9 @@ use std::marker::PhantomData;
 
 use serde::{Deserialize, Serialize};
 
+use super::random_data;
 use crate::base::rng::Stream;
 use crate::node::{Data, Interface};
-
-pub(crate) mod random_data;
 
 /// The workload `convergence`, with updates of type `U` and states of type `S`.
 ///

@@ -1,11 +1,11 @@
 //! The acceptor of a CASPaxos node: what it has promised and accepted for each key.
 //! This is all that must survive a crash.
 
+use rumormill_node::id::NodeId;
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
 
 use super::register::Register;
-use crate::base::id::NodeId;
-use crate::base::value::Value;
 
 /// The rank of a proposal: the greater ballot wins.
 /// No ballot is used twice, even after a lost disk, because `life` is random.

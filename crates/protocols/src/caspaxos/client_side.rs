@@ -5,14 +5,15 @@
 //! long as it answers. A node that gets no answer submits the batch to the next leader. After the configured
 //! `patience`, its clients get a timeout error.
 
+use rumormill_engine::workload::lin_kv::Response;
+use rumormill_node::base::hash::hash_of;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Call, Context, ErrorCode};
+use rumormill_node::time::Span;
+use rumormill_node::value::Value;
+
 use super::register::{Answer, Ask, Batch, BatchId, null};
 use super::{CasPaxos, Message, Submitted, Timer};
-use crate::base::hash::hash_of;
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::Value;
-use crate::node::{Call, Context, ErrorCode};
-use crate::workload::lin_kv::Response;
 
 /// The requests of a node's clients for one key.
 #[derive(Debug, Default)]

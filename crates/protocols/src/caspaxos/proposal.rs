@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Span;
+use rumormill_node::value::Value;
+
 use super::acceptor::Ballot;
 use super::register::{Batch, Register};
 use super::{Message, Proposed};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::base::value::Value;
 
 /// Maximum number of times that the backoff after a defeat doubles.
 const MAX_BACKOFF_DOUBLINGS: u32 = 3;

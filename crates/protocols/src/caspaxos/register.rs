@@ -7,10 +7,9 @@
 
 use std::sync::Arc;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::NodeId;
-use crate::base::value::Value;
 
 /// A client request for a key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -1,11 +1,11 @@
 //! Tests of a single node: its proposals, promises and acceptances, and its replies to clients.
 
 use expect_test::expect;
+use rumormill_node::base::hash::hash_of;
+use rumormill_node::node::{Effect, EffectOf};
+use rumormill_node::solo::Solo;
 
 use super::*;
-use crate::base::hash::hash_of;
-use crate::node::solo::Solo;
-use crate::node::{Effect, EffectOf};
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);

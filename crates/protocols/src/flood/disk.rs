@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::value::ValueSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::NodeId;
-use crate::base::value::ValueSet;
 
 /// The state that survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -99,8 +99,9 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for InlineList<T> {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::base::hash::hash_of;
+
     use super::*;
-    use crate::base::hash::hash_of;
 
     #[test]
     fn compares_hashes_prints_and_serializes_like_a_vec() {

@@ -1,9 +1,9 @@
 //! The messages between flood nodes, and their maximum size.
 
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
 
 use super::inline_list::InlineList;
-use crate::base::value::Value;
 
 /// A message between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -2,11 +2,10 @@
 
 use std::num::NonZeroU32;
 
+use rumormill_node::base::topology;
+use rumormill_node::id::{Members, NodeId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::{Members, NodeId};
-use crate::base::topology;
 
 /// Which nodes are neighbours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]

@@ -2,11 +2,12 @@
 
 use std::num::NonZeroU32;
 
-use super::*;
-use crate::base::value::Value;
-use crate::node::Effect;
-use crate::node::solo::Solo;
 use expect_test::{Expect, expect};
+use rumormill_node::node::Effect;
+use rumormill_node::solo::Solo;
+use rumormill_node::value::Value;
+
+use super::*;
 
 fn unreliable() -> Config {
     Config { retry: None, ..Config::default() }
@@ -36,12 +37,12 @@ fn tell_from_disk(disk: u64, value: i64) -> Message {
     Message::Tell { messages: payload(value), receipt }
 }
 
-fn check(expected: &Expect, effects: &[crate::node::EffectOf<Flood>]) {
+fn check(expected: &Expect, effects: &[rumormill_node::node::EffectOf<Flood>]) {
     expected.assert_eq(&effects.iter().map(|effect| format!("{effect:?}\n")).collect::<String>());
 }
 
 /// Returns the sequence numbers of the Tells among these effects, by neighbour.
-fn sent_seqs(effects: &[crate::node::EffectOf<Flood>]) -> Vec<(NodeId, InlineList<u64>)> {
+fn sent_seqs(effects: &[rumormill_node::node::EffectOf<Flood>]) -> Vec<(NodeId, InlineList<u64>)> {
     let tells = effects.iter().filter_map(|effect| match effect {
         Effect::Send(to, Message::Tell { receipt: Some(receipt), .. }) => {
             Some((*to, receipt.numbers.clone()))

@@ -4,10 +4,11 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::inline_list::InlineList;
 use super::message::Told;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 
 /// An unacknowledged message.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,9 +1,10 @@
 //! The message cache: the values that a node has seen during its last few heartbeats.
 //! This module sends nothing.
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+
 use super::Arrival;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
 
 /// Maximum number of times that a node sends one value to one peer on request.
 const MAX_ANSWERS: usize = 3;

@@ -1,13 +1,12 @@
 //! The settings of GossipSub. The defaults are those of go-libp2p-pubsub.
 
+use rumormill_engine::protocol::knobs::{interval, null_as_zero, period};
+use rumormill_node::base::byte_size::ByteSize;
+use rumormill_node::node::SettingsReview;
+use rumormill_node::ratio::Chance;
+use rumormill_node::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-
-use crate::base::byte_size::ByteSize;
-use crate::base::ratio::Chance;
-use crate::base::time::Span;
-use crate::node::SettingsReview;
-use crate::protocol::knobs::{interval, null_as_zero, period};
 
 /// Settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]

@@ -1,9 +1,10 @@
 //! The mesh: the neighbours to which a node forwards every value.
 //! This module keeps its size within bounds, and knows no values.
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::{Config, Ctx, Message};
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 
 /// The mesh neighbours of a node, and the removed neighbours that it may not add again yet.
 /// Both lists are short, so searches are linear.

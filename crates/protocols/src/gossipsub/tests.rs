@@ -1,9 +1,10 @@
 //! The rules of GossipSub, on a single node.
 
+use rumormill_engine::run::cluster::{ms, secs};
+use rumormill_node::node::{Effect, EffectOf};
+use rumormill_node::solo::Solo;
+
 use super::*;
-use crate::cluster::{ms, secs};
-use crate::node::{Effect, EffectOf};
-use crate::solo::Solo;
 
 /// Returns n0 with the neighbours n1 to n20, after the nodes in `mesh` have grafted it.
 fn node(config: Config, mesh: impl IntoIterator<Item = u32>) -> Solo<GossipSub> {

@@ -1,7 +1,8 @@
 //! Tracks the intervals between a member's heartbeats, and decides whether its next heartbeat is overdue.
 
+use rumormill_node::time::{Span, Time};
+
 use super::{Config, IntervalModel};
-use crate::base::time::{Span, Time};
 
 /// Number of intervals from which the mean and standard deviation are computed.
 const WINDOW_LEN: usize = 100;
@@ -93,8 +94,9 @@ fn to_millis(span: Span) -> f64 {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::rng::{Key, Stream};
+
     use super::*;
-    use crate::base::rng::{Key, Stream};
 
     /// Simulates `count` heartbeats at normally distributed intervals.
     /// Returns the shares that arrive only after φ exceeds 1, 2 and 3.

@@ -8,15 +8,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rumormill_engine::protocol::knobs::interval;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::{Context, SettingsReview};
+use rumormill_node::rng::Stream;
+use rumormill_node::time::{Span, Time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Message, Plumtree};
-use crate::base::id::NodeId;
-use crate::base::rng::Stream;
-use crate::base::time::{Span, Time};
-use crate::node::{Context, SettingsReview};
-use crate::protocol::knobs::interval;
 
 /// Settings of HyParView. The defaults are those of the paper.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -395,11 +395,11 @@ impl PartialView {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::run::cluster::{Cluster, ms, secs};
     use test_size::choose_size;
 
     use super::*;
-    use crate::cluster::{Cluster, ms, secs};
-    use crate::protocol::plumtree::Config;
+    use crate::plumtree::Config;
 
     fn overlay(nodes: u32, seed: u64) -> Cluster<Plumtree> {
         let config = Config { hyparview: Some(Views::default()), anti_entropy: None, ..Config::default() };
@@ -445,7 +445,7 @@ mod tests {
         let count = choose_size(100, 300, 300) as u32;
         let mut cluster = overlay(count, 2);
         let mut nodes: Vec<u32> = (0..count).collect();
-        crate::base::rng::Key::new(2, "victims").stream().shuffle(&mut nodes);
+        rumormill_node::rng::Key::new(2, "victims").stream().shuffle(&mut nodes);
         let (victims, live) = nodes.split_at(nodes.len() * 9 / 10);
         for node in victims {
             cluster.crash(*node);

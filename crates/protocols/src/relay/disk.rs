@@ -3,12 +3,12 @@
 
 use std::hash::{Hash, Hasher};
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::value::{Value, ValueSet};
 use serde::{Deserialize, Serialize};
 
 use super::stream::{Stream, StreamId, StreamInterner, ensure_capacity};
 use super::vector::VersionVector;
-use crate::base::hash::IndexMap;
-use crate::base::value::{Value, ValueSet};
 
 /// The state that survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -202,8 +202,9 @@ impl OutOfOrderBatches {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::id::NodeId;
+
     use super::*;
-    use crate::base::id::NodeId;
 
     #[test]
     fn a_value_in_two_streams_is_stored_once() {

@@ -1,15 +1,16 @@
 //! How a relay node handles incoming messages.
 
+use rumormill_engine::workload::broadcast::Event;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Context;
+use rumormill_node::value::Value;
+
 use super::disk::Novelty;
 use super::message::{Batch, Relayed};
 use super::outgoing::{FOLLOW_UP_FLUSH, Include, SendPlan};
 use super::peer::DiskChange;
 use super::stream::{Stream, StreamId};
 use super::{Relay, Safeguard, Timer, next_hop_count};
-use crate::base::id::NodeId;
-use crate::base::value::Value;
-use crate::node::Context;
-use crate::workload::broadcast::Event;
 
 impl Relay {
     /// Handles a message: updates what is known about the sender, stores the values, and sends or schedules

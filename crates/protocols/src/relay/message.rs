@@ -1,11 +1,11 @@
 //! The messages between relay nodes.
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::value::Value;
 use serde::{Deserialize, Serialize};
 
 use super::stream::Stream;
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::base::value::Value;
 
 /// A message between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -1,10 +1,11 @@
 //! Requests values that a relay node lacks and that its hub has not sent, by querying one peer after another.
 
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Context;
+use rumormill_node::time::{Span, Time};
+
 use super::outgoing::SendPlan;
 use super::{Relay, Timer};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::node::Context;
 
 /// A planned or open query to `peer` for values that this node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

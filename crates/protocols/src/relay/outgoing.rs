@@ -1,14 +1,15 @@
 //! Decides what a relay node sends, to which nodes, and when.
 
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Context;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::value::Value;
+
 use super::message::{Batch, MAX_RELAYED_BYTES, Message, Relayed, encoded_size};
 use super::peer::RelayPeer;
 use super::schedule::SendTime;
 use super::stream::{Stream, StreamId};
 use super::{HubSendWait, Relay, Safeguard, Timer};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::base::value::Value;
-use crate::node::Context;
 
 /// The `flush_period` that marks a follow-up flush: an extra flush for late values, which does not delay the
 /// next regular flush.

@@ -1,9 +1,10 @@
 //! The state that a relay node keeps for each peer. This module knows neither messages nor the network.
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::time::{Span, Time};
+
 use super::stream::StreamId;
 use super::vector::VersionVector;
-use crate::base::hash::IndexMap;
-use crate::base::time::{Span, Time};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RelayPeer {

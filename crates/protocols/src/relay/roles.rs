@@ -1,11 +1,12 @@
 //! Chooses a relay node's hub, and tracks which peers are suspected to be down.
 
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Context;
+use rumormill_node::time::Span;
+
 use super::outgoing::{Include, SendPlan};
 use super::peer::PeerStatus;
 use super::{Relay, Timer};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::node::Context;
 
 /// Time until a suspected peer is queried again. Later intervals are twice as long.
 const PROBE_INTERVAL: Span = Span::from_secs(1);

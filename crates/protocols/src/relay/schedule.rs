@@ -1,7 +1,7 @@
 //! Times a node's messages to its hub so that they arrive just before the hub's next flush.
 //! This module knows nothing about nodes.
 
-use crate::base::time::{Span, Time};
+use rumormill_node::time::{Span, Time};
 
 /// A node's estimate of when its hub flushes, that is, sends out the values that it has collected.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,9 +3,8 @@
 //! A node keeps data for every pair of peer and stream.
 //! To save memory, that data refers to a stream by its [`StreamId`].
 
+use rumormill_node::id::NodeId;
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::NodeId;
 
 /// The sequence of values that one node received from clients.
 /// A node that loses its disk starts a new stream.

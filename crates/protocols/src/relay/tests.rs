@@ -3,11 +3,11 @@
 use std::fmt::Write as _;
 
 use expect_test::{Expect, expect};
+use rumormill_node::node::{Effect, EffectOf};
+use rumormill_node::solo::Solo;
+use rumormill_node::value::Value;
 
 use super::*;
-use crate::base::value::Value;
-use crate::node::solo::Solo;
-use crate::node::{Effect, EffectOf};
 
 mod lacking;
 mod messages;

@@ -2,12 +2,11 @@
 
 use std::f64::consts::E;
 
+use rumormill_engine::protocol::knobs::{interval, interval_or_never, never_as_null, null_as_zero};
+use rumormill_node::node::SettingsReview;
+use rumormill_node::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::base::time::Span;
-use crate::node::SettingsReview;
-use crate::protocol::knobs::{interval, interval_or_never, never_as_null, null_as_zero};
 
 /// Settings. The defaults are those of SWIM with suspicion; Lifeguard's extensions are off.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]

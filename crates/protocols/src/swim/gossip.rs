@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use rumormill_node::id::NodeId;
+
 use super::table::News;
-use crate::base::id::NodeId;
 
 /// The updates that have not reached the retransmit limit. There is at most one for each member.
 #[derive(Clone, Debug, Default)]
@@ -80,7 +81,7 @@ fn enqueue(queue: &mut VecDeque<QueuedUpdate>, new_entry: QueuedUpdate) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::swim::Status;
+    use crate::swim::Status;
 
     #[test]
     fn each_update_is_sent_a_limited_number_of_times_and_new_ones_go_first() {

@@ -1,9 +1,9 @@
 //! The messages of SWIM.
 
+use rumormill_node::id::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::News;
-use crate::base::id::NodeId;
 
 /// A message between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -23,7 +23,7 @@ pub enum Message {
         /// Sequence number of the probe.
         number: u64,
         /// The member to probe.
-        #[serde(with = "crate::base::id::by_name")]
+        #[serde(with = "rumormill_node::id::by_name")]
         member: NodeId,
         /// Piggybacked membership updates.
         news: Vec<News>,

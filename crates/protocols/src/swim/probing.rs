@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Context;
+use rumormill_node::time::Span;
+
 use super::table::{News, Status};
 use super::{Message, NO_PROBE, Swim, Timer};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::node::Context;
 
 /// Maximum number of unanswered probes that a node remembers for other nodes.
 const MAX_FORWARDED_PROBES: usize = 1_000;

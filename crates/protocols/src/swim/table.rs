@@ -1,8 +1,7 @@
 //! A node's member table. It is sparse: members that are still in their initial state are not stored.
 
+use rumormill_node::id::{NodeId, by_name};
 use serde::{Deserialize, Serialize};
-
-use crate::base::id::{NodeId, by_name};
 
 /// What is known about a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

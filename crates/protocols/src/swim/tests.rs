@@ -1,9 +1,10 @@
 //! Small clusters: failures, returns, partitions, seeds and departures.
 
+use rumormill_engine::run::cluster::{Cluster, ms, secs};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::workload::Verdict;
+
 use super::*;
-use crate::cluster::{Cluster, ms, secs};
-use crate::sim::fault::FaultKind;
-use crate::workload::Verdict;
 
 #[test]
 fn a_healthy_cluster_has_no_false_alarms() {
@@ -12,7 +13,11 @@ fn a_healthy_cluster_has_no_false_alarms() {
     let summary = cluster.judge();
     assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
     for figure in ["false_alarms", "wrong_suspicions", "falls"] {
-        assert_eq!(summary.metric(figure), Some(crate::figure::Metric::Count(0)), "{figure}");
+        assert_eq!(
+            summary.metric(figure),
+            Some(rumormill_engine::base::figure::Metric::Count(0)),
+            "{figure}"
+        );
     }
 }
 

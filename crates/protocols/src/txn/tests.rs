@@ -1,11 +1,12 @@
 //! Tests of a single node with a correct lin-kv.
 
+use rumormill_engine::node::service::Services;
+use rumormill_engine::workload::txn::append::Lists;
+use rumormill_node::node::{Effect, EffectOf};
+use rumormill_node::rng::Key;
+use rumormill_node::solo::Solo;
+
 use super::*;
-use crate::base::rng::Key;
-use crate::node::service::Services;
-use crate::node::solo::Solo;
-use crate::node::{Effect, EffectOf};
-use crate::workload::txn::append::Lists;
 
 type Node = Solo<Logger<Lists>>;
 

@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rumormill_node::base::hash::IndexSet;
 use serde::{Deserialize, Serialize};
 
 use super::supply::{Band, Supply};
 use super::{DataType, SeenEdit, Update, join_names};
-use crate::base::hash::IndexSet;
 
 /// A map in which the last write of a key wins. A key must show the result of an edit that no other edit of
 /// that key has seen. Among concurrent puts and removals, any may win, if it does so at all replicas.

@@ -9,8 +9,9 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::ops::Range;
 
+use rumormill_node::base::hash::IndexMap;
+
 use super::SeenEdit;
-use crate::base::hash::IndexMap;
 
 /// An edit of a sequence in which no element occurs twice.
 pub(super) struct Splice<T> {

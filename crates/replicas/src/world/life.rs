@@ -4,13 +4,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use rumormill_node::rng::Key;
+
 use super::super::failure::BrokenRule;
 use super::super::knowledge::{Author, Knowledge, MAX_RESTARTS, Version};
 use super::super::step::{Action, Detail, FIRST_NEW_ID, Label, Peer, ReplicaNumber, ReplicaStep};
 use super::super::subject::Direction;
 use super::super::{NodeId, Resume};
 use super::{Stop, World};
-use crate::base::rng::Key;
 
 /// The true time at the start of a run, since the Unix epoch. It is the beginning of 2030.
 const START_TIME: Duration = Duration::from_secs(1_893_456_000);

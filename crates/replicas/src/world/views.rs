@@ -4,13 +4,14 @@
 use std::any::Any;
 use std::rc::Rc;
 
+use rumormill_harness::thread_pool::lock;
+
 use super::super::edits::EditKind;
 use super::super::failure::{BrokenRule, CitedView};
 use super::super::rule::find_objection;
 use super::super::step::{Action, Detail, Label, MAX_REPLICAS, ReplicaNumber, ReplicaStep};
 use super::super::subject::FurtherView;
 use super::{Member, Stop, ViewTexts, World};
-use crate::base::thread_pool::lock;
 
 /// A view, and the index of the row that has read it.
 #[derive(Clone)]

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Mutex;
 
-use rumormill_engine::base::thread_pool::lock;
-pub(crate) use rumormill_engine::internal::hosts::to_host_ip as to_ip;
+pub(crate) use rumormill_engine::base::host_ip::to_host_ip as to_ip;
+use rumormill_harness::thread_pool::lock;
 
 /// Returns the address for a text such as `"db:5432"`, for code that takes no names.
 ///

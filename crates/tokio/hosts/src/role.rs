@@ -11,7 +11,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_node::internal::RESERVED_TYPES;
+use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
 use rumormill_node::ratio::Rate;
 
 use crate::names::{assert_plain, intern};

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::internal::is_usable_name;
+use rumormill_engine::scenario::names::is_usable_name;
 
 use crate::names::{assert_plain, intern, to_ip};
 use crate::role::{RoleKind, RolePlan};

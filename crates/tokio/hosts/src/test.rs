@@ -113,8 +113,10 @@ impl Test {
 
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
-            Ok(note) => rumormill_engine::internal::hosts::print_note(&note),
-            Err(report) => panic!("{}", rumormill_engine::internal::mask_text(&report.to_string())),
+            Ok(note) => rumormill_engine::run::testing::strategy::hosts::print_note(&note),
+            Err(report) => {
+                panic!("{}", rumormill_engine::run::testing::secret_variables::mask_text(&report.to_string()))
+            }
         }
     }
 
@@ -156,10 +158,12 @@ impl Test {
         match crate::simulation::search::script_driver::check_script(self, script) {
             Ok(notes) => {
                 for note in notes {
-                    rumormill_engine::internal::hosts::print_note(&note);
+                    rumormill_harness::output::print_note(&note);
                 }
             }
-            Err(report) => panic!("{}", rumormill_engine::internal::mask_text(&report.to_string())),
+            Err(report) => {
+                panic!("{}", rumormill_engine::run::testing::secret_variables::mask_text(&report.to_string()))
+            }
         }
     }
 

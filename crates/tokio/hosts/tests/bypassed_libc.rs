@@ -4,7 +4,7 @@
 #![cfg(all(can_simulate, not(rustix_use_libc)))]
 
 use rumormill_hosts::Test;
-use rumormill_hosts::internal::check_script;
+use rumormill_hosts::probes::check_script;
 
 const ADVICE: &str = "was built without `--cfg rustix_use_libc`";
 

@@ -6,7 +6,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
-use rumormill_hosts::internal::check;
+use rumormill_hosts::probes::check;
 use rumormill_hosts::{Budget, Test};
 
 const NOTE: &str = "this program contains the crate quanta";

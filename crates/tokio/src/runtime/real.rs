@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::task::{Poll, Wake, Waker};
 use std::time::Duration;
 
-use rumormill_node::internal::{UNTIL_WOKEN, offer_sleep};
+use rumormill_node::node::adapters::{UNTIL_WOKEN, offer_sleep};
 use rumormill_node::time::Span;
 use tokio::runtime::{Builder, EnterGuard, LocalOptions, LocalRuntime};
 use tokio::sync::Notify;

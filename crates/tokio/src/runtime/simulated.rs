@@ -12,7 +12,7 @@ use std::sync::{Arc, LazyLock, mpsc};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
-use rumormill_node::internal::BlockingWait;
+use rumormill_node::node::adapters::BlockingWait;
 use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;

@@ -11,7 +11,7 @@ use rumormill_node::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::prelude::*;
 use serde_json::{Value as Json, json};
 
-#[path = "../../../tests/released/restore.rs"]
+#[path = "../../../../tests/released/restore.rs"]
 mod restore;
 
 use restore::{read_engine, restore_folder};
@@ -73,7 +73,7 @@ fn a_served_node_starts_with_the_data_that_a_release_has_stored() {
     }
 
     let mut count = 0;
-    for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released").read_dir().unwrap() {
+    for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").read_dir().unwrap() {
         let release = release.unwrap().path();
         if !release.is_dir() || read_engine(&release) < FIRST_ENGINE {
             continue;

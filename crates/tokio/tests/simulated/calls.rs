@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use rumormill_engine::node::Effect;
-use rumormill_engine::service::{Ask, Service};
-use rumormill_engine::solo::Solo;
+use rumormill::node::Effect;
+use rumormill::service::{Ask, Service};
+use rumormill::solo::Solo;
 use rumormill_tokio::Envelope;
 use rumormill_tokio::prelude::*;
 use tokio::time::timeout;

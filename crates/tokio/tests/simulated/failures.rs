@@ -5,9 +5,9 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::Poll;
 
-use rumormill_engine::cluster::ms;
-use rumormill_engine::run::{assert_seeds_pass, of, read};
-use rumormill_engine::workload::echo::{Echo, Request, Response};
+use rumormill::cluster::ms;
+use rumormill::run::{assert_seeds_pass, of, read};
+use rumormill::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::prelude::*;
 use tokio::sync::oneshot;
 use tokio::task::{spawn_blocking, yield_now};

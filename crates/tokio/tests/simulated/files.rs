@@ -3,7 +3,7 @@
 
 use std::io::Write as _;
 
-use rumormill_engine::cluster::{Cluster, ms};
+use rumormill::cluster::{Cluster, ms};
 use rumormill_node::Members;
 use rumormill_node::driver::{Action, Driver};
 use rumormill_node::fs::{self, File, Root};

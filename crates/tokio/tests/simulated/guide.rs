@@ -75,4 +75,3 @@ fn ids_stay_unique_when_nodes_crash() {
 }
 
 // Users depend on `rumormill`, which takes longer to build.
-use rumormill_engine as rumormill;

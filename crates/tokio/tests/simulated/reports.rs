@@ -2,12 +2,12 @@
 
 use std::future::pending;
 
-use rumormill_engine::cluster::ms;
-use rumormill_engine::internal::script::{Clients, StepFinder};
-use rumormill_engine::node::Node as _;
-use rumormill_engine::run::{of, read};
-use rumormill_engine::sim::{Observer, TraceEvent};
-use rumormill_node::internal::DROPPED_CALL_NOTE;
+use rumormill::cluster::ms;
+use rumormill::node::Node as _;
+use rumormill::run::{of, read};
+use rumormill::sim::{Observer, TraceEvent};
+use rumormill_engine::sim::step::{Clients, StepFinder};
+use rumormill_node::node::adapters::DROPPED_CALL_NOTE;
 use rumormill_tokio::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 

@@ -1,8 +1,8 @@
 //! Roles, settings, invariants, and a `start` that takes time.
 
-use rumormill_engine::cluster::{Cluster, ms};
-use rumormill_engine::node::Node as _;
-use rumormill_engine::workload::unique_ids::{Request, Response, UniqueIds};
+use rumormill::cluster::{Cluster, ms};
+use rumormill::node::Node as _;
+use rumormill::workload::unique_ids::{Request, Response, UniqueIds};
 use rumormill_tokio::prelude::*;
 use serde::{Deserialize, Serialize};
 

@@ -6,8 +6,8 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::cluster::{Builder, Cluster, ms, secs};
-use rumormill_engine::workload::echo::{Echo, Request, Response};
+use rumormill::cluster::{Builder, Cluster, ms, secs};
+use rumormill::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -143,7 +143,7 @@ pub(crate) fn catch_failure(test: impl FnOnce()) -> String {
 /// Returns the report of a test whose one request runs this code, and fails.
 pub(crate) fn report<T: 'static>(code: impl AsyncFn(Host<Scripted>) -> T + Copy + 'static) -> String {
     set_code(code);
-    catch_failure(|| rumormill_engine::run::assert_seeds_pass::<Async<Scripted>>(ONE_REQUEST, 0..1))
+    catch_failure(|| rumormill::run::assert_seeds_pass::<Async<Scripted>>(ONE_REQUEST, 0..1))
 }
 
 /// Asserts that a text has all parts, wherever its lines are wrapped.

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::cluster::{Cluster, secs};
-use rumormill_engine::run::{of, read};
-use rumormill_engine::workload::echo::Echo;
+use rumormill::cluster::{Cluster, secs};
+use rumormill::run::{of, read};
+use rumormill::workload::echo::Echo;
 use rumormill_tokio::LINUX_TIMEOUTS;
 use rumormill_tokio::prelude::*;
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use rumormill_engine::cluster::{ms, secs};
+use rumormill::cluster::{ms, secs};
 use rumormill_tokio::prelude::*;
 use tokio::sync::Mutex;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
@@ -43,10 +43,10 @@ fn sleeps_timeouts_and_intervals_take_virtual_time() {
 #[test]
 fn only_a_task_that_asks_for_the_wall_clock_counts_as_a_read() {
     run(0, async |_| sleep_ms(5).await);
-    assert!(!rumormill_node::internal::take_wall_clock_read());
+    assert!(!rumormill_node::node::wall_clock::take_wall_clock_read());
 
     run(0, async |host| host.now());
-    assert!(rumormill_node::internal::take_wall_clock_read());
+    assert!(rumormill_node::node::wall_clock::take_wall_clock_read());
 }
 
 #[test]

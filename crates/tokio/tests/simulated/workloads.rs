@@ -3,7 +3,7 @@
 use std::future::pending;
 use std::time::Duration;
 
-use rumormill_engine::run::assert_seeds_pass;
+use rumormill::run::assert_seeds_pass;
 use rumormill_node::workload::{channel, replicated_log};
 use rumormill_tokio::prelude::*;
 use rumormill_tokio::{Inbox, Proposals, RequestOf, ResponseOf};

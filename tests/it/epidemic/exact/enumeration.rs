@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use rumormill::epidemic::{Mode, Sender, Setting};
+use rumormill_epidemic::{Mode, Sender, Setting};
 
 /// State of a node: `None` if it is uninformed, otherwise its age in rounds and the node that informed it.
 type Node = Option<(u32, usize)>;

@@ -269,7 +269,7 @@ fn libraries_keep_messages_that_arrive_before_init() {
     let workspace = Workspace::new();
     for file in ["python/gossip_node.py", "javascript/gossip_node.js"] {
         let name = file.rsplit('/').next().unwrap();
-        workspace.write(name, std::fs::read(root().join("contrib/nodes").join(file)).unwrap());
+        workspace.write(name, std::fs::read(root().join("examples/contrib/nodes").join(file)).unwrap());
     }
 
     workspace.write(

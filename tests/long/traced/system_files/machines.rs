@@ -1,9 +1,9 @@
 //! The faults `clock_step`, `full_disk`, `lookups`, `new_address` and `kill_child`, and long outages.
 
-use rumormill::id::Members;
-use rumormill::sim::fault::{Nemesis, NemesisKind};
-use rumormill::sim::network::Profile;
 use rumormill::time::Span;
+use rumormill_engine::sim::fault::{Nemesis, NemesisKind};
+use rumormill_engine::sim::network::Profile;
+use rumormill_node::id::Members;
 
 use super::{
     CLIENTS, CommandOutput, IDLE, Workspace, assert_says, read_saved, run, run_faults, skip_without, system,

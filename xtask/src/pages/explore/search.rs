@@ -5,11 +5,13 @@
 use std::cell::Cell;
 
 use rayon::prelude::*;
-use rumormill::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, base};
-use rumormill::run::{Protocol, no_disk_left, read};
+use rumormill::explore::{Bounds, Class, ExploreResults};
+use rumormill::run::{Protocol, read};
 use rumormill::scenario::Scenario;
-use rumormill::text::format_thousands;
 use rumormill::workload::Verdict;
+use rumormill_engine::run::explore::{Explorer, PARTS, base};
+use rumormill_engine::run::no_disk_left;
+use rumormill_node::base::text::format_thousands;
 
 use crate::pages::Scale;
 

@@ -2,13 +2,13 @@
 //! their safeguards.
 
 use rumormill::explore::{Bounds, Kind};
-use rumormill::protocol::counter::{GCounter, PnCounter};
-use rumormill::protocol::flood::Flood;
-use rumormill::protocol::g_set::GSet;
 use rumormill::protocol::gossip::Gossip;
-use rumormill::protocol::relay::Relay;
 use rumormill::run::{Protocol, of};
 use rumormill::time::Span;
+use rumormill_protocols::counter::{GCounter, PnCounter};
+use rumormill_protocols::flood::Flood;
+use rumormill_protocols::g_set::GSet;
+use rumormill_protocols::relay::Relay;
 
 /// Why exploration cannot show the effect of the `entrust` safeguard.
 const ENTRUST: &str = "this safeguard only helps against the loss of every disk that has a value, which does not count as a failure";

@@ -5,10 +5,10 @@
 
 use rumormill::protocol::all;
 use rumormill::run::{Summary, read};
-use rumormill::sim::network::Profile;
 use rumormill::sim::{Envelope, Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Metric, Verdict};
+use rumormill_engine::sim::network::Profile;
 
 /// For how long clients ask.
 const STORM: Span = Span::from_secs(20);

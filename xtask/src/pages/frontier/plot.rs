@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use rumormill::picture::Scale;
-use rumormill::svg::{Anchor, Drawing, WIDTH};
+use rumormill_cli::picture::Scale;
+use rumormill_cli::picture::svg::{Anchor, Drawing, WIDTH};
 
 use super::cells::{Family, SIZES};
 use super::challenge::CHALLENGES;

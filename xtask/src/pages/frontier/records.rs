@@ -4,7 +4,7 @@
 
 use std::fmt::{self, Write as _};
 
-use rumormill::sim::network::Profile;
+use rumormill_engine::sim::network::Profile;
 
 use super::cells::{Load, Network, Outcome, Row, Size, profile_name, rows};
 

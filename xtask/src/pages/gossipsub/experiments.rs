@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 use rumormill::NodeId;
-use rumormill::figure::Metric;
-use rumormill::protocol::gossipsub::Message;
 use rumormill::run::{Summary, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
 use rumormill::workload::broadcast::Event;
+use rumormill_engine::base::figure::Metric;
+use rumormill_protocols::gossipsub::Message;
 use serde_json::{Value, json};
 
 use crate::pages::Scale;
@@ -190,7 +190,7 @@ pub fn simulate(scenario: &Value, values: &Values, seeds: u64) -> Vec<Run> {
     scenario["workload"] =
         json!({ "broadcast": { "time_limit": format!("{}s", 20 + count * interval_secs), "size": size } });
 
-    let protocol = rumormill::protocol::built_in("gossipsub").protocol;
+    let protocol = rumormill_protocols::built_in("gossipsub").protocol;
     let scenario =
         read(protocol, "the experiment", &scenario.to_string()).unwrap_or_else(|error| panic!("{error}"));
     let run = |seed| {

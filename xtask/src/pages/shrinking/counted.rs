@@ -4,9 +4,11 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rumormill::Value;
-use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
-use rumormill::scenario::document::{Document, ScenarioError};
+use rumormill::run::{Protocol, RunOptions, Summary};
+use rumormill::scenario::document::ScenarioError;
 use rumormill::scenario::{ExplicitOperation, Scenario};
+use rumormill_engine::run::{DrawnSchedule, RepeatedRuns};
+use rumormill_engine::scenario::document::Document;
 
 /// The work of some runs.
 #[derive(Default)]

@@ -1,20 +1,20 @@
 //! The 30 failures: faulty nodes of the tests, built-in protocols without their repairs, bugs in Raft, and
 //! programs in Python.
 
-use rumormill::process::{Guard, Logs, Program, ProgramPool, Wire};
+use bugs::raft::{Bug, Raft};
 use rumormill::protocol::all;
 use rumormill::run::{Protocol, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::workload::txn::append::Lists;
 use rumormill::workload::txn::register::Registers;
 use rumormill::workload::{Verdict, Workload};
+use rumormill_cli::process::{Guard, Logs, Program, ProgramPool, Wire};
 use serde_json::{Value, json};
 
 use crate::liars::{
     Liar, broadcast, counter, counter_retries, counter_service, echo_ids, g_set, kafka, lin_kv, membership,
     txn,
 };
-use bugs::raft::{Bug, Raft};
 
 /// Number of seeds among which a failing one is looked for.
 const MAX_SEEDS: u64 = 200;

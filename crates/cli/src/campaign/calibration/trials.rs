@@ -1,7 +1,11 @@
 //! Makes the runs of the calibration, several at a time. It does not know what they measure.
 
-use rumormill_engine::internal::plan::{Cost, Load, RequestLog};
-use rumormill_engine::internal::{Lookahead, with_abandonment};
+use rumormill_engine::run::search::lookahead::Lookahead;
+use rumormill_engine::run::search::plan::loads::Load;
+use rumormill_engine::run::search::plan::pace::{Cost, RequestLog};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_harness::abandonment::with_abandonment;
 
 use crate::campaign::hunt_setup::Hunt;
 use crate::campaign::measured_run::MeasuredRun;
@@ -11,8 +15,6 @@ use crate::campaign::strategy_parts::planner::separate_steps;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::results::progress::now;
-use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind};
 
 /// A run with one fault at most.
 #[derive(Clone, PartialEq)]

@@ -4,7 +4,8 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use crate::base::time::Span;
+use rumormill_node::time::Span;
+
 use crate::test_mode::extend_in_tests;
 
 /// The default of `--budget`.

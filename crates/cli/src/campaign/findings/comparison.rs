@@ -6,21 +6,20 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-use rumormill_engine::internal::{WrongWrites, identify_failure};
-
-use rumormill_engine::internal::has_judged;
+use rumormill_engine::run::judging::summary::programs::WrongWrites;
+use rumormill_engine::run::judging::summary::{has_judged, identify_failure};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::thread_pool::{core_count, run_in_order};
 
 use super::budget::{Budget, COSTLY_EVENTS};
 use super::{Examiner, FailedRun};
-use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::needs::Control;
 use crate::cancellation::is_past_deadline;
 use crate::results::hunt_result::Finding;
 use crate::results::progress::StatusLine;
 use crate::results::reach::FaultGroup;
-use crate::scenario::Scenario;
-use crate::sim::fault::Fault;
-use crate::workload::Verdict;
 
 /// Number of runs that are compared with a finding even if the budget is used up, and at most.
 const MIN_COMPARISONS: u64 = 4;

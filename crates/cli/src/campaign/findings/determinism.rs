@@ -1,5 +1,6 @@
 //! Checks whether a program is deterministic in virtual time, and if it is not, suggests a likely cause.
 
+use rumormill_engine::scenario::Scenario;
 use serde_json::Value;
 
 use crate::campaign::difference::{Difference, find_first_difference, temp_folder};
@@ -8,7 +9,6 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::report::terminal::Row;
 use crate::results::progress::{ProgressOutput, StatusLine};
-use crate::scenario::Scenario;
 use crate::subject::Subject;
 
 /// Whether a failed run can be repeated.
@@ -140,7 +140,7 @@ impl DiffKind {
                 "The order differs. If the program iterates over a map or a set, sort the elements first. Otherwise look for a race between threads."
             }
             DiffKind::Time => {
-                "The difference looks like a time. If the program uses a library of contrib/nodes, read the time from it: other clocks may then be real."
+                "The difference looks like a time. If the program uses a library of examples/contrib/nodes, read the time from it: other clocks may then be real."
             }
             DiffKind::Random => {
                 "The difference looks like a random number or a process ID. Take random numbers from the library, or seed their generator."

@@ -1,12 +1,12 @@
 //! What a hunt keeps of a failure, so that its report can draw it.
 
-use rumormill_engine::internal::Timeline;
+use rumormill_engine::run::Summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::watch::selection::Timeline;
 
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::cancellation::is_past_deadline;
 use crate::interrupt::Interrupt;
-use crate::run::Summary;
-use crate::scenario::Scenario;
 use crate::subject::Subject;
 
 pub(crate) enum Drawable {

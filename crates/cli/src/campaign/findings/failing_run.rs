@@ -4,17 +4,18 @@
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-use rumormill_engine::internal::{ExplicitRecorder, ExplicitScenario, FoundRun};
+use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario};
+use rumormill_engine::run::{Protocol, Summary};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::file::FoundRun;
+use rumormill_harness::thread_pool::run_in_order;
 
 use super::determinism::{Repeatability, find_difference};
-use crate::base::thread_pool::run_in_order;
 use crate::campaign::save::{save_failing_scenario, with_identity};
 use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::results::progress::{ProgressOutput, StatusLine};
-use crate::run::{Protocol, Summary};
-use crate::scenario::Scenario;
 use crate::subject::{Subject, require_start};
 
 const REPEATING: &str = "repeating the run, to check whether it is deterministic";

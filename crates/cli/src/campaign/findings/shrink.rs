@@ -6,17 +6,24 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rumormill_engine::internal::{
-    Finding, Needs, ScenarioFile, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
-};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::finding::{Finding, Needs};
+use rumormill_engine::run::search::passing_runs::add_neighbours;
+use rumormill_engine::run::search::shrink::position::SearchPosition;
+use rumormill_engine::run::search::shrink::search::{Search, SearchError, Shrunk};
+use rumormill_engine::run::shrink::End;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_harness::shell::shell_word;
+use rumormill_harness::thread_pool::{core_count, run_in_order};
+use rumormill_node::base::hash::stable_hash;
+use rumormill_node::base::text::file_names::from_os;
+use rumormill_node::base::text::format_count;
 
 use super::budget::{Budget, COSTLY_EVENTS, Reserve};
 use super::failing_run::{FailingRun, ObservedRun};
 use crate::atomic_file;
-use crate::base::hash::stable_hash;
-use crate::base::text::file_names::from_os;
-use crate::base::text::{format_count, shell_word};
-use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::save::{format_new_file, with_identity};
 use crate::campaign::scenario_run::ScenarioRun;
 use crate::campaign::tracing::record_events;
@@ -27,9 +34,6 @@ use crate::output_files::choose_path_for;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, run_command};
 use crate::results::progress::{StatusLine, now};
-use crate::run::Protocol;
-use crate::run::shrink::End;
-use crate::scenario::Scenario;
 
 /// The options `--budget`, `--jobs` and `--resume`.
 #[derive(Clone, Copy, Debug)]
@@ -331,12 +335,13 @@ fn to_failure(error: &SearchError, failing: &Scenario) -> Failure {
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
+    use rumormill_engine::protocol::gossip::Gossip;
+    use rumormill_engine::run::{DrawnSchedule, RepeatedRuns, RunOptions, Summary, of, read};
+    use rumormill_engine::scenario::document::{Document, ScenarioError};
+
     use super::*;
     use crate::failure::Exit;
-    use crate::protocol::gossip::Gossip;
     use crate::results::progress::ProgressOutput;
-    use crate::run::{DrawnSchedule, RepeatedRuns, RunOptions, Summary, of, read};
-    use crate::scenario::document::{Document, ScenarioError};
     use crate::subject::Subject;
 
     /// Gossip, with a simulated signal during the tenth run.
@@ -369,7 +374,7 @@ mod tests {
         let signal = Interrupt::new();
         let protocol =
             Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
-        let text = include_str!("../../../scenarios/lossy-without-repair.json");
+        let text = include_str!("../../../../../scenarios/lossy-without-repair.json");
         let mut failing = FailingRun::new(
             Subject { protocol, ambient: Default::default(), program: None },
             &read(protocol, "lossy", text).unwrap(),

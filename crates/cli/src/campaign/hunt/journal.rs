@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use rumormill_engine::workload::Verdict;
+
 use super::unserved::UnservedRuns;
 use super::{Hunt, MeasuredRun};
 use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
@@ -15,7 +17,6 @@ use crate::campaign::save::SavedFile;
 use crate::campaign::stored_hunt;
 use crate::campaign::strategies::stress;
 use crate::results::hunt_result::{Finding, HuntResult};
-use crate::workload::Verdict;
 
 pub(super) struct Journal<'a> {
     hunt: &'a Hunt<'a>,

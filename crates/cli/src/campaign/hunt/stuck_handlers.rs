@@ -5,7 +5,8 @@ use std::sync::mpsc::{Sender, channel};
 use std::sync::{Barrier, Mutex};
 use std::time::Duration;
 
-use crate::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
+
 use crate::results::hunt_result::Finding;
 
 /// The longest wait for the hunt. The stuck thread may hold the lock of its journal.

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rumormill_engine::internal::{RunQuotes, UnknownCause};
+use rumormill_engine::run::search::quotes::RunQuotes;
+use rumormill_engine::run::search::unknown_runs::UnknownCause;
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::text::file_names::from_os;
 
 use super::{Hunt, MeasuredRun};
-use crate::base::text::file_names::from_os;
-use crate::base::text::shell_word;
 use crate::campaign::measured_run::UnservedRun;
 use crate::campaign::save::save_unknown_run;
 use crate::cancellation::is_past_deadline;

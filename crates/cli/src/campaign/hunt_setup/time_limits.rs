@@ -138,8 +138,9 @@ fn with_margin(duration: Duration) -> Duration {
 mod tests {
     use std::sync::LazyLock;
 
+    use rumormill_node::time::Span;
+
     use super::*;
-    use crate::base::time::Span;
 
     /// An `Instant` can only come from the clock. No test depends on its value.
     static START: LazyLock<Instant> = LazyLock::new(crate::results::progress::now);

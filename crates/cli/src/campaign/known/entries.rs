@@ -3,12 +3,17 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::{Fingerprint, ProblemKind, WrongWrites, list_problem_kinds};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::programs::WrongWrites;
+use rumormill_engine::scenario::document::{ScenarioError, nearest};
+use rumormill_engine::workload::problem_kind::{Fingerprint, ProblemKind};
+use rumormill_engine::workload::problem_titles::list_problem_kinds;
+use rumormill_engine::workload::{Problem, problem_title};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
 use serde_json::json;
 
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::text::printable;
 use crate::deployment::{Demand, Deployment, KnownFailure, Pattern};
 use crate::report::error_lines::exit_cause;
 use crate::report::failures::{
@@ -16,16 +21,13 @@ use crate::report::failures::{
 };
 use crate::results::reach::FaultGroup;
 use crate::results::tally::Cause;
-use crate::run::Summary;
-use crate::scenario::document::{ScenarioError, nearest};
 use crate::subject::Subject;
-use crate::workload::{Problem, problem_title};
 
 /// Returns an error for the first entry whose `failure` is neither a check nor a kind of problem, or cannot
 /// have its `requests` or its `role`.
 pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> {
     let mut kinds = list_problem_kinds();
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     kinds.extend(crate::process::ViolationKind::IDS.iter().map(|id| (*id).to_owned()));
     kinds.retain(|kind| kind != ProblemKind::Check.id());
 
@@ -157,9 +159,9 @@ fn has_text(
 }
 
 fn is_forbidden_line(kind: &str) -> bool {
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     return kind == crate::process::ViolationKind::ForbiddenLine.id();
-    #[cfg(not(all(unix, feature = "cli")))]
+    #[cfg(not(all(unix, feature = "programs")))]
     return kind.is_empty();
 }
 

@@ -1,19 +1,19 @@
 //! A protocol whose runs pass if their failure is known. With it, the test of a fixed bug does not fail for
 //! a bug that is accepted, and a new failure is not shrunk into a known one.
 
-use rumormill_engine::internal::RoleLayout;
-use rumormill_engine::internal::script::Clients;
+use rumormill_engine::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::{Choice, ExplicitOperation, Scenario};
+use rumormill_engine::sim::step::Clients;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::value::Value;
 
 use super::Sorter;
-use crate::base::value::Value;
 use crate::campaign::needs::CrashSubstitute;
 use crate::campaign::scenario_run::ScenarioRun;
 use crate::report::failures::find_failure;
-use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
-use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::subject::Subject;
-use crate::workload::Verdict;
 
 struct ExcusingProtocol {
     protocol: &'static dyn Protocol,

@@ -1,9 +1,9 @@
 //! Repeats some runs of a hunt, to notice nodes in Rust that are not deterministic.
 
-use rumormill_engine::internal::find_differing_event;
+use rumormill_engine::run::testing::determinism::find_differing_event;
+use rumormill_engine::scenario::Scenario;
 
 use crate::results::hunt_result::Divergence;
-use crate::scenario::Scenario;
 use crate::subject::Subject;
 
 /// Number of seeds at the start of a hunt that are all repeated.

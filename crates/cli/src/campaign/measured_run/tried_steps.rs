@@ -3,15 +3,19 @@
 //! A restart can repair what an earlier fault has damaged. So a pair counts only if its fault took effect,
 //! and a check could see the damage before the next restart.
 
-use rumormill_engine::internal::script::{Absence, Effect, ObservedPair, TaskClass};
-use rumormill_engine::internal::{Driver, FaultEffect, FiredFault, count_restarts, fault_effects};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::reactive::steering::count_restarts;
+use rumormill_engine::sim::script::aftermath::ObservedPair;
+use rumormill_engine::sim::script::driver::{Driver, FiredFault};
+use rumormill_engine::sim::script::effect::{Absence, Effect};
+use rumormill_engine::sim::step::TaskClass;
+use rumormill_engine::workload::Verdict;
 
 use crate::campaign::strategy_parts::PlannedRun;
 use crate::deployment::UPGRADE;
 use crate::results::step_coverage::{StepCoverage, StepFault};
-use crate::run::Summary;
-use crate::sim::fault::FaultKind;
-use crate::workload::Verdict;
 
 /// Returns the steps of a run. A trial counts if its fault has taken effect, a check could see its damage,
 /// and the run has a verdict.

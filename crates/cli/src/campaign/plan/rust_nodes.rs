@@ -5,17 +5,19 @@
 
 use std::sync::Arc;
 
-use rumormill_engine::internal::OpenSettings;
-use rumormill_engine::internal::plan::{Case, IdleCost, Omission, Plan, Scenarios, Strategy, find_size_path};
+use rumormill_engine::run::search::plan::loads::find_size_path;
+use rumormill_engine::run::search::plan::mix::Strategy;
+use rumormill_engine::run::search::plan::omissions::Omission;
+use rumormill_engine::run::search::plan::{Case, Plan, Scenarios};
+use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
+use rumormill_engine::sim::fault::NemesisKind;
 
 use crate::campaign::save::has_key;
-use crate::campaign::settings::NodeKind;
-use crate::campaign::settings::kinds;
+use crate::campaign::settings::{NodeKind, kinds};
 use crate::campaign::strategy_parts::PlannedRun;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::strategy::{Refusal, require};
 use crate::results::hunt_result::NotTried;
-use crate::sim::fault::NemesisKind;
 
 /// The kinds that can take a node or its links away for minutes.
 const OUTAGE_KINDS: [NemesisKind; 4] =

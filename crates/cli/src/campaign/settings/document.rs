@@ -1,15 +1,15 @@
 //! Writes settings as a scenario document. It is then checked like a file, and its errors name the options.
 
+use rumormill_engine::scenario::document::Document;
+use rumormill_node::time::{Span, Time};
 use serde_json::{Map, Value, json};
 
 use super::{LatencyShape, Settings};
-use crate::base::time::{Span, Time};
 use crate::campaign::save::has_key;
 use crate::campaign::settings::kinds;
 use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::registry::command;
-use crate::scenario::document::Document;
 
 /// The origin of keys that no single option sets.
 pub(crate) const COMMAND_LINE: &str = "the command line";

@@ -1,16 +1,18 @@
 //! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that
 //! apply to the nodes.
 
-use rumormill_engine::internal::{DiskModel, Drawn, KindRow, MIN_LONG_OUTAGE_WINDOW};
+use rumormill_engine::scenario::saved_program::DiskModel;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::fault::long_outage::MIN_LONG_OUTAGE_WINDOW;
+use rumormill_engine::sim::fault::table::{Drawn, KindRow};
+use rumormill_engine::sim::network::Profile;
+use rumormill_engine::workload::FaultClass;
+use rumormill_node::base::rounded::format_span;
 
-use crate::base::rounded::format_span;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::deployment::{Deployment, KindName};
 use crate::failure::Failure;
 use crate::results::hunt_result::NotTried;
-use crate::sim::fault::NemesisKind;
-use crate::sim::network::Profile;
-use crate::workload::FaultClass;
 
 /// The kinds that are no faults, but say how the other kinds are combined.
 const STRATEGIES: [NemesisKind; 2] = [NemesisKind::Reactive, NemesisKind::Swarm];

@@ -4,12 +4,13 @@
 //! A replica that has synced stays down for longer, because it would bring the write back. A quick sync can
 //! hide an early acknowledgement, so the runs of steps begin with slow syncs.
 
-use rumormill_engine::internal::script::{Cue, Effect, Line, Mark, Rest, Round, Script, Target, scale};
+use rumormill_engine::sim::fault::{DiskFault, FaultKind, NemesisKind};
+use rumormill_engine::sim::network::Latency;
+use rumormill_engine::sim::script::effect::{Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, Mark, Rest, Round, Script, scale};
+use rumormill_node::time::Span;
 
-use crate::base::time::Span;
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::sim::fault::{DiskFault, FaultKind, NemesisKind};
-use crate::sim::network::Latency;
 
 /// The number of such power losses in a run. One is too few, because unsynced data may survive it.
 const POWER_LOSS_COUNT: usize = 3;

@@ -5,21 +5,21 @@
 //! after the data has changed. What an action has not stored shows only after a restart. Random faults rarely
 //! come in these orders.
 
-use rumormill_engine::internal::plan::Turn;
-use rumormill_engine::internal::roles_of;
-use rumormill_engine::internal::script::{
-    Absence, Cue, Effect, Interruptions, Line, Rest, Round, Script, Target, scale,
-};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::scenario::system::roles_of;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::script::aftermath::Interruptions;
+use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, Rest, Round, Script, scale};
+use rumormill_node::rng::Key;
+use rumormill_node::time::Span;
 
 use super::restarts::{to_action_line, to_interruption};
-use crate::base::rng::Key;
-use crate::base::time::Span;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
-use crate::sim::fault::NemesisKind;
 
 /// Maximum number of actions in a run, and of the nodes on which each is interrupted.
 const MAX_ACTIONS: usize = 3;

@@ -4,21 +4,22 @@
 //! Its lock or lease can then expire, and what it has read can become stale, while its write is still
 //! acknowledged. A random pause rarely has both the right moment and the right length.
 
-use rumormill_engine::internal::plan::Turn;
-use rumormill_engine::internal::script::{
-    Anchor, Cue, Line, Rest, Round, Script, StepEvent, Target, TaskClass, UsualTask, scale,
-};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::script::effect::Target;
+use rumormill_engine::sim::script::{Anchor, Cue, Line, Rest, Round, Script, scale};
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_engine::sim::step::{StepEvent, TaskClass};
+use rumormill_engine::workload::ReadOrWrite;
+use rumormill_node::time::Span;
 
 use super::steps::pairs::to_client_pause;
-use crate::base::time::Span;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
-use crate::sim::PacketHost;
-use crate::sim::fault::NemesisKind;
-use crate::workload::ReadOrWrite;
 
 /// The shortest silence of a client that counts as work.
 const MIN_WORK: Span = Span::from_millis(20);

@@ -1,15 +1,16 @@
 //! Failovers in a row: takes one replica away after the other, each just when the one before returns.
 
-use rumormill_engine::internal::plan::{FAILOVER_SHARE, Turn};
-use rumormill_engine::internal::script::Failovers;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::FAILOVER_SHARE;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::sim::script::failovers::Failovers;
+use rumormill_node::id::NodeId;
 
 use super::acknowledgements;
-use crate::base::id::NodeId;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
 
 /// The factor by which servers get more requests per second.
 /// Each absence needs writes and reads at all nodes.

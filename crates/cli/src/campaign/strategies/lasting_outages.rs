@@ -1,15 +1,15 @@
 //! Some nodes go down or are cut off forever, and the others must serve.
 //! Only the key `tolerates` says that they must.
 
-use rumormill_engine::internal::plan::Turn;
-use rumormill_engine::internal::{LastingOutage, OutageChoice};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::lasting_outage::{LastingOutage, OutageChoice};
+use rumormill_engine::run::search::plan::deal::Turn;
 
 use super::nemesis;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
 
 pub(in crate::campaign) const NAME: &str = "lasting outages";
 

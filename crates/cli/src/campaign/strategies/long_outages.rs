@@ -2,11 +2,13 @@
 //!
 //! A hunt that lacks that kind, such as one of Maelstrom nodes, gets faults as long as those of `test`.
 
-use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
+use rumormill_node::id::NodeSet;
+use rumormill_node::rng::Key;
+use rumormill_node::time::Span;
 
-use crate::base::id::NodeSet;
-use crate::base::rng::Key;
-use crate::base::time::Span;
 use crate::campaign::settings::NodeKind;
 use crate::campaign::settings::kinds::name_of;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
@@ -15,8 +17,6 @@ use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::results::hunt_result::NotTried;
-use crate::run::Protocol;
-use crate::sim::fault::{FaultKind, NemesisKind};
 
 pub(super) const NAME: &str = "long outages";
 

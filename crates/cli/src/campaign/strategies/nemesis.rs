@@ -1,15 +1,15 @@
 //! The scenario's own nemesis, whose faults mostly respond to events.
 //! It is the only strategy if the user has chosen how faults are combined.
 
-use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::sim::fault::{Nemesis, NemesisKind};
 
 use crate::campaign::strategy_parts::placement::place_around_faults;
 use crate::campaign::strategy_parts::planner::Planner;
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
-use crate::sim::fault::{Nemesis, NemesisKind};
 
 pub(in crate::campaign) const NAME: &str = "nemesis";
 

@@ -1,16 +1,16 @@
 //! Faults of a single kind.
 //! Among twenty kinds they are rare, and restarts erase their damage, such as a cached address.
 
-use rumormill_engine::internal::plan::Turn;
-use rumormill_engine::internal::{Drawn, KindRow};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::fault::table::{Drawn, KindRow};
 
 use crate::campaign::strategy_parts::planner::Planner;
 use crate::campaign::strategy_parts::series::take_in_turn;
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
-use crate::sim::fault::NemesisKind;
 
 pub(super) const NAME: &str = "one kind";
 

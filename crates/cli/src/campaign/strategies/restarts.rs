@@ -3,21 +3,24 @@
 //!
 //! The run without faults does not show those steps, so each run first lets each of them happen whole.
 
-use rumormill_engine::internal::plan::{SEEDS_PER_CYCLE, Turn};
-use rumormill_engine::internal::script::{
-    Absence, Cue, Effect, Interruption, Interruptions, Line, Rest, Round, Script, Target, scale,
-};
-use rumormill_engine::internal::{ACTION_TIME, Action, roles_of};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::scenario::system::roles_of;
+use rumormill_engine::sim::fault::scope::ACTION_TIME;
+use rumormill_engine::sim::fault::system::Action;
+use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
+use rumormill_engine::sim::script::aftermath::{Interruption, Interruptions};
+use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, Rest, Round, Script, scale};
+use rumormill_harness::variables::SEEDS_PER_CYCLE;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::time::Span;
 
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::rng::{Key, Stream};
-use crate::base::time::Span;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
-use crate::sim::fault::{FaultKind, NemesisKind};
 
 /// The number of interruptions in a run. The tasks share them, but each gets at least two.
 const TRIAL_COUNT: usize = 8;

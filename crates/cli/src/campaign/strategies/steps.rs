@@ -10,22 +10,23 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::plan::Turn;
-use rumormill_engine::internal::roles_of;
-use rumormill_engine::internal::script::{
-    Absence, Cue, Effect, Line, Mark, Rest, Round, Script, StepEvent, Target, UsualTask, scale,
-};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::scenario::system::roles_of;
+use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, Mark, Rest, Round, Script, scale};
+use rumormill_engine::sim::step::StepEvent;
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::time::Span;
 
 use super::acknowledgements;
-use crate::base::rng::{Key, Stream};
-use crate::base::time::Span;
 use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::results::step_coverage::{StepCoverage, StepFault};
-use crate::run::Protocol;
 
 mod clock_reads;
 mod opening;

@@ -1,9 +1,11 @@
 //! No faults, but all clients busy.
 //! Races between requests and lagging replicas need many requests that overlap.
 
-use rumormill_engine::internal::plan::{BATCH_SIZES, Turn};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::run::search::plan::loads::BATCH_SIZES;
+use rumormill_node::time::Span;
 
-use crate::base::time::Span;
 use crate::campaign::save::has_key;
 use crate::campaign::settings::LatencyShape;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
@@ -12,7 +14,6 @@ use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, requir
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
 use crate::failure::Failure;
 use crate::results::stress;
-use crate::run::Protocol;
 
 pub(in crate::campaign) const NAME: &str = "stress";
 

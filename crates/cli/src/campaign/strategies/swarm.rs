@@ -1,10 +1,12 @@
 //! Faults of several kinds at random times, for bugs that need several at once. Each kind has a fair share.
 
-use rumormill_engine::internal::find_chosen_settle;
-use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::judging::patience::find_chosen_settle;
+use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_engine::sim::fault::{Fault, NemesisKind};
+use rumormill_node::rng::Key;
 
 use super::acknowledgements;
-use crate::base::rng::Key;
 use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy_parts::planner::Planner;
 use crate::campaign::strategy_parts::series::{
@@ -13,8 +15,6 @@ use crate::campaign::strategy_parts::series::{
 use crate::campaign::strategy_parts::size::Size;
 use crate::campaign::strategy_parts::strategy::{Offer, Refusal, Strategy, require};
 use crate::campaign::strategy_parts::{Basis, PlannedRun};
-use crate::run::Protocol;
-use crate::sim::fault::{Fault, NemesisKind};
 
 pub(in crate::campaign) const NAME: &str = "swarm";
 
@@ -109,7 +109,7 @@ fn draw_last_fault(run: &PlannedRun, basis: &Basis, number: u64) -> Option<Fault
 
 #[cfg(test)]
 mod tests {
-    use rumormill_engine::internal::{Drawn, KindRow};
+    use rumormill_engine::sim::fault::table::{Drawn, KindRow};
 
     use super::*;
 

@@ -1,16 +1,16 @@
 //! Chooses the times of the requests of a run.
 //! The requests themselves, their order and their clients stay those of the load.
 
-use rumormill_engine::internal::script::{ListedLoad, ListedRequest};
+use rumormill_engine::base::json_type::read_type_of_json;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::scenario::{ExplicitOperation, Scenario};
+use rumormill_engine::sim::script::look::{ListedLoad, ListedRequest};
+use rumormill_engine::workload::ReadOrWrite;
+use rumormill_node::base::hash::stable_hash;
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::time::{Span, Time};
 
 use super::Basis;
-use crate::base::hash::stable_hash;
-use crate::base::json_type::read_type_of_json;
-use crate::base::rng::{Key, Stream};
-use crate::base::time::{Span, Time};
-use crate::run::Protocol;
-use crate::scenario::{ExplicitOperation, Scenario};
-use crate::workload::ReadOrWrite;
 
 /// The longest time from a request to the fault that should interrupt it.
 /// It is halved up to four times, because most requests are quicker.

@@ -3,19 +3,23 @@
 //!
 //! A setting that the user has given holds in every run. A strategy that needs another value is left out.
 
-use rumormill_engine::internal::FaultScope;
-use rumormill_engine::internal::TCP_KINDS;
-use rumormill_engine::internal::plan::{
-    BATCH_SIZES, Cost, Load, Pace, RequestLog, choose_delay, to_time_limit,
-};
-use rumormill_engine::internal::script::{
-    Absence, Arrival, RequestOrder, StepEvent, TaskClass, Transport, UsualTask,
-};
+use rumormill_engine::run::search::plan::loads::{BATCH_SIZES, Load, choose_delay};
+use rumormill_engine::run::search::plan::pace::{Cost, Pace, RequestLog, to_time_limit};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::scope::FaultScope;
+use rumormill_engine::sim::fault::tcp::TCP_KINDS;
+use rumormill_engine::sim::fault::{Fault, NemesisKind};
+use rumormill_engine::sim::script::effect::Absence;
+use rumormill_engine::sim::script::look::RequestOrder;
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_engine::sim::step::{Arrival, StepEvent, TaskClass, Transport};
+use rumormill_engine::sim::{FileCall, PacketHost};
+use rumormill_engine::workload::ReadOrWrite;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::size::Size;
 use super::{Basis, to_scope};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::campaign::hunt_setup::Hunt;
 use crate::campaign::save::has_key;
 use crate::campaign::settings::event_budget::EventBudget;
@@ -25,10 +29,6 @@ use crate::deployment::{KindName, REQUESTS};
 use crate::failure::Failure;
 use crate::registry::command;
 use crate::results::hunt_result::{Calibrated, NotTried};
-use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, NemesisKind};
-use crate::sim::{FileCall, PacketHost};
-use crate::workload::ReadOrWrite;
 
 /// The least length of a short run, in intervals.
 const SHORT_INTERVALS: u64 = 5;
@@ -287,7 +287,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the nodes of the roles whose nodes have exchanged messages without faults.
     pub(in crate::campaign) fn list_replicas(&self) -> Vec<NodeId> {
-        let roles = rumormill_engine::internal::roles_of(self.largest());
+        let roles = rumormill_engine::scenario::system::roles_of(self.largest());
         let mut names = Vec::new();
         for arrival in list_arrivals(&self.measured.calm.tasks) {
             if let (PacketHost::Node(src), PacketHost::Node(dst)) = (arrival.src, arrival.dst)

@@ -2,15 +2,16 @@
 //!
 //! The nemesis draws the faults of each kind. This module leaves out the restarts that a run cannot afford.
 
-use rumormill_engine::internal::{KindRow, count_restarts};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::sim::fault::table::KindRow;
+use rumormill_engine::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
+use rumormill_engine::sim::reactive::steering::count_restarts;
+use rumormill_engine::workload::FaultClass;
+use rumormill_node::rng::{Key, Stream};
+use rumormill_node::time::Time;
 
 use super::placement::place_around_faults;
 use super::{Basis, PlannedRun};
-use crate::base::rng::{Key, Stream};
-use crate::base::time::Time;
-use crate::run::Protocol;
-use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
-use crate::workload::FaultClass;
 
 /// The kinds that keep a node from its peers for as long as they last, in the order of their turns.
 const LASTING_KINDS: [NemesisKind; 8] = {

@@ -3,12 +3,12 @@
 //! Each has a file in [`strategies`](crate::campaign::strategies), and says itself whether it applies. The
 //! [plan](crate::campaign::plan) only deals out the seeds.
 
-use rumormill_engine::internal::plan::Turn;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::plan::deal::Turn;
 
 use super::{Basis, PlannedRun};
 use crate::failure::Failure;
 use crate::results::hunt_result::NotTried;
-use crate::run::Protocol;
 
 /// A strategy that applies to a hunt.
 pub(in crate::campaign) trait Strategy: Send + Sync {

@@ -3,12 +3,12 @@
 //!
 //! Fewer nodes need fewer faults to lose a quorum. A longer latency lets elections overlap.
 
-use rumormill_engine::internal::plan::Load;
-use rumormill_engine::internal::script::scale;
+use rumormill_engine::run::search::plan::loads::Load;
+use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::sim::script::scale;
 
 use super::planner::{Planner, TimedScenario};
 use crate::campaign::settings::{DEFAULT_NODE_COUNT, NodeKind};
-use crate::sim::fault::NemesisKind;
 
 /// The number of nodes of each variant. Three have the smallest majority that can lack a node.
 const NODE_COUNTS: [u32; 3] = [3, 3, DEFAULT_NODE_COUNT];

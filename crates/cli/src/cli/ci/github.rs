@@ -3,9 +3,10 @@
 
 use std::io::Write as _;
 
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::{printable, truncate_chars};
+
 use super::Suite;
-use crate::base::hash::IndexSet;
-use crate::base::text::{printable, truncate_chars};
 use crate::report::ci_log::is_running_actions;
 use crate::report::terminal::join_facts;
 

@@ -3,14 +3,18 @@
 use std::ops::Range;
 use std::path::Path;
 
+use rumormill_engine::base::bit_rate::BitRate;
+use rumormill_engine::base::figure::Figure;
+use rumormill_engine::run::METRICS;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::{Document, Raw};
+use rumormill_engine::workload::has_sized_values;
+use rumormill_node::base::byte_size::ByteSize;
+use rumormill_node::ratio::Chance;
+use rumormill_node::time::Span;
 use serde_json::{Map, Value, json};
 
 use super::Args;
-use crate::base::bit_rate::BitRate;
-use crate::base::byte_size::ByteSize;
-use crate::base::figure::Figure;
-use crate::base::ratio::Chance;
-use crate::base::time::Span;
 use crate::cli::ci::Suite;
 use crate::cli::early_stop::StopArgs;
 use crate::cli::load::{self, Overrides};
@@ -20,12 +24,8 @@ use crate::cli::tested_program::note_unused;
 use crate::cli::{CliResult, Failure, format_row, print, print_note, sweep};
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::terminal::{Screen, Terminal, join_facts};
-use crate::run::METRICS;
-use crate::scenario::Scenario;
-use crate::scenario::document::{Document, Raw};
 use crate::sweep::short_form::ShortForm;
 use crate::sweep::vary::{Vary, label};
-use crate::workload::has_sized_values;
 
 /// The cluster in which protocols are compared.
 #[derive(clap::Args)]

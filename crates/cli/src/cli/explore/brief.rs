@@ -3,16 +3,18 @@
 
 use std::path::Path;
 
+use rumormill_engine::base::text::capitalized;
+use rumormill_engine::run::explore::{Class, ExploreResults, LeftOut, Level};
+use rumormill_engine::scenario::Scenario;
+use rumormill_node::base::text::{format_count, format_thousands};
+
 use super::ExploreScope;
 use super::left_out::{self, Omission};
 use super::report::{BreakingRun, Wording, format_conclusion, verdict};
-use crate::base::text::{capitalized, format_count, format_thousands};
 use crate::cli::regress;
 use crate::cli::tested_program::program_arguments;
 use crate::report::sentence::as_sentence_start;
 use crate::report::terminal::{Screen, Terminal, join_facts};
-use crate::run::explore::{Class, ExploreResults, LeftOut, Level};
-use crate::scenario::Scenario;
 
 /// Returns the report. `remaining_runs` describes the next runs, which were not made.
 pub(super) fn format_report(

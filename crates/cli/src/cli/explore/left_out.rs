@@ -1,13 +1,14 @@
 //! The part of an exploration's result that says what was not tried, as text and as JSON.
 
-use rumormill_engine::internal::{can_crash_in_recovery, describe_untried_paths, list_untried_paths};
+use rumormill_engine::run::explore::{ExploreResults, Kind, LeftOut};
+use rumormill_engine::run::judging::rare_paths::{describe_untried_paths, list_untried_paths};
+use rumormill_engine::run::search::explore::recovery::can_crash_in_recovery;
+use rumormill_harness::panics::QuietPanics;
 use serde_json::{Value, json};
 
 use super::ExploreScope;
 use crate::cli::tested_program::{program_of, unavailable_program};
 use crate::report::verbose;
-use crate::run::QuietPanics;
-use crate::run::explore::{ExploreResults, Kind, LeftOut};
 
 /// The first engine whose explorations have deviations at syncs and writes.
 const FIRST_ENGINE_WITH_DISK_POINTS: u32 = 5;

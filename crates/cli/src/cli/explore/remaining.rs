@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use rumormill_engine::run::explore::{ExploreResults, Explorer, Part, Size};
+use rumormill_node::base::text::format_thousands;
 use serde_json::{Value, json};
 
 use super::ExploreScope;
 use super::report::LevelDurations;
-use crate::base::text::format_thousands;
 use crate::results::progress::now;
-use crate::run::explore::{ExploreResults, Explorer, Part, Size};
 
 /// Maximum time for counting the missing runs after the budget is used up.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(2);

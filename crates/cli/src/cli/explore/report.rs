@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::time::Duration;
 
+use rumormill_engine::run::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::panics::QuietPanics;
+use rumormill_node::base::text::{format_count, printable};
 use serde_json::json;
 
 use super::left_out::{self, Omission};
 use super::remaining::RemainingRuns;
 use super::{ExploreScope, brief};
-use crate::base::text::{format_count, printable};
 use crate::campaign::save;
 use crate::campaign::tracing::record_timeline;
 use crate::cli::page::{Annotations, Html, rerun_for_page};
@@ -19,10 +23,6 @@ use crate::picture::explore::section;
 use crate::report::Overridden;
 use crate::report::commands::run_command;
 use crate::report::terminal::Terminal;
-use crate::run::QuietPanics;
-use crate::run::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
 
 /// How long the runs with each number of deviations took. Runs that were read from a folder are not included.
 pub(super) type LevelDurations = BTreeMap<u32, Duration>;

@@ -6,11 +6,15 @@
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
+use rumormill_engine::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::ENGINE;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::format_count;
 use serde_json::json;
 
 use super::left_out::{self, Omission};
 use super::{Args, ExploreScope, TimeBudget, log_reported_run};
-use crate::base::text::format_count;
 use crate::campaign::runner::{BatchEnd, StopReason};
 use crate::cli::early_stop::{CoveredSeeds, StopArgs};
 use crate::cli::experiment::command_for_seed;
@@ -19,12 +23,8 @@ use crate::cli::{Failure, extend_json};
 use crate::report::node_logs::LogSettings;
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::results::tally::VerdictCount;
-use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
-use crate::scenario::Scenario;
-use crate::sim::ENGINE;
 use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
-use crate::workload::Verdict;
 
 /// The results of all seeds, grouped by the smallest number of deviations that breaks the protocol.
 #[derive(Default)]

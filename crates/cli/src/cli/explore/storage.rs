@@ -8,21 +8,20 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 
+use rumormill_engine::run::explore::{Bounds, ExploreResults, PARTS, Part};
+use rumormill_engine::scenario::document::Raw;
+use rumormill_engine::sim::ENGINE;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{ExploreScope, report};
-use crate::campaign::save;
-use crate::campaign::save::with_program;
+use crate::campaign::save::{self, with_program};
 use crate::cli::load::LoadedScenario;
 use crate::cli::page::Html;
 use crate::cli::stored_sweep::{manifest_name, stored_points};
 use crate::cli::{CliResult, Failure, tested_program};
 use crate::interrupt::Interrupt;
 use crate::report::terminal::Terminal;
-use crate::run::explore::{Bounds, ExploreResults, PARTS, Part};
-use crate::scenario::document::Raw;
-use crate::sim::ENGINE;
 use crate::sweep::checksum::{verify_checksum, with_checksum};
 use crate::sweep::folder::Line;
 use crate::sweep::manifest::{self, Manifest};

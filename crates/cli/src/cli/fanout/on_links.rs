@@ -1,15 +1,15 @@
 //! `fanout --topology`: the fanout needed if nodes contact only their neighbours.
 //! No exact calculation exists, so it is simulated.
 
-use rumormill_engine::internal::format_percentage;
+use rumormill_engine::base::percentage::format_percentage;
+use rumormill_engine::base::text::wrapped;
+use rumormill_epidemic::monte_carlo::{TrialsError, trials_on_links};
+use rumormill_epidemic::{Mode, Sender, Setting};
+use rumormill_node::ratio::Chance;
 use serde::Serialize;
 
 use super::{Args, ROUNDS_HINT, format_messages, wrap_answer};
-use crate::base::ratio::Chance;
-use crate::base::text::wrapped;
 use crate::cli::{CliResult, Failure, print, probability_format, topology};
-use crate::epidemic::monte_carlo::{TrialsError, trials_on_links};
-use crate::epidemic::{Mode, Sender, Setting};
 use crate::interrupt::Interrupt;
 use crate::report;
 
@@ -81,7 +81,7 @@ fn search_fanouts(
     interrupt: &Interrupt,
 ) -> Result<SampledFanouts, Failure> {
     let mut fanouts = SampledFanouts::default();
-    let jobs = crate::base::thread_pool::core_count();
+    let jobs = rumormill_harness::thread_pool::core_count();
     let mut previous_means = None;
     for fanout in 1..=MAX_TRIED_FANOUT {
         let setting = Setting { nodes: args.nodes, fanout, rounds, loss: args.loss, mode };

@@ -10,7 +10,7 @@ use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::internal::with_shown_labels;
+use rumormill_node::base::id::labels::with_shown_labels;
 
 use crate::results::progress::now;
 

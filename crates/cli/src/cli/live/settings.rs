@@ -3,17 +3,17 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_node::base::hash::hash_of;
+use rumormill_node::time::Span;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
-use crate::base::hash::hash_of;
-use crate::base::time::Span;
 use crate::campaign::save::{self, format_with_program, sanitize_file_name};
 use crate::cli::shell_word;
 use crate::picture::live::Slider;
 use crate::report::commands::run_command;
-use crate::scenario::Scenario;
-use crate::scenario::document::{Document, ScenarioError};
 use crate::subject::Subject;
 
 /// Maximum number of faults that a page can add.
@@ -126,7 +126,10 @@ impl Settings {
     fn parse_with(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
         let mut document = self.base.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
-        let with_names = rumormill_engine::internal::with_role_names(self.subject.protocol, &document);
+        let with_names = rumormill_engine::run::search::protocol::role_names::with_role_names(
+            self.subject.protocol,
+            &document,
+        );
         self.subject.protocol.in_full(&Scenario::read(&with_names)?, &document)
     }
 

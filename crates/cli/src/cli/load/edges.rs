@@ -1,6 +1,8 @@
 //! Replaces the name of a file in the key `edges` by the graph in it, so that saved scenarios and stored
 //! sweeps do not need the file.
 
+use rumormill_engine::scenario::MAX_NODES;
+use rumormill_engine::scenario::document::Document;
 use serde::{Deserialize, Deserializer};
 use serde_json::json;
 
@@ -8,8 +10,6 @@ use super::named_file::{NamedFile, Source, print_once};
 use crate::cli::Failure;
 use crate::network_files::links::{self, NodeCount};
 use crate::network_files::{LatencyChoice, LatencyColumn, Unit};
-use crate::scenario::MAX_NODES;
-use crate::scenario::document::Document;
 
 /// The value of `edges` that names a file and chooses its latencies.
 #[derive(Deserialize)]

@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use rumormill_node::base::text::file_names::to_path;
+use rumormill_node::base::text::printable;
+
 use super::file::{MAX_SCENARIO_BYTES, is_pipe, read_bytes};
-use crate::base::text::file_names::to_path;
-use crate::base::text::printable;
 use crate::cli::{Exit, Failure, print_note, text_file};
 use crate::network_files::Message;
 

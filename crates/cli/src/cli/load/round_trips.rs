@@ -3,17 +3,17 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_engine::scenario::MAX_NODES;
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::regions::RegionPair;
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::time::Span;
 use serde_json::json;
 
 use super::named_file::{NamedFile, Source, print_once};
-use crate::base::hash::IndexSet;
-use crate::base::time::Span;
 use crate::cli::Failure;
 use crate::network_files::Message;
 use crate::network_files::matrix::Matrix;
-use crate::scenario::MAX_NODES;
-use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::regions::RegionPair;
 
 const KEY: &str = "regions.round_trips";
 

@@ -9,7 +9,8 @@ use crate::cli::shell_word;
 const EXPECTED_CHECKOUT: &str = "../rumormill";
 
 /// The packages that a new crate depends on, as what follows the path of a checkout.
-const PACKAGE_FOLDERS: [&str; 5] = ["", "/core", "/node", "/tokio", "/tokio/hosts"];
+const PACKAGE_FOLDERS: [&str; 5] =
+    ["", "/crates/cli", "/crates/node", "/crates/tokio", "/crates/tokio/hosts"];
 
 /// Where Cargo gets the library.
 #[derive(Debug, PartialEq, Eq)]
@@ -35,16 +36,18 @@ impl LibrarySource {
         }
     }
 
-    /// Returns the source of a program that was built in this folder, which may no longer exist.
-    fn of_folder(folder: &Path) -> LibrarySource {
+    /// Returns the source of a program whose package was in this folder, which may no longer exist.
+    fn of_folder(package: &Path) -> LibrarySource {
+        // In a repository, the package is `crates/cli`. In a registry's cache, it is `registry/src/INDEX/NAME`.
+        let root = package.ancestors().nth(2).unwrap_or(package);
+
         // Cargo deletes old entries of its cache, so a path into the cache would not last.
-        let cache = folder.ancestors().nth(2).unwrap_or(folder);
-        if cache.ends_with("git/checkouts") {
-            git_source(folder).unwrap_or(LibrarySource::Unknown)
-        } else if cache.ends_with("registry/src") {
+        if root.ancestors().nth(2).is_some_and(|cache| cache.ends_with("git/checkouts")) {
+            git_source(root).unwrap_or(LibrarySource::Unknown)
+        } else if root.ends_with("registry/src") {
             LibrarySource::Registry
-        } else if folder.join("node/Cargo.toml").exists() {
-            LibrarySource::Checkout(folder.to_owned())
+        } else if is_checkout(root) {
+            LibrarySource::Checkout(root.to_owned())
         } else {
             LibrarySource::Unknown
         }
@@ -82,7 +85,7 @@ impl LibrarySource {
     pub(super) fn advice(&self, folder: &Path) -> Option<String> {
         let name = folder.display();
         let checkout = shell_word(&folder.with_file_name("rumormill").to_string_lossy());
-        let has_checkout = folder.join(EXPECTED_CHECKOUT).join("node/Cargo.toml").exists();
+        let has_checkout = is_checkout(&folder.join(EXPECTED_CHECKOUT));
         (*self == LibrarySource::Unknown && !has_checkout).then(|| {
             format!(
                 "The crate needs the source of rumormill {}, and this program does not know where it is.\n\
@@ -94,6 +97,10 @@ impl LibrarySource {
             )
         })
     }
+}
+
+fn is_checkout(folder: &Path) -> bool {
+    folder.join("crates/node/Cargo.toml").exists()
 }
 
 /// Returns the repository of a checkout in Cargo's cache.
@@ -117,7 +124,7 @@ mod tests {
     fn a_cargo_git_checkout_yields_its_url_and_commit() {
         let cache = tempfile::tempdir().unwrap();
         let [checkout, database] =
-            ["git/checkouts/mill-1a/4f5e", "git/db/mill-1a"].map(|path| cache.path().join(path));
+            ["git/checkouts/mill-1a/4f5e/crates/cli", "git/db/mill-1a"].map(|path| cache.path().join(path));
         assert_eq!(LibrarySource::of_folder(&checkout), LibrarySource::Unknown, "the cache is empty");
         std::fs::create_dir_all(&database).unwrap();
 
@@ -126,7 +133,10 @@ mod tests {
         {
             std::fs::write(database.join("FETCH_HEAD"), fetch_head).unwrap();
             let source = LibrarySource::of_folder(&checkout);
-            assert_eq!(source.to_dependency_keys("/node"), r#"git = "https://host/mill", rev = "4f5e""#);
+            assert_eq!(
+                source.to_dependency_keys("/crates/node"),
+                r#"git = "https://host/mill", rev = "4f5e""#
+            );
             assert_eq!(source.advice(Path::new("my-node")), None);
         }
     }
@@ -141,11 +151,11 @@ mod tests {
     #[test]
     fn only_a_program_from_a_registry_names_a_version() {
         let home = tempfile::tempdir().unwrap();
-        let unpacked = home.path().join("registry/src/index-1a/rumormill-0.1.3");
+        let unpacked = home.path().join("registry/src/index-1a/rumormill-cli-0.1.3");
         assert_eq!(LibrarySource::of_folder(&unpacked), LibrarySource::Registry);
 
         let source = LibrarySource::of_folder(&home.path().join("deleted"));
-        assert_eq!(source.to_dependency_keys("/node"), r#"path = "../rumormill/node""#);
+        assert_eq!(source.to_dependency_keys("/crates/node"), r#"path = "../rumormill/crates/node""#);
         let advice = source.advice(Path::new("my-node")).unwrap();
         assert!(advice.contains("../rumormill in my-node/Cargo.toml"), "{advice}");
     }

@@ -1,32 +1,28 @@
 //! Creates a Rust crate with a node to start from.
-//! The files come from `template/`, with the given name filled in.
+//! The files come from `examples/template/`, with the given name filled in.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
+
+use rumormill_engine::run::cluster::kebab;
+use rumormill_examples::read_template;
 
 use super::folder::write_new_folder;
 use super::library_source::LibrarySource;
 use crate::cli::Failure;
 use crate::registry::Protocols;
-use crate::run::cluster::kebab;
 
-macro_rules! template {
-    ($($path:literal from $source:literal),* $(,)?) => {
-        &[$(($path, include_str!(concat!("../../../template/", $source)))),*]
-    };
-}
-
-/// The path and the text of each file that all examples with a node share.
+/// The files that all examples with a node share, each with its path in the crate and in the template.
 /// In the template the crate is called my-node.
-const SHARED_FILES: &[(&str, &str)] = template![
+const SHARED_FILES: &[(&str, &str)] = &[
     // Cargo leaves out folders with a Cargo.toml when it packages a crate, so these files have other names in
     // the template.
-    "Cargo.toml" from "manifest.toml",
-    "tool/Cargo.toml" from "tool/manifest.toml",
-    "src/main.rs" from "src/main.rs",
-    ".gitignore" from "gitignore",
-    "clippy.toml" from "clippy.toml",
-    "rustfmt.toml" from "../rustfmt.toml",
+    ("Cargo.toml", "manifest.toml"),
+    ("tool/Cargo.toml", "tool/manifest.toml"),
+    ("src/main.rs", "src/main.rs"),
+    (".gitignore", "gitignore"),
+    ("clippy.toml", "clippy.toml"),
+    ("rustfmt.toml", "rustfmt.toml"),
 ];
 
 /// The node that a new crate starts with.
@@ -52,7 +48,7 @@ const TOKIO_EDITS: [(&str, &str); 8] = [
     ),
     (
         "[workspace.dependencies]\n",
-        "[workspace.dependencies]\nrumormill-tokio = { path = \"../rumormill/tokio\" }\n",
+        "[workspace.dependencies]\nrumormill-tokio = { path = \"../rumormill/crates/tokio\" }\n",
     ),
     ("rumormill.workspace = true\n", "rumormill.workspace = true\nrumormill-tokio.workspace = true\n"),
     ("<my_node::MyNode>", "<rumormill_tokio::Async<my_node::MyNode>>"),
@@ -72,35 +68,35 @@ const FILES_EDITS: [(&str, &str); 1] =
 impl Example {
     fn files(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Example::Gossip => template![
-                "src/lib.rs" from "src/lib.rs",
-                "tests/node.rs" from "tests/node.rs",
-                "storm.json" from "storm.json",
+            Example::Gossip => &[
+                ("src/lib.rs", "src/lib.rs"),
+                ("tests/node.rs", "tests/node.rs"),
+                ("storm.json", "storm.json"),
             ],
-            Example::Consensus => template![
-                "src/lib.rs" from "consensus/src/lib.rs",
-                "tests/node.rs" from "consensus/tests/node.rs",
-                "storm.json" from "consensus/storm.json",
+            Example::Consensus => &[
+                ("src/lib.rs", "consensus/src/lib.rs"),
+                ("tests/node.rs", "consensus/tests/node.rs"),
+                ("storm.json", "consensus/storm.json"),
             ],
-            Example::Tokio => template![
-                "src/lib.rs" from "tokio/src/lib.rs",
-                "tests/node.rs" from "tokio/tests/node.rs",
-                "storm.json" from "tokio/storm.json",
-                ".cargo/config.toml" from "tokio/cargo-config.toml",
+            Example::Tokio => &[
+                ("src/lib.rs", "tokio/src/lib.rs"),
+                ("tests/node.rs", "tokio/tests/node.rs"),
+                ("storm.json", "tokio/storm.json"),
+                (".cargo/config.toml", "tokio/cargo-config.toml"),
             ],
-            Example::Files => template![
-                "src/lib.rs" from "files/src/lib.rs",
-                "src/log.rs" from "files/src/log.rs",
-                "tests/node.rs" from "files/tests/node.rs",
-                "storm.json" from "files/storm.json",
+            Example::Files => &[
+                ("src/lib.rs", "files/src/lib.rs"),
+                ("src/log.rs", "files/src/log.rs"),
+                ("tests/node.rs", "files/tests/node.rs"),
+                ("storm.json", "files/storm.json"),
             ],
-            Example::Hosts => template![
-                "Cargo.toml" from "hosts/manifest.toml",
-                "src/lib.rs" from "hosts/src/lib.rs",
-                "tests/faults.rs" from "hosts/tests/faults.rs",
-                ".cargo/config.toml" from "hosts/cargo-config.toml",
-                ".gitignore" from "hosts/gitignore",
-                "rustfmt.toml" from "../rustfmt.toml",
+            Example::Hosts => &[
+                ("Cargo.toml", "hosts/manifest.toml"),
+                ("src/lib.rs", "hosts/src/lib.rs"),
+                ("tests/faults.rs", "hosts/tests/faults.rs"),
+                (".cargo/config.toml", "hosts/cargo-config.toml"),
+                (".gitignore", "hosts/gitignore"),
+                ("rustfmt.toml", "rustfmt.toml"),
             ],
         }
     }
@@ -127,19 +123,18 @@ impl Example {
             !line.trim_start().starts_with("//")
                 && line.split(|c: char| !c.is_alphanumeric()).any(|word| word == identifier)
         };
-        self.files().iter().any(|(_, text)| text.lines().any(is_used_in))
+        self.files().iter().any(|(_, source)| read_template(source).lines().any(is_used_in))
     }
 }
 
 /// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the
 /// template.
 #[rustfmt::skip]
-const RESERVED_NAMES: [&str; 49] = [
+const RESERVED_NAMES: [&str; 45] = [
     "alloc", "as", "async", "await", "break", "const", "continue", "core", "crate", "dyn", "else", "enum",
     "extern", "false", "fn", "for", "if", "impl", "in", "let", "loop", "match", "mod", "move", "mut",
     "proptest", "pub", "ref", "return", "rumormill", "schemars", "self", "serde", "static", "std", "struct",
     "super", "test", "trait", "true", "type", "unsafe", "use", "where", "while",
-    "rumormill-core", "rumormill-engine", "rumormill-linux", "rumormill-node",
 ];
 
 /// Creates the crate in a new folder, after which it is named.
@@ -159,20 +154,19 @@ pub(super) fn write(
     }
 
     let package = name.replace('_', "-");
-    let is_dependency = matches!(
-        (example, &*package),
-        (Example::Tokio, "tokio" | "rumormill-tokio")
-            | (Example::Files, "crc32fast")
-            | (Example::Hosts, "tokio" | "rumormill-hosts")
-    );
+    let is_dependency = package.starts_with("rumormill-")
+        || matches!(
+            (example, &*package),
+            (Example::Tokio | Example::Hosts, "tokio") | (Example::Files, "crc32fast")
+        );
     if RESERVED_NAMES.contains(&&*package) || is_dependency || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
 
     let source = LibrarySource::of_this_program();
     let shared_files = if example.has_node() { SHARED_FILES } else { &[] };
-    let files = shared_files.iter().chain(example.files()).map(|(path, text)| {
-        let text = rename_node_type(&example.adapt(text), name, example);
+    let files = shared_files.iter().chain(example.files()).map(|(path, source_path)| {
+        let text = rename_node_type(&example.adapt(read_template(source_path)), name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
         (folder.join(path), source.fill_in(&text))
     });

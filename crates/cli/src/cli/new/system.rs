@@ -2,27 +2,26 @@
 
 use std::path::Path;
 
+use rumormill_examples::read_template;
+
 use super::examples::program_from_anywhere;
 use super::folder::{write_new_files, write_new_folder};
 use crate::cli::{Failure, shell_word};
 use crate::deployment::{FILE_NAME, schema};
 use crate::report::commands::program_path;
 
-macro_rules! files {
-    ($($name:literal),*) => {
-        [$(($name, include_str!(concat!("../../../template/system/", $name)))),*]
-    };
-}
-
-const FILES: [(&str, &str); 2] = files!["rumormill.toml", "server.py"];
-
 /// Writes the files into a new folder, or else into the working directory.
 /// Returns the next steps for the user.
 pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
     let folder = folder.filter(|name| !["", "."].contains(name));
     let schema = schema();
-    let files = FILES.into_iter().chain([("rumormill.schema.json", schema.as_str())]);
-    let files = files.map(|(name, text)| (Path::new(folder.unwrap_or_default()).join(name), text));
+    let files = [
+        (FILE_NAME, read_template("system/rumormill.toml")),
+        ("server.py", read_template("system/server.py")),
+        ("rumormill.schema.json", &schema),
+    ];
+    let files =
+        files.into_iter().map(|(name, text)| (Path::new(folder.unwrap_or_default()).join(name), text));
     let (change_folder, program) = match folder {
         Some(name) => {
             write_new_folder(Path::new(name), files)?;

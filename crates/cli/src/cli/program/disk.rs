@@ -2,16 +2,16 @@
 
 use std::path::PathBuf;
 
-use rumormill_engine::internal::{DiskModel, SavedDisk};
+use rumormill_engine::scenario::document::ScenarioError;
+use rumormill_engine::scenario::saved_program::{DiskModel, SavedDisk};
+use rumormill_node::base::text::file_names::{from_os, to_path};
+use rumormill_node::time::Span;
 
 use super::ExternalProgramArgs;
-use crate::base::text::file_names::{from_os, to_path};
-use crate::base::time::Span;
 use crate::cli::{Failure, PROGRAM, system_file};
 use crate::deployment::Deployment;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 use crate::process::{DiskOptions, PrivatePaths};
-use crate::scenario::document::ScenarioError;
 
 const MIN_BYTES: u64 = 64 << 10;
 const MAX_BYTES: u64 = 1 << 40;
@@ -132,7 +132,7 @@ impl ExternalProgramArgs {
     }
 
     /// Checks the folders that the options name. Returns `None` without a disk.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     pub(super) fn to_disk_options(
         &self,
         deployment: Option<&Deployment>,
@@ -182,7 +182,7 @@ impl ExternalProgramArgs {
 
     /// Returns the disks that keep the changes of a program without `--disk` from the user's files.
     /// Returns `None` if the nodes have other disks, or may change those files.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(all(unix, feature = "programs"))]
     pub(super) fn to_private_files(&self) -> Result<Option<DiskOptions>, Failure> {
         if self.real_files || self.has_disks() {
             return Ok(None);

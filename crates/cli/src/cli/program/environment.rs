@@ -4,11 +4,11 @@
 use std::fs::Metadata;
 use std::path::Path;
 
-use rumormill_engine::internal::SavedProgram;
+use rumormill_engine::scenario::saved_program::SavedProgram;
 
 use crate::cli::{Failure, PROGRAM, shell_word};
 use crate::deployment::Deployment;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 use crate::process::ChosenVariables;
 
 /// The variables with which runtimes find libraries. No script mentions them.
@@ -62,7 +62,7 @@ fn mentioned_words(command: &str, folder: &Path) -> Vec<String> {
 ///
 /// Servers and clients always have a clean environment, with the variables that their commands and scripts
 /// mention.
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(all(unix, feature = "programs"))]
 pub(super) fn choose_variables(
     options: &SavedProgram,
     deployment: Option<&Deployment>,

@@ -6,10 +6,11 @@
 
 use std::path::Path;
 
-use rumormill_engine::internal::{SavedDisk, SavedProgram, SystemChoices};
+use rumormill_engine::scenario::saved_program::{SavedDisk, SavedProgram};
+use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_node::base::text::file_names::to_path;
 
 use super::ExternalProgramArgs;
-use crate::base::text::file_names::to_path;
 use crate::cli::system_file::read_document;
 use crate::cli::tested_program::saved_program;
 use crate::deployment::Deployment;

@@ -1,7 +1,9 @@
 //! Turns the options into what runs on the nodes, and starts it in virtual time.
 
-use rumormill_engine::internal::SavedProgram;
-use rumormill_engine::internal::list_secret_values;
+use rumormill_engine::run::testing::secret_variables::list_secret_values;
+use rumormill_engine::scenario::Date;
+use rumormill_engine::scenario::document::ScenarioError;
+use rumormill_engine::scenario::saved_program::SavedProgram;
 
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};
@@ -11,8 +13,6 @@ use crate::deployment::Deployment;
 use crate::process::system::{Software, System};
 use crate::process::{Program, ProgramPool, Secrets};
 use crate::registry::Protocols;
-use crate::scenario::Date;
-use crate::scenario::document::ScenarioError;
 use crate::subject::{RunningProgram, StartDate};
 use crate::test_mode::freeze_in_tests;
 

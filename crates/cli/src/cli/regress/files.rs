@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::internal::retest::{UnreadableFolder, list_saved_failures};
+use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
+use rumormill_node::base::text::file_names::{from_os, to_path};
 
-use crate::base::text::file_names::{from_os, to_path};
 use crate::cli::Failure;
 use crate::cli::load::find_builtin_text;
 

@@ -1,15 +1,15 @@
 //! The result of `regress`: a short report, JSON, and the exit code.
 
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::file_names::to_os;
+use rumormill_node::base::text::{format_count, printable};
 use serde_json::json;
 
 use super::FileResult;
-use crate::base::hash::IndexMap;
-use crate::base::text::file_names::to_os;
-use crate::base::text::{format_count, printable};
 use crate::cli::ci::Outcome;
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
 use crate::results::tally::VerdictCount;
-use crate::workload::Verdict;
 
 /// Format version of the output of `--json`.
 const FORMAT: u32 = 1;

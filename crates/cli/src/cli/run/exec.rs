@@ -3,13 +3,13 @@
 
 use std::io::Write;
 
-use rumormill_engine::internal::ProblemKind;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_node::base::rounded::{format_span, format_time};
+use rumormill_node::base::text::printable;
+use rumormill_node::id::{NodeId, abbreviate_nodes};
+use rumormill_node::time::{Span, Time};
 
 use super::run_traced;
-use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::rounded::{format_span, format_time};
-use crate::base::text::printable;
-use crate::base::time::{Span, Time};
 use crate::campaign::tracing::RecordOptions;
 use crate::cli::load::LoadedScenario;
 use crate::cli::{CliResult, Failure, ignore_closed_pipe, print_note};

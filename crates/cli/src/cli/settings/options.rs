@@ -1,8 +1,8 @@
 //! The options of `test` and `hunt` that describe their scenario. Most of them are Maelstrom's.
 
 use clap::ValueEnum;
+use rumormill_node::base::byte_size::ByteSize;
 
-use crate::base::byte_size::ByteSize;
 use crate::cli::load;
 
 // Doc comments on these structs would become the text of the command.

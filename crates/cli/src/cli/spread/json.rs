@@ -1,9 +1,8 @@
 //! The result of `spread` as JSON.
 
+use rumormill_epidemic::RoundsToAll;
+use rumormill_node::ratio::Chance;
 use serde::Serialize;
-
-use crate::base::ratio::Chance;
-use crate::epidemic::RoundsToAll;
 
 #[derive(Serialize)]
 pub(super) struct SpreadJson {

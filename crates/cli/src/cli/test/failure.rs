@@ -4,9 +4,10 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use rumormill_harness::shell::shell_word;
+use rumormill_node::base::text::file_names::from_os;
+
 use super::{VirtualTest, replay_command};
-use crate::base::text::file_names::from_os;
-use crate::base::text::shell_word;
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{Destination, SearchLimits, ShrinkResult, search};
 use crate::campaign::known::hide_known_failures;

@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+use rumormill_engine::workload::Verdict;
 use serde_json::{Value, json};
 
 use super::failure::FollowUp;
@@ -20,7 +21,6 @@ use crate::report::{Overridden, Report};
 use crate::results::reach::list_effective_groups;
 use crate::results::tally::{Cause, KnownTally};
 use crate::subject::Subject;
-use crate::workload::Verdict;
 
 impl VirtualTest<'_> {
     /// With `--shrink`, saves and shrinks each further failure of a run, and prints its report.

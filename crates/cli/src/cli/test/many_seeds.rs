@@ -5,12 +5,16 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
+use rumormill_engine::run::Summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::format_count;
 use serde_json::json;
 
 use super::failure::FollowUp;
 use super::findings::{self, add_further_cases, list_control_rows};
 use super::{Args, VirtualTest, replay_command};
-use crate::base::text::format_count;
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::known::SortedRun;
 use crate::campaign::scenario_run::ScenarioRun;
@@ -32,13 +36,9 @@ use crate::results::exit_code;
 use crate::results::progress::now;
 use crate::results::seed_stats::{FAULT_EVENTS, Rate, SeedStats};
 use crate::results::tally::{CountedFailure, CountedWarning, NO_FAULT_BEGAN, SeedResults};
-use crate::run::Summary;
-use crate::scenario::Scenario;
 use crate::subject::Subject;
 use crate::sweep::columns::{Quantiles, distributions, in_json};
 use crate::sweep::manifest::format_seeds;
-use crate::watch::transcript::Window;
-use crate::workload::Verdict;
 
 pub(super) fn test(
     test: &VirtualTest<'_>,

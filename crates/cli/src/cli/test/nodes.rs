@@ -1,7 +1,8 @@
 //! The nodes of `test`: their number and their names, which `--node-count` and `--nodes` choose.
 
+use rumormill_node::id::NodeId;
+
 use super::Args;
-use crate::base::id::NodeId;
 use crate::cli::Failure;
 
 pub(super) fn parse_name(text: &str) -> Result<NodeId, String> {

@@ -4,15 +4,26 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_engine::internal::list_secret_values;
-use rumormill_engine::internal::{
-    ProblemKind, Recovery, Timeline, add_warnings, check_fault_needs, mask_summary,
-};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::recovery::Recovery;
+use rumormill_engine::run::judging::summary::mask_summary;
+use rumormill_engine::run::judging::warnings::add_warnings;
+use rumormill_engine::run::testing::secret_variables::list_secret_values;
+use rumormill_engine::scenario::needs::check_fault_needs;
+use rumormill_engine::scenario::{Choice, Scenario};
+use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
+use rumormill_engine::sim::network::{NetworkConfig, Profile};
+use rumormill_engine::sim::{MultiObserver, Observer};
+use rumormill_engine::watch::selection::Timeline;
+use rumormill_engine::watch::traffic::Traffic;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Problem, Verdict};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::failure::FollowUp;
 use super::{Args, many_seeds, replay_command, require_fault};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::campaign::known::SortedRun;
 use crate::campaign::scenario_run::ScenarioRun;
 use crate::campaign::seeds::{CountedSeeds, SeedRun, count_seeds};
@@ -32,21 +43,13 @@ use crate::process::{
     ChosenVariables, FullRun, MaskedObserver, RealTimeResult, Secrets, is_caused_by_slowness, mask_log,
     max_parallel_runs, run_in_full, size_and_absent, with_stories,
 };
+use crate::recording::chain::has_endless_chain;
+use crate::recording::{Observations, Recorder, Recording};
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::exit_code;
 use crate::results::progress::now;
-use crate::run::Summary;
-use crate::scenario::{Choice, Scenario};
-use crate::sim::fault::{FaultKind, NemesisKind};
-use crate::sim::network::{NetworkConfig, Profile};
-use crate::sim::{MultiObserver, Observer};
-use crate::watch::recording::chain::has_endless_chain;
-use crate::watch::recording::{Observations, Recorder, Recording};
-use crate::watch::traffic::Traffic;
-use crate::watch::transcript::Window;
-use crate::workload::{Problem, Verdict};
 
 /// Maximum total size of a run's values, in bytes.
 /// A response to a read holds all of them, and must fit into a line of 4 MiB.
@@ -83,7 +86,7 @@ pub(super) fn test(
     out: &mut dyn Write,
 ) -> CliResult {
     // The processes are told their ids, even if the protocol that they replace has roles.
-    let _ids = rumormill_engine::internal::NodeLabels::show(Vec::new());
+    let _ids = rumormill_node::base::id::labels::NodeLabels::show(Vec::new());
     args.check_nodes()?;
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
@@ -312,7 +315,7 @@ impl RealTimeTest<'_> {
         };
 
         let base = self.scenario(seeds.start);
-        let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
+        let jobs = self.args.jobs.unwrap_or_else(rumormill_harness::thread_pool::core_count);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
         let started_at = now();
         let batch = self.args.stop.to_batch(seeds, Some(jobs), self.interrupt.flag());

@@ -2,6 +2,10 @@
 
 use std::io::Write;
 
+use rumormill_engine::run::Summary;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::Verdict;
+
 use super::failure::FollowUp;
 use super::findings::{self, add_further_cases, list_control_rows};
 use super::{VirtualTest, replay_command, require_fault};
@@ -18,10 +22,7 @@ use crate::report::short::Findings;
 use crate::report::terminal::format_rows;
 use crate::report::{Overridden, Report};
 use crate::results::progress::now;
-use crate::run::Summary;
 use crate::sweep::columns::Column;
-use crate::watch::transcript::Window;
-use crate::workload::Verdict;
 
 pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Write) -> CliResult {
     let VirtualTest { args, loaded, terminal, interrupt, .. } = *test;

@@ -1,13 +1,13 @@
 //! Converts scenarios of released versions, which name their program in a sentence of `about`, to the key
 //! `tested_program`.
 
-use rumormill_engine::internal::SavedProgram;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_engine::scenario::tested_program::TestedProgram;
+use rumormill_node::base::text::file_names::from_os;
 
 use super::unknown_program;
-use crate::base::text::file_names::from_os;
 use crate::campaign::save::{PROGRAM_KEY, with_program};
-use crate::scenario::document::Document;
-use crate::scenario::tested_program::TestedProgram;
 
 /// Moves the program from `about` to its key. If its options are not as a release wrote them, they are
 /// dropped: the scenario still needs a program, but no text of it is shown as a command.

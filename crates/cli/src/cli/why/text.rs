@@ -1,14 +1,16 @@
 //! The result of `why` as text: the short report, and that of `--verbose`.
 
+use rumormill_engine::base::text::{capitalized, wrapped};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::printable;
+use rumormill_node::time::Time;
+
 use super::{TranscriptExcerpt, WhyAnalysis};
-use crate::base::text::{capitalized, printable, wrapped};
-use crate::base::time::Time;
 use crate::cli::format_row;
 use crate::cli::load::LoadedScenario;
 use crate::report::terminal::{Screen, Terminal, join_facts};
-use crate::run::why::{Point, PointOfNoReturn};
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
+use crate::why::{Point, PointOfNoReturn};
 
 /// Width of the bar for a probability of 1, in characters.
 const BAR_WIDTH: usize = 40;

@@ -5,10 +5,10 @@
 
 use std::fmt;
 
+use rumormill_node::node::{ErrorCode, Rejection};
 use serde::{Deserialize, Serialize};
 
 use super::HttpRequest;
-use crate::node::{ErrorCode, Rejection};
 
 /// Stands between the words of a rejection and its data; see [`Rejection::words`].
 const DATA_SEPARATOR: char = '\u{1e}';

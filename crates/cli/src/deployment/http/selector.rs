@@ -7,14 +7,14 @@ use regex_lite::Regex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-#[cfg(feature = "cli")]
+#[cfg(feature = "programs")]
 use serde_json_path::JsonPath;
 
 use crate::deployment::Pattern;
 
-#[cfg(not(feature = "cli"))]
+#[cfg(not(feature = "programs"))]
 mod without_json_path;
-#[cfg(not(feature = "cli"))]
+#[cfg(not(feature = "programs"))]
 use without_json_path::JsonPath;
 
 /// Maximum nesting of a JSONPath, in opening brackets. Its parser is recursive, and takes exponential time.

@@ -4,12 +4,12 @@
 //! Named values are known only to the client, and never reach a scenario.
 
 use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
+use rumormill_node::base::text::truncate_chars;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{Values, Variable};
-use crate::base::text::truncate_chars;
 use crate::deployment::http::HttpRequest;
 use crate::deployment::http::selector::to_text;
 

@@ -1,13 +1,14 @@
 //! Checks the keys of the built-in HTTP client, its templates, and the checks that depend on them.
 
+use rumormill_engine::scenario::document::ScenarioError;
+use rumormill_node::base::hash::IndexMap;
+
 use super::{Validation, require};
-use crate::base::hash::IndexMap;
 use crate::deployment::http::{KIND_SEPARATOR, validate_header};
 use crate::deployment::templates::{
     COUNTERS, Flow, NEXT, RequestTemplate, TextTemplate, Variable, looks_like_request,
 };
 use crate::deployment::{Check, Demand, Deployment};
-use crate::scenario::document::ScenarioError;
 
 /// Maximum number of retries of a request. All attempts share its timeout.
 const MAX_RETRIES: u32 = 10;

@@ -3,12 +3,13 @@
 //!
 //! Names also come from `--env`, so this follows the other checks of a system file.
 
+use rumormill_engine::scenario::document::ScenarioError;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::text::truncate_chars;
+
 use super::require;
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::text::truncate_chars;
 use crate::deployment::templates::{COUNTERS, Flow, NEXT, is_name};
 use crate::deployment::{Deployment, Scalar};
-use crate::scenario::document::ScenarioError;
 
 /// The names that `keep` cannot give.
 const RESERVED_NAMES: [&str; 3] = ["ID", "KEY", "KEY2"];

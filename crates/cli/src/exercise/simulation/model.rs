@@ -1,8 +1,9 @@
 //! The ways to simulate gossip that the second exercise allows. Unlike the models of `epidemic`, they also
 //! differ in how a node draws its peers.
 
+use rumormill_node::rng::Stream;
+
 use super::Question;
-use crate::base::rng::Stream;
 
 /// Number of rounds after which a trial counts as endless.
 const MAX_ROUNDS: u32 = 300;

@@ -1,23 +1,23 @@
 //! Judges the history of a counter.
 //! If it marks no read as final, every read must be up to date, as in Jepsen's counter checker.
 
-use rumormill_engine::internal::ProblemKind;
-
-use super::Judgement;
-use super::final_reads::{settle, without_verdict};
-use crate::base::id::Members;
-use crate::base::rng::Key;
-use crate::base::rounded::format_time;
-use crate::history::requests::Recorded;
-use crate::history::{History, HistoryError};
-use crate::node::Interface;
-use crate::run::Summary;
-use crate::workload::counter::{Event, Figures, PnCounter, Request, Response};
-use crate::workload::load::Load;
-use crate::workload::{
+use rumormill_engine::run::Summary;
+use rumormill_engine::workload::counter::{Event, Figures, PnCounter, Request, Response};
+use rumormill_engine::workload::load::Load;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{
     Citation, Entry, Figure, HistoryIndex, Judged, Operation, Outcome, Phase, Problem, RunContext, Verdict,
     Workload,
 };
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::id::Members;
+use rumormill_node::node::Interface;
+use rumormill_node::rng::Key;
+
+use super::Judgement;
+use super::final_reads::{settle, without_verdict};
+use crate::history::requests::Recorded;
+use crate::history::{History, HistoryError};
 
 type CounterEntry = Entry<Request, Response>;
 

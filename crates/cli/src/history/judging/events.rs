@@ -1,9 +1,10 @@
 //! The operations of a history as the events of a run, so that the observers of runs can draw them.
 
-use crate::base::hash::IndexSet;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::workload::{Entry, Evidence, Outcome, ReadOrWrite, Reason, Workload};
+use rumormill_node::base::hash::IndexSet;
+
 use crate::history::requests::Translation;
-use crate::sim::{Observer, TraceEvent};
-use crate::workload::{Entry, Evidence, Outcome, ReadOrWrite, Reason, Workload};
 
 /// Maximum number of operations that are drawn, besides those of the evidence.
 const MAX_DRAWN_OPERATIONS: usize = 20_000;

@@ -1,18 +1,18 @@
 //! What sets and counters share: each key is judged separately, and some reads are final.
 
-use rumormill_engine::internal::ProblemKind;
+use rumormill_engine::run::Summary;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Entry, EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::format_count;
+use rumormill_node::id::Members;
+use rumormill_node::value::Value;
 
 use super::Judgement;
-use crate::base::hash::IndexMap;
-use crate::base::id::Members;
-use crate::base::text::format_count;
-use crate::base::value::Value;
 use crate::history::pairing::to_members;
 use crate::history::requests::{Recorded, Translation, translate};
 use crate::history::{History, HistoryError};
 use crate::maelstrom_rules::missing_rule;
-use crate::run::Summary;
-use crate::workload::{Entry, EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
 
 impl History<'_> {
     /// Judges each key, and returns the result of the first that fails, or else of the first that passes.

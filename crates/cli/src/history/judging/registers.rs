@@ -1,16 +1,16 @@
 //! Judges the history of registers, which may begin with a value.
 
-use rumormill_engine::internal::ProblemKind;
+use rumormill_engine::workload::evidence::Proof;
+use rumormill_engine::workload::lin_kv::{LinKv, Request, Response};
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Entry, HistoryIndex, Outcome, Verdict};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::time::Time;
+use rumormill_node::value::Value;
 
 use super::{Judgement, Settings};
-use crate::base::hash::IndexSet;
-use crate::base::time::Time;
-use crate::base::value::Value;
 use crate::history::History;
 use crate::history::requests::{Translation, describe_possible_keys};
-use crate::workload::evidence::Proof;
-use crate::workload::lin_kv::{LinKv, Request, Response};
-use crate::workload::{Entry, HistoryIndex, Outcome, Verdict};
 
 pub(super) fn judge(
     history: &History<'_>,

@@ -2,16 +2,17 @@
 //! set-full checker. Maelstrom ends a test with a final read by each process, but its `history.txt` does not
 //! mark them.
 
+use rumormill_engine::run::Summary;
+use rumormill_engine::workload::broadcast::{self, Broadcast};
+use rumormill_engine::workload::g_set::{self, GSet};
+use rumormill_engine::workload::{EntryOf, Outcome, Phase, Verdict};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::value::{Value, ValueList};
+
 use super::Judgement;
 use super::final_reads::{settle, without_verdict};
-use crate::base::hash::IndexSet;
-use crate::base::value::{Value, ValueList};
 use crate::history::requests::Recorded;
 use crate::history::{History, HistoryError};
-use crate::run::Summary;
-use crate::workload::broadcast::{self, Broadcast};
-use crate::workload::g_set::{self, GSet};
-use crate::workload::{EntryOf, Outcome, Phase, Verdict};
 
 /// A workload whose reads return a set.
 pub(super) trait ReadsSet: Recorded {

@@ -1,17 +1,17 @@
 //! Judges the history of transactions, which may read what was written before it began.
 
-use rumormill_engine::internal::ProblemKind;
+use rumormill_engine::run::Summary;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::txn::register::Registers;
+use rumormill_engine::workload::txn::step::{Step, Store};
+use rumormill_engine::workload::txn::{ListAppend, Request, Response, RwRegister, Txn};
+use rumormill_engine::workload::{EntryOf, Outcome, Verdict};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::value::Value;
 
 use super::{Judgement, Settings};
-use crate::base::hash::IndexSet;
-use crate::base::value::Value;
 use crate::history::History;
 use crate::history::requests::Translation;
-use crate::run::Summary;
-use crate::workload::txn::register::Registers;
-use crate::workload::txn::step::{Step, Store};
-use crate::workload::txn::{ListAppend, Request, Response, RwRegister, Txn};
-use crate::workload::{EntryOf, Outcome, Verdict};
 
 pub(super) fn judge_lists(
     history: &History<'_>,

@@ -3,9 +3,10 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::base::text::format_count;
+
 use super::bytes::{Bytes, Stop};
 use super::message::{Effect, MAX_TEXT_CHARS, Message, MessageKind, Side, as_text};
-use crate::base::text::format_count;
 
 const READING_METHODS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
 const WRITING_METHODS: [&str; 4] = ["POST", "PUT", "PATCH", "DELETE"];

@@ -1,6 +1,6 @@
 //! A request or a response in words, whatever its protocol.
 
-use crate::base::text::{format_count, printable, truncate_chars};
+use rumormill_node::base::text::{format_count, printable, truncate_chars};
 
 /// Maximum length of the text of a message, in characters.
 pub(super) const MAX_TEXT_CHARS: usize = 2_000;

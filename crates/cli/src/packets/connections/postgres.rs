@@ -6,11 +6,12 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::format_count;
+
 use super::bytes::{Bytes, Stop};
 use super::message::{Message, MessageKind, OK, Side};
 use super::sql::{Column, NULL, Rows, UNKNOWN_STATEMENT, to_literal, to_request, with_parameters};
-use crate::base::hash::IndexMap;
-use crate::base::text::format_count;
 
 mod values;
 

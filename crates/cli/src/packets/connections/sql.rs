@@ -3,8 +3,9 @@
 
 use std::ops::Range;
 
+use rumormill_node::base::text::format_count;
+
 use super::message::{Effect, MAX_TEXT_CHARS, Message, MessageKind, describe_value};
-use crate::base::text::format_count;
 
 pub(super) const NULL: &str = "NULL";
 /// Stands for a statement whose preparation is not among the events.

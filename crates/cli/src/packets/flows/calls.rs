@@ -1,13 +1,13 @@
 //! Turns the segments of a run into calls: each request with its response, or with the end of its connection.
 
-use rumormill_engine::internal::Passage;
-use rumormill_engine::internal::selection::Fate;
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::watch::packets::Passage;
+use rumormill_engine::watch::selection::timeline::Fate;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::time::{Span, Time};
 
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::time::{Span, Time};
 use crate::packets::connections::message::{Effect, Message, MessageKind, OK, Protocol, Side};
 use crate::packets::connections::{Segment, SegmentKind};
-use crate::sim::PacketHost;
 
 #[derive(Clone, Debug)]
 pub(super) struct Call<'a> {

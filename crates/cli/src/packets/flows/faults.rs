@@ -1,15 +1,17 @@
 //! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which
 //! may be nearer in time.
 
-use rumormill_engine::internal::selection::{Candidate, Events, Life, Subject};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::watch::selection::choice::candidates::{Candidate, Subject};
+use rumormill_engine::watch::selection::events::Events;
+use rumormill_engine::watch::selection::timeline::Life;
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::time::Time;
 
 use super::calls::{Call, Leg};
 use super::steps::Steps;
 use super::to_lane;
-use crate::base::hash::IndexSet;
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::time::Time;
-use crate::sim::fault::FaultKind;
 
 /// A fault that could have a row.
 struct Hit<'c> {

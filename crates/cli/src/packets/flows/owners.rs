@@ -6,15 +6,18 @@
 
 use std::cmp::Reverse;
 
-use rumormill_engine::internal::Passage;
-use rumormill_engine::internal::selection::{EventKind, Events, RequestId, find_values};
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::watch::packets::Passage;
+use rumormill_engine::watch::selection::events::Events;
+use rumormill_engine::watch::selection::events::identifiers::find_values;
+use rumormill_engine::watch::selection::events::indices::RequestId;
+use rumormill_engine::watch::selection::wording::event_kind::EventKind;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::{Span, Time};
 
 use super::calls::Call;
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::{Span, Time};
 use crate::packets::connections::message::Effect;
-use crate::sim::PacketHost;
 
 /// A call counts as the immediate result of an input for this long.
 const REACTION_TIME: Span = Span::from_nanos(200_000);

@@ -1,19 +1,20 @@
 //! Takes the calls of the chosen flows that fit into a diagram, and finds the place of each of their messages
 //! among the other events.
 
-use rumormill_engine::internal::LaneState;
-use rumormill_engine::internal::selection::{
-    CallPlaces, CallRows, Events, LaneRank, MIN_HANG, Position, RequestId, Role,
-};
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::watch::selection::LaneState;
+use rumormill_engine::watch::selection::choice::call_rows::{CallPlaces, CallRows, LaneRank};
+use rumormill_engine::watch::selection::events::indices::{Position, RequestId};
+use rumormill_engine::watch::selection::events::requests::Role;
+use rumormill_engine::watch::selection::events::{Events, MIN_HANG};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::rounded::TimeFormat;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 
 use super::calls::{Call, Leg};
 use super::{Flows, to_lane};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
-use crate::base::rounded::TimeFormat;
-use crate::base::time::Time;
 use crate::packets::connections::message::{Effect, OK, Protocol};
-use crate::sim::PacketHost;
 
 /// Of equal calls in a flow, this many are shown, and then the last one.
 const FIRST_REPEATS: usize = 2;

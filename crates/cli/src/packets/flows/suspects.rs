@@ -6,13 +6,16 @@
 
 use std::cmp::Reverse;
 
-use rumormill_engine::internal::selection::{EventKind, Events, FEW, find_values};
+use rumormill_engine::watch::selection::events::Events;
+use rumormill_engine::watch::selection::events::contrast::FEW;
+use rumormill_engine::watch::selection::events::identifiers::find_values;
+use rumormill_engine::watch::selection::wording::event_kind::EventKind;
+use rumormill_node::base::hash::{IndexMap, IndexSet, hash_of};
+use rumormill_node::time::{Span, Time};
 
 use super::calls::Call;
 use super::owners::Source;
 use super::{Flows, to_lane};
-use crate::base::hash::{IndexMap, IndexSet, hash_of};
-use crate::base::time::{Span, Time};
 use crate::packets::connections::message::Effect;
 
 /// In a run with at most this many requests that write, each of them probably matters: shrinking has removed

@@ -1,18 +1,20 @@
 //! Puts the steps of flows into words, and shortens long statements and results.
 
-use rumormill_engine::internal::selection::{Role, describe_fate, find_values};
-use rumormill_engine::internal::{Arrow, Label, Row, Shape};
+use rumormill_engine::sim::PacketHost;
+use rumormill_engine::watch::selection::events::identifiers::find_values;
+use rumormill_engine::watch::selection::events::requests::Role;
+use rumormill_engine::watch::selection::rows::describe_fate;
+use rumormill_engine::watch::selection::{Arrow, Label, Row, Shape};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::rounded::{TimeFormat, format_span};
+use rumormill_node::base::text::{format_count, truncate_chars};
 
 use super::calls::Call;
 use super::owners::Source;
 use super::steps::{Part, Step, Steps};
 use super::{Flows, to_lane};
-use crate::base::hash::IndexSet;
-use crate::base::rounded::{TimeFormat, format_span};
-use crate::base::text::{format_count, truncate_chars};
 use crate::packets::connections::message::{Effect, Protocol, without_middle};
 use crate::packets::connections::sql::abbreviate;
-use crate::sim::PacketHost;
 
 /// Maximum lengths of a request and of a response, in characters.
 const MAX_REQUEST_CHARS: usize = 220;

@@ -4,13 +4,17 @@
 //! The horizontal axis has only the order of requests and answers.
 //! On a true time axis most bars would be too short to see.
 
-use super::{LINE_HEIGHT, MAX_LINE_CHARS, add_paragraph, describe_origin, describe_outcome};
-use super::{draw_lines, draw_row, wrap};
-use crate::base::text::{format_count, truncate_chars};
-use crate::base::time::Time;
+use rumormill_engine::workload::evidence::{
+    CitedOperation, Evidence, LinearizabilityProof, OrderStep, OutcomeKind,
+};
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::time::Time;
+
+use super::{
+    LINE_HEIGHT, MAX_LINE_CHARS, add_paragraph, describe_origin, describe_outcome, draw_lines, draw_row, wrap,
+};
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
-use crate::watch::recording::Recording;
-use crate::workload::evidence::{CitedOperation, Evidence, LinearizabilityProof, OrderStep, OutcomeKind};
+use crate::recording::Recording;
 
 /// Maximum number of cited operations that get a bar, besides the offending one.
 const MAX_CITED: usize = 16;

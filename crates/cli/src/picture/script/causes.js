@@ -4,7 +4,7 @@
 // only the messages and the requests, so it works at any time, but does not know what a handler has changed.
 
 /**
- * @typedef {object} Tables The columns of a run that are needed. src/picture/page-data.md describes them.
+ * @typedef {object} Tables The columns of a run that are needed. crates/cli/src/picture/page-data.md describes them.
  * @property {Record<"at" | "node" | "sender", number[]> & { text: string[] }} steps
  * @property {Record<"step" | "back" | "length", number[]>} causes
  * @property {Record<"step" | "number", number[]>} stepAnswers

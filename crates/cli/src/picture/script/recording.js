@@ -1,4 +1,4 @@
-// Decodes the data of the page into the tables of a run. src/picture/page-data.md describes them.
+// Decodes the data of the page into the tables of a run. crates/cli/src/picture/page-data.md describes them.
 //
 // Times are whole numbers of run.unit nanoseconds. Nodes, messages, values and operations are referred to by their indices.
 
@@ -45,7 +45,7 @@ function readColumn(bytes, width, encodings) {
   return encodings.reduce((numbers, encoding) => DECODERS[encoding](numbers), numbers);
 }
 
-// The time at which a message was sent is stored as the number of inputs to count back at its sender (src/picture/send_times.rs).
+// The time at which a message was sent is stored as the number of inputs to count back at its sender (crates/cli/src/picture/send_times.rs).
 function sendTimes({ nodes, messages: { at, src, dst, delivery, inputsBack }, inputs, unmatched }) {
   const handled = Array.from({ length: nodes }, () => [0]);
   const record = (node, time) => { if (handled[node].at(-1) !== time) handled[node].push(time); };

@@ -20,7 +20,7 @@ function element(tag, attributes = {}, ...children) {
   return created;
 }
 
-// Marks as code what a sentence of the report has between backticks, as src/picture/page.rs does.
+// Marks as code what a sentence of the report has between backticks, as crates/cli/src/picture/page.rs does.
 const withCode = (text) => text.split(/`([^`]*)`/).map((part, index) => (index % 2 === 0 ? part : element("code", {}, part)));
 
 const seconds = (at, digits = 3) => `${(at * run.unit / 1e9).toFixed(digits)} s`;
@@ -30,7 +30,7 @@ const longestName = () => Math.max(...(run.names ?? [nodeName(run.nodes - 1)]).m
 const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const shortened = (text, max) => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
 
-// Formats a duration as the report does (src/picture/words.rs), which rounds ties to even digits.
+// Formats a duration as the report does (crates/cli/src/picture/words.rs), which rounds ties to even digits.
 function duration(span) {
   const ns = span * run.unit, [unit, name] = [[1e9, "s"], [1e6, "ms"], [1e3, "us"]].find(([unit]) => ns >= unit) ?? [1, "ns"];
   const number = ns / unit, digits = number < 10 ? 2 : number < 100 ? 1 : 0, scale = 10 ** digits, isTie = number * 2 ** (digits + 1) % 2 === 1;

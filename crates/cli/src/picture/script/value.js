@@ -24,7 +24,7 @@ function aboutValue(value) {
 }
 
 // Returns the moments of a value in the order of time: its start, the fault that held it up, how it spread, and its end.
-// src/picture/moments.rs has the same rule for the worst of them.
+// crates/cli/src/picture/moments.rs has the same rule for the worst of them.
 function momentsOf(value) {
   if (!run.spreads[value]?.at.length) return [];
   const { at, count, isLost } = run.spreads[value], all = run.present.length, end = isLost ? run.end : at.at(-1), moments = [];

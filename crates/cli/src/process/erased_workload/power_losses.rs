@@ -4,12 +4,11 @@
 //! A power loss of any node counts, because a client may have sent its request to another node than the one
 //! that the history names.
 
-use rumormill_engine::internal::JudgedFaults;
-
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::workload::{Entry, FaultLog, FaultPeriod};
+use rumormill_engine::scenario::gone_nodes::JudgedFaults;
+use rumormill_engine::workload::{Entry, FaultLog, FaultPeriod};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 /// How much a run's programs may lose.
 #[derive(Clone, Debug)]

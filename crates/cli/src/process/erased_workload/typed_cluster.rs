@@ -3,14 +3,15 @@
 
 use std::borrow::Cow;
 
-use rumormill_engine::internal::{ClusterAction, EndedCluster, LateAnswers, Question};
+use rumormill_engine::base::typed::Typed;
+use rumormill_engine::run::judging::recovery::{ClusterAction, EndedCluster, Question};
+use rumormill_engine::sim::outcomes::LateAnswers;
+use rumormill_engine::workload::{EntryOf, Workload};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::value::ValueSizes;
 
 use super::{Body, parse_entry, to_sized_body};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
-use crate::base::typed::Typed;
-use crate::base::value::ValueSizes;
-use crate::workload::{EntryOf, Workload};
 
 pub(super) struct TypedCluster<'a, W> {
     pub(super) cluster: &'a mut dyn EndedCluster<Body, Body>,

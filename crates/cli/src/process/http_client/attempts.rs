@@ -6,13 +6,14 @@ use std::io::{self, ErrorKind, Write as _};
 use std::net::ToSocketAddrs as _;
 use std::time::{Duration, Instant};
 
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::node::ErrorCode;
+
 use super::HttpClient;
 use super::connection::Connection;
 use super::encoding::Message;
 use super::response::{Response, TLS_ERROR};
-use crate::base::text::truncate_chars;
 use crate::deployment::http::{Cause, HttpRequest, Objection, Silence, to_one_line};
-use crate::node::ErrorCode;
 use crate::process::read_clock;
 
 /// Pause before the first retry. It doubles with each further one.

@@ -1,11 +1,11 @@
 //! Decides which page of a listing comes next, and collects the pages. It sends nothing.
 
+use rumormill_node::base::hash::IndexSet;
 use serde_json::Value;
 
 use super::Kept;
 use super::links::{find_next_link, resolve_link};
 use super::response::Response;
-use crate::base::hash::IndexSet;
 use crate::deployment::http::selector::to_text;
 use crate::deployment::http::{
     Cause, Gap, HttpRequest, HttpResponse, Layout, MAX_LISTING_BYTES, MAX_PAGES, Selector, Stage,

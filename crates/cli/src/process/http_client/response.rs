@@ -8,10 +8,10 @@ use std::os::unix::ffi::OsStrExt as _;
 use cookie::Cookie;
 use flate2::read::{MultiGzDecoder, ZlibDecoder};
 use percent_encoding::percent_decode_str;
+use rumormill_node::base::text::file_names::from_os;
 use serde_json::Value;
 
 use super::cookies::parse_cookie;
-use crate::base::text::file_names::from_os;
 use crate::deployment::http::selector::{SelectorKind, find_json_error, is_meant_as_json};
 use crate::deployment::http::{Gap, HttpResponse, MAX_BODY_BYTES, MAX_LISTING_BYTES, Selector};
 use crate::deployment::templates::Syntax;

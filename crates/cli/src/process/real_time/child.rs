@@ -10,10 +10,11 @@ use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+use rumormill_node::wire::LONGEST_LINE;
+
 use super::rate_limit::{LineAction, OutputRateLimiter};
-use crate::base::id::NodeId;
-use crate::base::time::Time;
-use crate::node::wire::LONGEST_LINE;
 use crate::process::guard;
 use crate::process::line::MAX_EXCERPT_BYTES;
 use crate::process::process_handle::{EXIT_TIMEOUT, ProcessHandle, spawn_io_thread};

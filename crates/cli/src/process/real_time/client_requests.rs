@@ -1,17 +1,18 @@
 //! Requests of clients, their timeouts, and the responses of nodes.
 
+use rumormill_engine::sim::client_sessions::SessionAction;
+use rumormill_engine::sim::network::RpcDirection;
+use rumormill_engine::sim::{Cause, Observer as _, TraceEvent};
+use rumormill_engine::workload::{Entry, Operation};
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::node::{ErrorCode, Rejection};
+use rumormill_node::time::Time;
+use rumormill_node::wire::Payload;
+
 use super::routing::{InFlight, NodeInput};
 use super::{Runner, RunnerEvent};
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::Time;
-use crate::node::wire::Payload;
-use crate::node::{ErrorCode, Rejection};
 use crate::process::line::{Address, in_reply_to, parse_response, with_msg_id};
 use crate::process::open_requests::{RequestKind, SentRequest, describe_late_reply};
-use crate::sim::client_sessions::SessionAction;
-use crate::sim::network::RpcDirection;
-use crate::sim::{Cause, Observer as _, TraceEvent};
-use crate::workload::{Entry, Operation};
 
 impl Runner<'_> {
     /// Invokes each operation that is due, if a client is idle.

@@ -2,16 +2,17 @@
 
 use std::io;
 
-use rumormill_engine::internal::program_fault;
-
+use rumormill_engine::sim::fault::program::program_fault;
+use rumormill_engine::sim::fault::{
+    FaultKind, TransitionKind, cancel_next_pulse, insert_transition, next_pulse,
+};
+use rumormill_engine::sim::network::Override;
+use rumormill_engine::sim::{Cause, Observer as _, TraceEvent};
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::time::{Span, Time};
 use rustix::process::Signal;
 
 use super::Runner;
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::time::{Span, Time};
-use crate::sim::fault::{FaultKind, TransitionKind, cancel_next_pulse, insert_transition, next_pulse};
-use crate::sim::network::Override;
-use crate::sim::{Cause, Observer as _, TraceEvent};
 
 /// How long a process runs between two stops of a `busy` fault.
 /// The simulator allows one input instead, but a signal cannot be so exact.

@@ -4,14 +4,16 @@
 use std::io;
 use std::time::Duration;
 
-use rumormill_engine::internal::{LineKind, MAX_STDERR_CHARS, ProgramFailure};
+use rumormill_engine::run::judging::summary::programs::{MAX_STDERR_CHARS, ProgramFailure};
+use rumormill_engine::sim::{Observer as _, TraceEvent};
+use rumormill_engine::watch::log_sink::LineKind;
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::child::{MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
 use super::rate_limit::MAX_LINES_PER_SECOND;
 use super::{NodeHost, Runner, time_since};
-use crate::base::id::NodeId;
-use crate::base::text::truncate_chars;
-use crate::base::time::{Span, Time};
 use crate::process::failures::{LastInput, to_process_end};
 use crate::process::line::{Address, ParsedMessage, format_line, parse_line, shorten_line};
 use crate::process::process_handle::EXIT_TIMEOUT;
@@ -22,7 +24,6 @@ use crate::process::startup::StartupStage;
 use crate::process::stderr::{Destination, log_message};
 use crate::process::violations::ViolationKind;
 use crate::report::error_lines::exit_cause;
-use crate::sim::{Observer as _, TraceEvent};
 
 /// How long to wait at the end of a run for a node to finish a partial line, before reporting the node.
 const NEWLINE_TIMEOUT: Duration = Duration::from_secs(1);

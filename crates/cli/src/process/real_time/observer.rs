@@ -1,9 +1,9 @@
 //! The observer of a run in real time. Log lines are read by other threads, and merged into the events here.
 
-use rumormill_engine::internal::{HeldEvents, LogQueue};
-
-use crate::base::time::Time;
-use crate::sim::{Observer, TraceEvent};
+use rumormill_engine::run::judging::recovery::HeldEvents;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_node::node::log::LogQueue;
+use rumormill_node::time::Time;
 
 /// An optional observer, and the log lines that it has not seen yet.
 pub(super) struct RealTimeObserver<'a> {

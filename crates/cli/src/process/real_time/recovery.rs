@@ -4,17 +4,18 @@ use std::borrow::Cow;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_engine::internal::{
-    ClusterAction, EndedCluster, HeldEvents, LateAnswers, PastFaults, Question, Recovery, RoleMembers,
-    to_idle_setup,
+use rumormill_engine::run::judging::recovery::{
+    ClusterAction, EndedCluster, HeldEvents, PastFaults, Question, Recovery, to_idle_setup,
 };
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::roles::RoleMembers;
+use rumormill_engine::sim::outcomes::LateAnswers;
+use rumormill_engine::workload::Entry;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::{Runner, RunnerEvent, build_runner};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::process::Body;
-use crate::scenario::Scenario;
-use crate::workload::Entry;
 
 impl Runner<'_> {
     /// Checks whether the nodes still serve after a run. All further events are held back from observers.

@@ -3,19 +3,20 @@
 
 use std::sync::Arc;
 
+use rumormill_engine::sim::backlog::CAPACITY;
+use rumormill_engine::sim::deliverer::{Deliverers, DeliveryItem};
+use rumormill_engine::sim::network::{Delivery, RpcDirection};
+use rumormill_engine::sim::{Cause, Envelope, Observer as _, TraceEvent};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::child::MAX_UNREAD_LINES;
 use super::host::WriteOutcome;
 use super::services::ServiceMessage;
 use super::{Runner, RunnerEvent};
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::process::Body;
 use crate::process::line::Address;
 use crate::process::semaphore::Permit;
-use crate::sim::backlog::CAPACITY;
-use crate::sim::deliverer::{Deliverers, DeliveryItem};
-use crate::sim::network::{Delivery, RpcDirection};
-use crate::sim::{Cause, Envelope, Observer as _, TraceEvent};
 
 /// A message or request in flight.
 #[derive(Debug)]

@@ -1,16 +1,17 @@
 //! Requests of nodes to Maelstrom's services, and the responses.
 //! No fault affects the services or their links.
 
+use rumormill_engine::node::service::Service;
+use rumormill_engine::sim::TraceEvent;
+use rumormill_engine::sim::network::RpcDirection;
+use rumormill_node::id::NodeId;
+
 use super::host::WriteOutcome;
 use super::routing::InFlight;
 use super::{Runner, RunnerEvent};
-use crate::base::id::NodeId;
-use crate::node::service::Service;
 use crate::process::Body;
 use crate::process::line::{Address, with_in_reply_to};
 use crate::process::semaphore::Permit;
-use crate::sim::TraceEvent;
-use crate::sim::network::RpcDirection;
 
 /// A message in flight between a node and a service.
 #[derive(Debug)]

@@ -8,10 +8,11 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::rng::Key;
+use rumormill_node::time::Span;
+
 use super::Runner;
-use crate::base::id::{ClientId, NodeId};
-use crate::base::rng::Key;
-use crate::base::time::Span;
 use crate::process::line::Address;
 use crate::process::open_requests::RequestKind;
 use crate::process::process_tree::ProcessTimeout;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::time::{Span, Time};
+use rumormill_node::time::{Span, Time};
 
 /// Events by time. Those of one instant are in the order in which they were added.
 pub(super) struct Agenda<E> {

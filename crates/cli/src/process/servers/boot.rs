@@ -5,23 +5,24 @@ use std::io::{self, Write as _};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rumormill_engine::internal::{log_queue, run_until};
+use rumormill_engine::run::execution::run_to_end::run_until;
+use rumormill_engine::sim::{Setup, Sim, WhenBusy};
+use rumormill_engine::workload::Phase;
+use rumormill_node::id::{Members, NodeId, NodeSet};
+use rumormill_node::node::adapters::log_queue;
+use rumormill_node::time::{Span, Time};
 
 use super::agenda::Agenda;
 use super::client_links::new_links;
 use super::readiness::Stage;
 use super::{Event, Servers};
-use crate::base::id::{Members, NodeId, NodeSet};
-use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::process::external_node::{ExternalNode, NodeContext, Timer};
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::BegunRun;
 use crate::process::{lock, read_clock};
 use crate::report::ci_log::escape_commands;
-use crate::sim::{Setup, Sim, WhenBusy};
 use crate::test_mode::extend_in_tests;
-use crate::workload::Phase;
 
 /// Real time after which a boot first says what it waits for.
 const FIRST_NOTE_DELAY: Duration = Duration::from_secs(20);

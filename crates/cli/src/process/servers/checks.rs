@@ -1,5 +1,11 @@
 //! Runs the command of one check on its hosts, and collects what it prints. It does not judge that.
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
+
 use super::Event;
 use super::agenda::EventId;
 use super::clients::Clients;
@@ -7,16 +13,11 @@ use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};
 use super::scripts::{CheckInput, Scripts};
 use super::site::Site;
 use super::tasks::{TaskEnd, TaskOutput};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::deployment::Check;
 use crate::process::external_node::NodeContext;
 use crate::process::system::Task;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::StepInput;
-use crate::scenario::Scenario;
 
 /// The command of a check that is running.
 #[derive(Default)]

@@ -1,20 +1,21 @@
 //! The packets that travel in the agenda, and not in the simulator's network: those of clients and checks,
 //! and all before time 0. This module delays them, holds them at cuts, and keeps them for observers.
 
-use rumormill_engine::internal::{Direction, HostedPacket};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::fault::system::Direction;
+use rumormill_engine::sim::network::{Delivery, Network, NetworkConfig, Order, Profile};
+use rumormill_engine::sim::{PacketHost, Setup};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::client_hosts::HostedPacket;
+use rumormill_node::rng::Reseed;
+use rumormill_node::time::{Span, Time};
 
 use super::Event;
 use super::clients::Clients;
 use super::host_shell::SPARE_HOST;
 use super::site::Site;
-use crate::base::id::NodeId;
-use crate::base::rng::Reseed;
-use crate::base::time::{Span, Time};
 use crate::packets::connections::is_tcp_segment;
 use crate::process::external_node::{Body, ExternalNode};
-use crate::sim::fault::FaultKind;
-use crate::sim::network::{Delivery, Network, NetworkConfig, Order, Profile};
-use crate::sim::{PacketHost, Setup};
 
 /// Time that a packet of the agenda takes in addition to the network's latency.
 /// So a client that retries without a pause lets time pass.

@@ -1,15 +1,15 @@
 //! The processes of clients: their start, their clocks, their steps and their packets.
 
-use rumormill_engine::internal::LineKind;
+use rumormill_engine::watch::log_sink::LineKind;
 use rumormill_linux::{Incarnation, OrphanedSockets};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::clients::{Clients, OpenRequest};
 use super::exits::find_crashed_child;
 use super::site::Site;
 use super::survivors::{Activity, TypeRecords};
 use super::{Event, write_to_log};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::http_client::HttpClient;
 use crate::process::system::ClientKind;

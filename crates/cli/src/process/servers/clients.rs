@@ -3,8 +3,16 @@
 //!
 //! A client has a host of its own, or runs on its node if that has no server.
 
-use rumormill_engine::internal::{HostedRequest, describes_state};
+use rumormill_engine::run::judging::summary::describes_state;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::Setup;
 use rumormill_linux::FIRST_CLIENT_HOST;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::id::{ClientId, Members, NodeId};
+use rumormill_node::node::client_hosts::HostedRequest;
+use rumormill_node::node::{Call, ErrorCode, Rejection};
+use rumormill_node::time::{Span, Time};
 
 use super::Event;
 use super::agenda::EventId;
@@ -16,18 +24,11 @@ use super::one_client::Aim;
 use super::outcomes::{FailedRequest, Outcomes};
 use super::site::Site;
 use super::survivors::Survivor;
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::rounded::format_span;
-use crate::base::time::{Span, Time};
 use crate::deployment::{Deployment, REQUESTS};
-use crate::node::{Call, ErrorCode, Rejection};
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::line::{shorten_line, type_tag};
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::patience::stretch_pause;
-use crate::scenario::Scenario;
-use crate::sim::Setup;
 
 /// Virtual time before a client is started again after an exit, or repeats a final read.
 /// It doubles with each failure in a row.

@@ -5,7 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::{ProblemKind, WrongWrites};
+use rumormill_engine::run::judging::summary::programs::WrongWrites;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Entry, Outcome, Phase, Problem, Reason};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
 
 use super::checks::Checks;
 use super::http_errors::describe_http_error;
@@ -15,9 +20,6 @@ use super::once_in::places::Places;
 use super::once_in::records::IdFinder;
 use super::site::Site;
 use super::writes::{Fate, IsDue, Write, list_writes};
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::text::printable;
 use crate::deployment::http::{HttpError, to_one_line};
 use crate::deployment::{Check, Demand};
 use crate::process::erased_workload::Grace;
@@ -26,7 +28,6 @@ use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::checks::{CheckFailure, Outlook};
 use crate::process::virtual_time::listed_writes::{Baseline, ListedKinds, ListedWrites};
 use crate::process::{Body, lock};
-use crate::workload::{Entry, Outcome, Phase, Problem, Reason};
 
 mod listing;
 

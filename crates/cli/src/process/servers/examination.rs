@@ -5,15 +5,17 @@
 
 use std::sync::{Mutex, MutexGuard};
 
-use rumormill_engine::internal::{RECOVERY_TIME, WarningKind};
+use rumormill_engine::run::judging::recovery::RECOVERY_TIME;
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::workload::{Entry, Phase, Verdict};
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::Servers;
 use super::http_errors::describe_http_error;
 use super::recovery::find_rejection;
-use crate::base::id::NodeId;
-use crate::base::rounded::format_span;
-use crate::base::text::printable;
-use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
 use crate::deployment::http::HttpError;
 use crate::deployment::templates::{RequestId, find_generated_id};
@@ -23,7 +25,6 @@ use crate::process::virtual_time::checks::{
 };
 use crate::process::virtual_time::patience::Patience;
 use crate::process::{Body, lock};
-use crate::workload::{Entry, Phase, Verdict};
 
 mod checks;
 mod coverage;

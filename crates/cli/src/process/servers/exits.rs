@@ -3,17 +3,18 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 
-use rumormill_engine::internal::{ProcessEnd, ProgramError, WarningKind};
+use rumormill_engine::run::judging::summary::programs::{ProcessEnd, ProgramError};
+use rumormill_engine::run::judging::warnings::WarningKind;
 use rumormill_linux::ChildExit;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::{format_count, printable};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 
 use super::readiness::advise_on_end;
 use super::site::Site;
 use super::{Event, Servers};
-use crate::base::id::NodeId;
-use crate::base::rounded::format_time;
-use crate::base::text::{format_count, printable};
-use crate::base::time::{Span, Time};
 use crate::process::external_node::NodeContext;
 use crate::process::failures::to_process_end;
 use crate::process::violations::ViolationKind;

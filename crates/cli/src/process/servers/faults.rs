@@ -3,21 +3,21 @@
 
 use std::net::Ipv4Addr;
 
-use rumormill_engine::internal::lock_driver;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::sim::script::driver::lock_driver;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::time::Time;
 
 use super::one_client::Aim;
 use super::scripts::advise_on_shell_status;
 use super::site::Site;
 use super::tasks::TaskEnd;
 use super::{Event, Servers};
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::deployment::UPGRADE;
 use crate::process::external_node::{NodeContext, Timer};
 use crate::process::system::Task;
 use crate::process::violations::ViolationKind;
-use crate::sim::fault::{Fault, FaultKind};
 
 impl Servers {
     /// Puts the fault with this index on the agenda.

@@ -1,11 +1,11 @@
 //! A shell that no simulator runs: for a check on a host of its own, and for the commands that prepare a run.
 
 use rumormill_linux::{Disks, Incarnation, SharedHost};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Span;
 
 use super::client_processes::SYNC_TIME;
 use super::tasks::{TaskEnd, TaskOutput};
-use crate::base::id::NodeId;
-use crate::base::time::Span;
 use crate::process::Body;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::StepInput;

@@ -1,16 +1,17 @@
 //! Explains the errors of the built-in HTTP client, and finds those that show a mistake in the system file
 //! and not in the server.
 
+use rumormill_engine::workload::{Entry, Outcome, Reason};
+use rumormill_node::base::text::printable;
+use rumormill_node::node::Rejection;
+use rumormill_node::time::Time;
+
 use super::site::Site;
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::deployment::Deployment;
 use crate::deployment::http::{HttpError, HttpRequest, Objection, Stage, to_quote};
-use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::{shorten, type_tag};
 use crate::process::violations::ViolationKind;
-use crate::workload::{Entry, Outcome, Reason};
 
 /// Quotes an error in words that follow the name of its request, and says which line of the file may be
 /// wrong.

@@ -6,11 +6,11 @@
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
+use rumormill_engine::workload::{Entry, Outcome};
+use rumormill_node::base::hash::IndexSet;
 use serde_json::Value;
 
-use crate::base::hash::IndexSet;
 use crate::process::Body;
-use crate::workload::{Entry, Outcome};
 
 /// Maximum number of words of an identity.
 const MAX_WORDS: usize = 20;

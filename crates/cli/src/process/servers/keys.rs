@@ -5,18 +5,19 @@
 //! value looks wrong, writes to it are not sent. This module decides no verdict: a replica that only lags
 //! catches up, and a lost value is still lost when `latest_in` reads it.
 
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::node::Rejection;
+use rumormill_node::time::Time;
 use serde_json::Value;
 
 use super::latest_in::{is_within, without_query};
 use super::site::Site;
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::time::Time;
 use crate::deployment::http::selector::to_text;
-use crate::deployment::http::to_write_kind;
-use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, Stage, is_refusal, is_write};
+use crate::deployment::http::{
+    HttpError, HttpRequest, HttpResponse, Stage, is_refusal, is_write, to_write_kind,
+};
 use crate::deployment::templates::RequestId;
 use crate::deployment::{Check, Demand, Deployment};
-use crate::node::Rejection;
 use crate::process::Body;
 
 /// The indices that give these reads their `$ID`. They lie beyond those of final requests.

@@ -3,20 +3,20 @@
 //!
 //! This module sees a history and the texts for the keys. It does not know where they come from.
 
-use rumormill_engine::internal::{RegisterWrite, can_be_last_value};
+use rumormill_engine::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
+use rumormill_engine::workload::{Entry, Phase};
+use rumormill_node::base::hash::IndexSet;
 use serde_json::Value;
 
 use super::demands::{Mismatch, Objection, Part};
 use super::once_in::records::IdFinder;
 use super::writes::{Effect, Fate, IsDue, Write, is_repeated, list_effects};
-use crate::base::hash::IndexSet;
 use crate::deployment::Check;
 use crate::deployment::http::selector::to_text;
 use crate::deployment::http::{HttpRequest, is_write};
 use crate::process::Body;
 use crate::process::line::shorten;
 use crate::process::virtual_time::checks::Outlook;
-use crate::workload::{Entry, Phase};
 
 /// The final values, and the writes that they are compared with.
 pub(super) struct Registers<'a> {

@@ -1,10 +1,10 @@
 //! Adds the lines that a server writes to its log files to the log of its node.
 
-use rumormill_engine::internal::{clean_log_line, decode_log_line};
+use rumormill_node::base::text::log_line::{clean as clean_log_line, decode as decode_log_line};
+use rumormill_node::id::NodeId;
 
 use super::exits::find_end_of_server;
 use super::site::Site;
-use crate::base::id::NodeId;
 
 /// Adds what a node has written to its log files in this step to its log. A line that it has also printed
 /// counts once.

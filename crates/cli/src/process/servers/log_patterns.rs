@@ -5,13 +5,14 @@
 
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::internal::{
-    LineKind, LogSink, MAX_LINE_BYTES, clean_log_line, decode_log_line, strip_escape_sequences,
+use rumormill_engine::watch::log_sink::{LineKind, LogSink};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::log_line::{
+    MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line, strip_escape_sequences,
 };
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::deployment::{Logs, Pattern};
 use crate::process::lock;
 

@@ -3,16 +3,17 @@
 //!
 //! This module sees a history and a text. It does not know where that text comes from.
 
+use rumormill_engine::workload::Entry;
+use rumormill_node::base::hash::IndexMap;
+
 use super::demands::{Mismatch, Objection};
 use super::writes::{Effect, Fate, Write, list_effects};
-use crate::base::hash::IndexMap;
 use crate::deployment::Check;
 use crate::deployment::http::{HttpRequest, KIND_SEPARATOR};
 use crate::deployment::templates::PAGE;
 use crate::process::Body;
 use crate::process::line::shorten;
 use crate::process::virtual_time::checks::Outlook;
-use crate::workload::Entry;
 
 pub(super) mod places;
 pub(super) mod records;

@@ -1,10 +1,11 @@
 //! The fault `one_client`: chooses its client during the run, so that it hits one in the middle of a request.
 
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_node::time::Time;
+
 use super::clients::Clients;
 use super::site::Site;
-use crate::base::time::Time;
 use crate::process::external_node::NodeContext;
-use crate::sim::fault::FaultKind;
 
 /// How far a fault has got in the choice of its client.
 #[derive(Clone, Copy, PartialEq, Eq)]

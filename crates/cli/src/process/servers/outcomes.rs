@@ -1,21 +1,21 @@
 //! Why requests of client programs had no success.
 //! A client may fail while a fault lasts, so this is reported only if it explains a result.
 
-use rumormill_engine::internal::{WarningCause, WarningKind};
+use rumormill_engine::run::judging::warnings::{WarningCause, WarningKind};
+use rumormill_engine::workload::{Entry, Phase};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::format_count;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::{Span, Time};
 
 use super::clients::Clients;
 use super::readiness::describe_listeners;
 use super::site::Site;
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{ClientId, NodeId};
-use crate::base::rounded::format_time;
-use crate::base::text::format_count;
-use crate::base::time::{Span, Time};
 use crate::process::external_node::Body;
 use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::Warnings;
-use crate::workload::{Entry, Phase};
 
 /// Virtual time without faults after which a run ends, if requests have failed and no client has printed a
 /// response.

@@ -5,17 +5,18 @@
 
 use std::sync::Mutex;
 
-use rumormill_engine::internal::{LogQuote, ProcessEnd};
+use rumormill_engine::run::judging::summary::programs::{LogQuote, ProcessEnd};
+use rumormill_engine::scenario::{Date, Scenario};
 use rumormill_linux::{DiskOptions, Disks, Incarnation, SharedHost};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};
 use super::readiness::advise_on_end;
 use super::scripts::Scripts;
 use super::tasks::TaskEnd;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::rounded::format_span;
-use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::deployment::Deployment;
 use crate::process::lock;
@@ -23,7 +24,6 @@ use crate::process::virtual_time::PreparationError;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::StepInput;
 use crate::process::virtual_time::traced::TracedPool;
-use crate::scenario::{Date, Scenario};
 
 /// Maximum virtual time of a command.
 const MAX_TIME: Span = Span::from_secs(600);

@@ -4,14 +4,17 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
-use rumormill_engine::internal::{ProcessEnd, WarningKind};
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_node::id::{NodeId, NodeSet, abbreviate_nodes};
+use rumormill_node::time::{Span, Time};
 
 use super::scripts::advise_on_shell_status;
 use super::site::{Server, Site};
 use super::tasks::{TaskEnd, is_mark};
 use super::{Event, write_to_log};
-use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
-use crate::base::time::{Span, Time};
 use crate::deployment::RoleId;
 use crate::process::external_node::{ExternalNode, NodeContext, Timer};
 use crate::process::line::shorten_line;
@@ -20,8 +23,6 @@ use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::Warnings;
 use crate::process::virtual_time::patience::stretch_pause;
 use crate::report::short::programs::describe_end;
-use crate::sim::Setup;
-use crate::sim::fault::{Fault, FaultKind};
 
 /// Virtual time before the first run of `--ready`.
 /// It grows by half after each failure, because a run may take much real time.

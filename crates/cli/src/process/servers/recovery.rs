@@ -3,7 +3,8 @@
 //! [`judge`] compares the end of a run with a [`Baseline`]. These modules hold plain data.
 //! They start no process, send no request, and do not know how long the system was given.
 
-use crate::base::id::NodeId;
+use rumormill_node::id::NodeId;
+
 use crate::deployment::http::HttpRequest;
 
 mod answers;

@@ -1,6 +1,10 @@
 //! Turns the lines that a client prints, and its exit, into the outcome of its request.
 
-use rumormill_engine::internal::{LineKind, ProcessEnd, describes_state};
+use rumormill_engine::run::judging::summary::describes_state;
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_engine::watch::log_sink::LineKind;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::node::{ErrorCode, Rejection};
 
 use super::client_processes::ClientProcess;
 use super::clients::{Client, Clients};
@@ -11,8 +15,6 @@ use super::scripts::advise_on_shell_status;
 use super::site::Site;
 use super::tasks::without_byte_order_mark;
 use super::write_to_log;
-use crate::base::rounded::format_time;
-use crate::node::{ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::failures::to_process_end;

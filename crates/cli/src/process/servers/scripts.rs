@@ -5,16 +5,16 @@
 
 use std::path::Path;
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_harness::shell::{script_word, shell_word};
 use rumormill_linux::Subnet;
+use rumormill_node::id::{Members, NodeId};
 
 use super::tasks::{END_MARK, STDERR_MARK};
-use crate::base::id::{Members, NodeId};
-use crate::base::text::{script_word, shell_word};
 use crate::deployment::{Deployment, RoleId};
 use crate::process::history_lines::HISTORY_FILE;
 use crate::process::scripts::advise_on_script;
 use crate::process::system::{ClientKind, SHELL, Task};
-use crate::scenario::Scenario;
 
 /// Words that a shell does not look up in PATH, so `exec` cannot run them.
 const SHELL_WORDS: &str =

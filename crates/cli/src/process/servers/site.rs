@@ -6,17 +6,21 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use rumormill_engine::internal::{Action, LogQueue};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::system::Action;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::node::log::LogQueue;
+use rumormill_node::ratio::Chance;
+use rumormill_node::time::Time;
 
 use super::agenda::Agenda;
 use super::log_patterns::{ForbiddenLine, LogPatterns};
 use super::scripts::Scripts;
 use super::{Event, write_to_log};
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::ratio::Chance;
-use crate::base::rounded::format_time;
-use crate::base::text::printable;
-use crate::base::time::Time;
 use crate::deployment::{Deployment, Role, RoleId};
 use crate::process::external_node::{ExternalNode, NodeContext};
 use crate::process::line::shorten_line;
@@ -26,9 +30,6 @@ use crate::process::virtual_time::patience::Patience;
 use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::traced::TracedMachines;
 use crate::process::virtual_time::{StartError, UnsupportedProgram};
-use crate::scenario::Scenario;
-use crate::sim::Setup;
-use crate::sim::fault::{Fault, FaultKind};
 
 mod contacts;
 mod server;

@@ -5,17 +5,19 @@
 //! has ended, unless it has had it. So the signal reaches a server below a script once, and the server stops
 //! its workers in its own order.
 
-use rumormill_engine::internal::{ProcessEnd, Stop, WarningCause, WarningKind};
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_engine::run::judging::warnings::{WarningCause, WarningKind};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::fault::system::Stop;
+use rumormill_node::base::rounded::{format_span, format_time};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::{Event, Servers};
-use crate::base::id::NodeId;
-use crate::base::rounded::{format_span, format_time};
-use crate::base::time::{Span, Time};
 use crate::deployment::UPGRADE;
 use crate::process::external_node::{NodeContext, Timer};
 use crate::process::virtual_time::nodes::Machines as _;
 use crate::process::virtual_time::stepped_process::StepInput;
-use crate::sim::fault::FaultKind;
 
 /// Maximum number of times that a stop passes its signal on. A process may start another one at each signal.
 const MAX_ROUNDS: usize = 16;

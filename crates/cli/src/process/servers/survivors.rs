@@ -4,7 +4,14 @@
 //! Final requests come from a new process with the same name, address and disk. A survivor that may be broken
 //! is frozen meanwhile: it gets no time and no packets, so it cannot change what the checks see.
 
-use rumormill_engine::internal::{FaultTiming, ProgramFault, WarningKind, WarningTopic, describes_state};
+use rumormill_engine::run::judging::summary::describes_state;
+use rumormill_engine::run::judging::warnings::{WarningKind, WarningTopic};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::fault::program::{FaultTiming, ProgramFault};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::ClientId;
+use rumormill_node::node::ErrorCode;
+use rumormill_node::time::{Span, Time};
 
 use super::Event;
 use super::client_processes::ClientProcess;
@@ -12,12 +19,7 @@ use super::clients::{Clients, QUICK_RETRIES};
 use super::examination::ProbeTarget;
 use super::recovery::{MIN_WAIT, Series};
 use super::site::Site;
-use crate::base::hash::IndexMap;
-use crate::base::id::ClientId;
-use crate::base::time::{Span, Time};
-use crate::node::ErrorCode;
 use crate::process::line::type_tag;
-use crate::sim::fault::FaultKind;
 
 /// Virtual time after which a check or a `ready` that has not ended may be waiting for a frozen process.
 pub(super) const MAX_WAIT_BESIDE_FROZEN: Span = Span::from_secs(5);

@@ -2,14 +2,14 @@
 //!
 //! This module knows no listing.
 
-use rumormill_engine::internal::WrongWrites;
+use rumormill_engine::run::judging::summary::programs::WrongWrites;
+use rumormill_engine::workload::{Entry, Outcome, Phase, Reason};
 use serde_json::Value;
 
 use crate::deployment::http::{
     HttpError, HttpRequest, HttpResponse, Stage, is_write, names_record, to_write_kind,
 };
 use crate::process::Body;
-use crate::workload::{Entry, Outcome, Phase, Reason};
 
 /// Returns whether an acknowledged request must show in a listing.
 pub(super) type IsDue<'a> = &'a dyn Fn(&Entry<Body, Body>) -> bool;

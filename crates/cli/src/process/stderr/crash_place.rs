@@ -7,7 +7,8 @@
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
-use rumormill_engine::internal::{ProcessEnd, clean_log_line};
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_node::base::text::log_line::clean as clean_log_line;
 
 use crate::report::error_lines::{find_error, is_frame, looks_like_error};
 

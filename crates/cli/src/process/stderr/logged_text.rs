@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use rumormill_engine::internal::{decode_log_line, strip_escape_sequences};
+use rumormill_node::base::text::log_line::{decode as decode_log_line, strip_escape_sequences};
 
 /// Number of bytes at the end of a log that are kept to find the error of a crash.
 pub(super) const MAX_BYTES: usize = 1 << 20;

@@ -6,11 +6,11 @@
 
 use std::collections::VecDeque;
 
-use rumormill_engine::internal::ProcessEnd;
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_node::time::{Span, Time};
 use signal_hook::consts::{SIGBUS, SIGFPE, SIGILL, SIGSEGV};
 
 use super::logged_text::{LoggedText, MAX_BYTES};
-use crate::base::time::{Span, Time};
 use crate::report::error_lines::find_error;
 
 /// Maximum time from the error of a crash to the exit. CPython waits a second for a thread that reads stdin.

@@ -1,6 +1,6 @@
 //! Tests of how stderr is logged, kept and quoted.
 
-use rumormill_engine::internal::{ProgramError, ProgramIncidents};
+use rumormill_engine::run::judging::summary::programs::{ProgramError, ProgramIncidents};
 
 use super::*;
 use crate::report::error_lines::exit_cause;

@@ -3,23 +3,24 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::{
-    EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic, WrongWrites, set_wrong_writes,
-};
+use rumormill_engine::run::judging::recovery::{EndedCluster, PastFaults, Recovery};
+use rumormill_engine::run::judging::summary::programs::{WrongWrites, set_wrong_writes};
+use rumormill_engine::run::judging::warnings::{WarningKind, WarningTopic};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::sim::{Digest, Setup};
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Entry, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
+use rumormill_node::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
+use rumormill_node::time::{Span, Time};
 
 use super::nodes::{SharedRunState, Warnings};
 use super::patience::Patience;
 use super::single_run::SingleRun;
-use crate::base::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
-use crate::base::time::{Span, Time};
 use crate::deployment::{Deployment, REQUESTS, RoleId};
 use crate::process::erased_workload::Grace;
 use crate::process::violations::is_caused_by_node;
 use crate::process::{Body, ErasedWorkload, ExternalNode};
-use crate::scenario::Scenario;
-use crate::sim::fault::Fault;
-use crate::sim::{Digest, Setup};
-use crate::workload::{Entry, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
 
 /// Maximum number of further nodes that get the requests of checks.
 /// Each follower that refuses uses up some of the time for recovery.

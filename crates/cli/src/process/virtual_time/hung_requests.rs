@@ -1,15 +1,15 @@
 //! Finds in a history the point from which a node has stopped answering. This module knows no threads.
 
-use rumormill_engine::internal::MIN_HANG;
+use rumormill_engine::run::Summary;
+use rumormill_engine::watch::selection::events::MIN_HANG;
+use rumormill_engine::workload::{Entry, Outcome, Phase, Reason};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 
 use super::checks::is_silence;
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::process::Body;
-use crate::run::Summary;
-use crate::watch::recording::body_type;
-use crate::workload::{Entry, Outcome, Phase, Reason};
+use crate::recording::body_type;
 
 /// How the requests to a node have ended since its last start.
 pub(super) struct Silence<'a> {

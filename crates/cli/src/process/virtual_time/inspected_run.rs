@@ -1,15 +1,16 @@
 //! Steers a run that has an [`Inspection`](crate::process::inspection::Inspection): it lasts until the
 //! command has ended, and no longer.
 
-use rumormill_engine::internal::{ProblemKind, Recovery, check_simulation};
+use rumormill_engine::run::judging::recovery::{Recovery, check_simulation};
+use rumormill_engine::sim::{Observer, Sim, TraceEvent};
+use rumormill_engine::workload::Problem;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_node::time::Time;
 
 use super::nodes::SharedRunState;
-use crate::base::time::Time;
 use crate::cancellation::Cancellation;
 use crate::process::ExternalNode;
 use crate::process::inspection::{Inspection, MAX_COMMAND_TIME};
-use crate::sim::{Observer, Sim, TraceEvent};
-use crate::workload::Problem;
 
 /// Runs an inspection that is overdue before a fault changes the disk of its node.
 pub(super) struct InspectionFeed<'a>(pub(super) &'a SharedRunState);

@@ -1,16 +1,17 @@
 //! Repeats the final reads of a workload, in case a system only needs more time than the default of `settle`.
 
-use rumormill_engine::internal::{WarningKind, describe_delay, is_only_late};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::patience::{describe_delay, is_only_late};
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::{Entry, Outcome, Phase, ReadOrWrite, Verdict};
+use rumormill_node::time::{Span, Time};
 
 use super::checks::Cluster;
 use super::nodes::Warnings;
 use super::patience::Patience;
 use super::scenarios::GROWING_WORKLOADS;
-use crate::base::time::{Span, Time};
 use crate::process::Body;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::workload::{Entry, Outcome, Phase, ReadOrWrite, Verdict};
 
 /// A judge of the run, which can be given another history.
 pub(super) type Rejudge<'a> = &'a dyn Fn(Vec<Entry<Body, Body>>) -> (Summary, Warnings);

@@ -7,17 +7,17 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::internal::{SystemChoices, with_drawn_system};
+use rumormill_engine::scenario::document::{Document, Raw};
+use rumormill_engine::scenario::system::{SystemChoices, with_drawn_system};
+use rumormill_engine::scenario::{Choice, ExplicitOperation, Scenario};
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::time::{Span, Time};
 use serde_json::json;
 
 use super::resolve::to_raw;
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::time::{Span, Time};
 use crate::deployment::http::KIND_SEPARATOR;
 use crate::deployment::{Demand, Deployment};
-use crate::scenario::document::{Document, Raw};
-use crate::scenario::{Choice, ExplicitOperation, Scenario};
-use crate::sim::network::{Latency, NetworkConfig};
 
 /// Minimum number of times that the run sends each template. A server may refuse the first ones.
 const MIN_ROUNDS: usize = 3;

@@ -5,6 +5,8 @@ use std::io;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use rumormill_node::id::{Members, NodeId};
+use rumormill_node::time::Span;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -15,8 +17,6 @@ use super::stepped_process::{
     INIT_TIMEOUT, MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT,
     StepOutput, TimerUpdates,
 };
-use crate::base::id::{Members, NodeId};
-use crate::base::time::Span;
 use crate::process::external_node::Timer;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::EXIT_TIMEOUT;

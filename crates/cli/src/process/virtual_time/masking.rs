@@ -11,20 +11,21 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_engine::internal::{LineKind, LogSink, mask_summary};
+use rumormill_engine::run::judging::summary::mask_summary;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::watch::log_sink::{LineKind, LogSink};
+use rumormill_engine::watch::trace::{FORMAT, Header, Tracer};
+use rumormill_engine::watch::trace_reader::replay_trace;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::secrets::Secrets;
 use super::single_run::{Extras, RunResult, SingleRun};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::process::lock;
-use crate::scenario::Scenario;
-use crate::sim::{Observer, TraceEvent};
-use crate::watch::trace::{FORMAT, Header, Tracer};
-use crate::watch::trace_reader::replay_trace;
 
 /// The keys of a line of a trace whose texts a program has chosen, apart from `body`.
 const TEXT_KEYS: [&str; 5] = ["text", "path", "new_path", "waiter", "awaited"];

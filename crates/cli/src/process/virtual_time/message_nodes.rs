@@ -3,19 +3,22 @@
 
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::internal::{LineKind, ProcessEnd, ProgramError, ProgramFailure};
+use rumormill_engine::node::service::{Reply, parse_request};
+use rumormill_engine::run::judging::summary::programs::{ProcessEnd, ProgramError, ProgramFailure};
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::watch::log_sink::LineKind;
 use rumormill_linux::message_bytes;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::node::{Call, Input, InputOf, Source};
+use rumormill_node::time::{Span, Time};
+use rumormill_node::wire::Payload as _;
 
 use super::nodes::{Machines, Nodes, SharedRunState};
 use super::run_state::RunState;
 use super::stepped_process::{ProcessFailure, StepInput, StepOutput};
 use super::{StartError, UnsupportedProgram};
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::{Span, Time};
-use crate::node::service::{Reply, parse_request};
-use crate::node::wire::Payload as _;
-use crate::node::{Call, Input, InputOf, Source};
 use crate::process::external_node::{Body, ExternalNode, NodeContext, Timer, is_packet};
 use crate::process::failures::to_process_end;
 use crate::process::line::{Address, ParsedMessage, format_line, parse_line, with_in_reply_to};
@@ -23,8 +26,6 @@ use crate::process::open_requests::OpenRequests;
 use crate::process::startup::{StartupStage, topology_fields};
 use crate::process::violations::ViolationKind;
 use crate::process::{guard, open_file_limit};
-use crate::sim::Setup;
-use crate::sim::fault::{Fault, FaultKind};
 
 mod requests;
 

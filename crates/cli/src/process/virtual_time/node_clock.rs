@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::id::NodeId;
-use crate::base::ratio::Rate;
-use crate::base::time::{Span, Time};
-use crate::sim::fault::{Fault, FaultKind};
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_node::id::NodeId;
+use rumormill_node::ratio::Rate;
+use rumormill_node::time::{Span, Time};
 
 /// The clocks of a node during a whole run.
 #[derive(Clone, Debug, Default)]

@@ -2,29 +2,31 @@
 //! their processes are stepped ([`Machines`]). The modules `servers` and `traced` are reached only through
 //! them, so other platforms can leave both out.
 
-use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::{fmt, io};
 
-use rumormill_engine::internal::{
-    ClientHosts, Hang, ProcessEnd, ProgramDisks, ProgramIncidents, Recovery, WarningKind,
-};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::recovery::Recovery;
+use rumormill_engine::run::judging::summary::hang::Hang;
+use rumormill_engine::run::judging::summary::programs::{ProcessEnd, ProgramIncidents};
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::workload::{Entry, Problem, Verdict};
+use rumormill_node::id::{Members, NodeId};
+use rumormill_node::node::InputOf;
+use rumormill_node::node::client_hosts::ClientHosts;
+use rumormill_node::node::program_disks::ProgramDisks;
+use rumormill_node::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::StartError;
 use super::checks::Examine;
 use super::run_state::RunState;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput, StepResult};
-use crate::base::id::{Members, NodeId};
-use crate::base::time::Time;
-use crate::node::InputOf;
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::lock;
-use crate::run::Summary;
-use crate::sim::fault::Fault;
-use crate::sim::{Observer, TraceEvent};
-use crate::workload::{Entry, Problem, Verdict};
 
 /// Texts for the report, each with the kind by which it groups them.
 pub(crate) type Warnings = Vec<(String, WarningKind)>;

@@ -2,12 +2,12 @@
 //!
 //! This module knows neither what is asked nor how.
 
-use rumormill_engine::internal::{Retries, find_chosen_settle};
+use rumormill_engine::run::judging::patience::{Retries, find_chosen_settle};
+use rumormill_engine::scenario::Scenario;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::time::{Span, Time};
 
-use crate::base::rounded::format_span;
-use crate::base::time::{Span, Time};
 use crate::deployment::Deployment;
-use crate::scenario::Scenario;
 
 /// The limits of one run.
 #[derive(Clone, Copy)]

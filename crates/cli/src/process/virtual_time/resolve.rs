@@ -3,21 +3,23 @@
 //!
 //! A run is that of the resolved scenario, so a saved failure needs neither `requests` nor `[faults]` again.
 
-use rumormill_engine::internal::{BadLookups, ClockStep, Hosts, OneClient, SystemChoices, with_drawn_system};
+use rumormill_engine::run::Protocol;
+use rumormill_engine::scenario::document::{Document, Raw, ScenarioError};
+use rumormill_engine::scenario::system::{SystemChoices, with_drawn_system};
+use rumormill_engine::scenario::{ExplicitOperation, Scenario};
+use rumormill_engine::sim::fault::machine::{BadLookups, ClockStep, Hosts};
+use rumormill_engine::sim::fault::system::OneClient;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::rng::Key;
+use rumormill_node::time::{Span, Time};
 use serde_json::value::RawValue;
 
 use super::PreparationError;
-use crate::base::hash::IndexMap;
-use crate::base::rng::Key;
-use crate::base::time::{Span, Time};
 use crate::deployment::http::HttpRequest;
 use crate::deployment::templates::RequestId;
 use crate::deployment::{Clients, Deployment, REQUESTS, UPGRADE, has_written_id};
 use crate::process::line::shorten_line;
-use crate::run::Protocol;
-use crate::scenario::document::{Document, Raw, ScenarioError};
-use crate::scenario::{ExplicitOperation, Scenario};
-use crate::sim::fault::{Fault, FaultKind};
 
 /// Maximum number of requests that a command may print.
 const MAX_REQUESTS: usize = 50_000;
@@ -247,7 +249,7 @@ fn schedule(requests: Vec<Raw>, scenario: &Scenario, time_limit: Span) -> Vec<Ex
     scenario.gather_batches(times.iter_mut());
 
     let clients = (0..scenario.client_count()).cycle();
-    let node = crate::base::id::NodeId(0);
+    let node = rumormill_node::id::NodeId(0);
     times
         .into_iter()
         .zip(clients)

@@ -4,8 +4,20 @@
 use std::io;
 use std::sync::Arc;
 
-use rumormill_engine::internal::{LineKind, LogQueue, LogSink, ProgramIncidents, SharedDriver, log_queue};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::programs::ProgramIncidents;
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::sim::script::driver::SharedDriver;
+use rumormill_engine::sim::{DiskConfig, Setup};
+use rumormill_engine::watch::log_sink::{LineKind, LogSink};
+use rumormill_engine::workload::Problem;
 use rumormill_linux::message_bytes;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{ClientId, Members, NodeId};
+use rumormill_node::node::adapters::log_queue;
+use rumormill_node::node::log::LogQueue;
+use rumormill_node::time::{Span, Time};
 use rustix::io::Errno;
 
 use super::listed_writes::Baseline;
@@ -16,9 +28,6 @@ use super::secrets::Secrets;
 use super::stepped_process::{Process, StepInput};
 use super::traffic::TrafficSampler;
 use super::{PreparationError, SpawnMode, StartError};
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, Members, NodeId};
-use crate::base::time::{Span, Time};
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::inspection::Inspection;
@@ -26,11 +35,6 @@ use crate::process::startup::StartupStage;
 use crate::process::stderr::{Destination, log_message};
 use crate::process::system::System;
 use crate::process::violations::{ViolationKind, ViolationLog};
-use crate::run::Summary;
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::{DiskConfig, Setup};
-use crate::workload::Problem;
 
 pub(crate) struct RunState {
     pub(crate) system: &'static System,

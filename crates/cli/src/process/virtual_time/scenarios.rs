@@ -4,17 +4,32 @@
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::internal::script::Clients;
-use rumormill_engine::internal::{FaultNeed, NodeLabels, RoleLayout, additions_of, check_fault_needs};
+use rumormill_engine::run::search::protocol::options::additions_of;
+use rumormill_engine::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, RunOptions, Summary};
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::expect::valid_bounds;
+use rumormill_engine::scenario::needs::check_fault_needs;
+use rumormill_engine::scenario::{Choice, Date, ExplicitOperation, Scenario};
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::program::FaultNeed;
+use rumormill_engine::sim::fault::{Fault, FaultKind, NemesisKind};
+use rumormill_engine::sim::step::Clients;
+use rumormill_engine::sim::{InjectionPoint, Observer};
+use rumormill_engine::workload::Workload as _;
+use rumormill_engine::workload::broadcast::Broadcast;
+use rumormill_engine::workload::counter::{GCounter, PnCounter};
+use rumormill_engine::workload::g_set::GSet;
+use rumormill_node::base::hash::stable_hash;
+use rumormill_node::base::id::labels::NodeLabels;
+use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::rng::Reseed;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::value::Value;
 
 use super::listed_writes::{Baseline, ListedWrites, to_baseline_scenario};
 use super::resolve::{check_references, resolve};
 use super::single_run::{Extras, RunResult, SingleRun};
 use super::{PreparationError, ProgramPool, SpawnMode, UnsupportedProgram};
-use crate::base::hash::stable_hash;
-use crate::base::rng::Reseed;
-use crate::base::time::{Span, Time};
-use crate::base::value::Value;
 use crate::cancellation;
 use crate::deployment::{REQUESTS, has_written_id};
 use crate::process::erased_workload::ErasedWorkload;
@@ -24,17 +39,6 @@ use crate::process::system::{ClientKind, System};
 use crate::process::violations::is_caused_by_node;
 use crate::process::{lock, open_file_limit};
 use crate::report::failures::put_saved_failure_first;
-use crate::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, RunOptions, Summary};
-use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::expect::valid_bounds;
-use crate::scenario::{Choice, Date, ExplicitOperation, Scenario};
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultKind, NemesisKind};
-use crate::sim::{InjectionPoint, Observer};
-use crate::workload::Workload as _;
-use crate::workload::broadcast::Broadcast;
-use crate::workload::counter::{GCounter, PnCounter};
-use crate::workload::g_set::GSet;
 
 /// Number of fork templates per node for which file descriptors are reserved.
 /// A template is a stopped process from which nodes are forked.

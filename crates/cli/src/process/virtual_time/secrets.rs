@@ -7,11 +7,11 @@
 use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode_str;
-use rumormill_engine::internal::MIN_SECRET_BYTES;
+use rumormill_engine::run::testing::secret_variables::MIN_SECRET_BYTES;
+use rumormill_node::base::hash::{IndexSet, hash_of};
+use rumormill_node::base::text::printable;
 use serde_json::Value;
 
-use crate::base::hash::{IndexSet, hash_of};
-use crate::base::text::printable;
 use crate::deployment::templates::Syntax;
 
 /// Length from which any piece of a secret is masked, in bytes. Programs and quotes cut long texts.

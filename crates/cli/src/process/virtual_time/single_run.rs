@@ -9,14 +9,39 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_engine::internal::{
-    ClusterAction, DEFAULT_MAX_EVENTS, Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents,
-    Reactor, Recovery, RecoveryLimit, RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs,
-    add_warnings, aimed_hits, check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver,
-    move_requests, run_with_guard, set_ignored_output, stop_evidence, to_driver, to_idle_setup, with_driver,
-    with_next_observer, with_reactor,
+use rumormill_engine::run::execution::run_to_end::{run_with_guard, stop_evidence};
+use rumormill_engine::run::judging::patience::is_only_late;
+use rumormill_engine::run::judging::recovery::{
+    ClusterAction, HeldEvents, PastFaults, Recovery, RecoveryLimit, check_simulation, to_idle_setup,
 };
+use rumormill_engine::run::judging::summary::excuse_refusals;
+use rumormill_engine::run::judging::summary::hang::Hang;
+use rumormill_engine::run::judging::summary::programs::{ProgramIncidents, set_ignored_output};
+use rumormill_engine::run::judging::warnings::{WarningKind, add_warnings};
+use rumormill_engine::run::search::explicit::move_requests;
+use rumormill_engine::run::{FinishedRun, Protocol as _, Summary};
+use rumormill_engine::scenario::roles::RoleMembers;
+use rumormill_engine::scenario::system::to_driver;
+use rumormill_engine::scenario::{DEFAULT_MAX_EVENTS, Scenario};
+use rumormill_engine::sim::aimed_faults::aimed_hits;
+use rumormill_engine::sim::continuation::with_next_observer;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::sim::observer::WithoutLogs;
+use rumormill_engine::sim::reactive::reactor::Reactor;
+use rumormill_engine::sim::reactive::steering::Steering;
+use rumormill_engine::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
+use rumormill_engine::sim::script::driver::{SharedDriver, lock_driver};
+use rumormill_engine::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
+use rumormill_engine::watch::log_sink::LogSink;
+use rumormill_engine::watch::traffic::Traffic;
+use rumormill_engine::watch::transcript::Window;
+use rumormill_engine::workload::kafka::Kafka;
+use rumormill_engine::workload::{Outcome, Phase, Problem, Verdict, Workload as _};
+use rumormill_harness::panics::catch_node_panic;
 use rumormill_linux::system::shortage;
+use rumormill_node::id::{Members, NodeId};
+use rumormill_node::rng::Reseed;
+use rumormill_node::time::{Span, Time};
 
 use super::SpawnMode;
 use super::checks::{Cluster, EndedRun, Examine, RefusedRead, aim_final_requests};
@@ -32,28 +57,16 @@ use super::scenarios::ExternalProtocol;
 use super::secrets::Secrets;
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
-use crate::base::id::{Members, NodeId};
-use crate::base::rng::Reseed;
-use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::deployment::REQUESTS;
-use crate::process::Body;
 use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
 use crate::process::forwarding::find_forwarding;
 use crate::process::line::type_tag;
 use crate::process::sized_values::CopyCounter;
 use crate::process::system::System;
 use crate::process::violations::ViolationKind;
-use crate::process::{ExternalNode, Observed};
-use crate::run::{FinishedRun, Protocol as _, Summary, catch_node_panic};
-use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
-use crate::watch::recording::{Observations, Recorder, Recording};
-use crate::watch::traffic::Traffic;
-use crate::watch::transcript::Window;
-use crate::workload::kafka::Kafka;
-use crate::workload::{Outcome, Phase, Problem, Verdict, Workload as _};
+use crate::process::{Body, ExternalNode, Observed};
+use crate::recording::{Observations, Recorder, Recording};
 
 /// Time that a node has to replicate a value after acknowledging it.
 /// If the node crashes sooner, losing the value is forgiven.

@@ -7,11 +7,11 @@ use std::time::Duration;
 use rumormill_linux::MAX_BYTES_IN_FLIGHT;
 use rumormill_linux::system::proc::{find_field, read_proc};
 use rumormill_linux::system::shortage;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Span;
+use rumormill_node::wire::LONGEST_LINE;
 use rustix::io::ioctl_fionbio;
 
-use crate::base::id::NodeId;
-use crate::base::time::Span;
-use crate::node::wire::LONGEST_LINE;
 use crate::process::external_node::{Body, NodeContext, Timer};
 use crate::process::failures::LastInput;
 use crate::process::line::shorten_line;

@@ -1,17 +1,17 @@
 //! Ends runs in which programs send ever more messages.
 //! Each message takes real time, so such a run would otherwise last for days, or exhaust the memory.
 
-use rumormill_engine::internal::{count_in_flight, for_each_undelivered};
+use rumormill_engine::sim::in_flight::{count_in_flight, for_each_undelivered};
+use rumormill_engine::sim::{Counters, Sim};
+use rumormill_engine::workload::Problem;
 use rumormill_linux::{MAX_BYTES_IN_FLIGHT, message_bytes};
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::ClusterState as _;
+use rumormill_node::time::{Span, Time};
 
-use crate::base::id::NodeId;
-use crate::base::rounded::format_time;
-use crate::base::time::{Span, Time};
-use crate::node::ClusterState as _;
 use crate::process::external_node::ExternalNode;
 use crate::process::violations::ViolationKind;
-use crate::sim::{Counters, Sim};
-use crate::workload::Problem;
 
 /// Number of messages in flight that are allowed for each ordered pair of nodes and each client request.
 const MESSAGES_PER_LINK: u64 = 8;

@@ -6,15 +6,15 @@
 
 use std::time::Duration;
 
-use rumormill_engine::internal::ThreadStall;
 use rumormill_linux::{ATOMIC_WRITE_BYTES, Caveat, ChildExit, OrphanedSockets, Progress, StepEvents, Tracer};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::kernel::ThreadStall;
+use rumormill_node::time::{Span, Time};
 
 use super::node_clock::ClockReading;
 use super::stepped_process::{
     MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, StepInput,
 };
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::process::process_tree::ProcessTimeout;
 

@@ -1,13 +1,14 @@
 //! Samples the messages that programs send in a run, for the case that the run is cut short.
 //! It has no effect on the run.
 
-use crate::base::hash::IndexMap;
-use crate::base::thread_pool::lock;
-use crate::base::time::Time;
+use rumormill_engine::watch::descriptions::payload_type;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::time::Time;
+
 use crate::cancellation::{has_cancelled, is_past_deadline};
 use crate::process::external_node::Body;
 use crate::results::traffic::{BUSIEST_RUN, TrafficSample};
-use crate::watch::descriptions::payload_type;
 
 /// The type of one message in so many is read, because that means parsing it.
 /// It is a prime, so that the samples do not follow a short cycle of messages.

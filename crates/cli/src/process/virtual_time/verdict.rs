@@ -1,14 +1,15 @@
 //! Decides the verdict of a run of programs in virtual time.
 //! It sees only findings, and no process or simulation.
 
-use rumormill_engine::internal::{Recovery, require_final_answers};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::recovery::Recovery;
+use rumormill_engine::run::judging::summary::require_final_answers;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::{Problem, Verdict};
 
 use super::nodes::Warnings;
 use crate::process::erased_workload::list_violations;
 use crate::process::violations::to_verdict;
-use crate::run::Summary;
-use crate::scenario::Scenario;
-use crate::workload::{Problem, Verdict};
 
 /// All that counts for the verdict of a run, besides what the judge says about its history.
 pub(super) struct Findings<'a> {

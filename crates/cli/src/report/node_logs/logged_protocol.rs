@@ -3,15 +3,17 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rumormill_engine::internal::script::Clients;
-use rumormill_engine::internal::{LogSink, RoleLayout, additions_of};
+use rumormill_engine::run::search::protocol::options::additions_of;
+use rumormill_engine::run::{DrawnSchedule, MissingDurable, Protocol, RepeatedRuns, RunOptions, Summary};
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::{Choice, ExplicitOperation, Scenario};
+use rumormill_engine::sim::step::Clients;
+use rumormill_engine::watch::log_sink::LogSink;
+use rumormill_node::base::hash::{IndexSet, hash_of};
+use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::value::Value;
 
 use super::LogSettings;
-use crate::base::hash::{IndexSet, hash_of};
-use crate::base::value::Value;
-use crate::run::{DrawnSchedule, MissingDurable, Protocol, RepeatedRuns, RunOptions, Summary};
-use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::{Choice, ExplicitOperation, Scenario};
 
 /// Which runs of a command are logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

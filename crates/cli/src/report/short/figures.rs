@@ -1,20 +1,23 @@
 //! The figures in the short report of a pass.
 //! The workload names its own, and each is shown only if its value says something.
 
-use rumormill_engine::internal::{FaultEffect, count_forgiven, count_refusals, fault_effects, synopsis};
+use rumormill_engine::base::figure::Unit;
+use rumormill_engine::base::text::format_bytes;
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_engine::run::judging::stats::count_refusals;
+use rumormill_engine::run::judging::summary::{count_forgiven, synopsis};
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::sim::network::Profile;
+use rumormill_engine::workload::{Metric, Synopsis};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::format_count;
 
 use super::format_figure;
-use crate::base::figure::Unit;
-use crate::base::hash::IndexSet;
-use crate::base::text::{format_bytes, format_count};
 use crate::numbers::{format_number, format_percent};
 use crate::report::load::AchievedLoad;
 use crate::report::terminal::{Row, join_counts, join_facts};
 use crate::report::{Report, sentence, storm};
-use crate::run::Summary;
-use crate::sim::fault::Fault;
-use crate::sim::network::Profile;
-use crate::workload::{Metric, Synopsis};
 
 impl Report<'_> {
     /// Returns the rows with figures, the most important first.

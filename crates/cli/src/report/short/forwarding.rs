@@ -1,16 +1,16 @@
 //! The rows that explain values which are lost because nodes forward them only once, to random peers.
 
-use rumormill_engine::internal::Forwarding;
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::programs::Forwarding;
+use rumormill_epidemic::exact::Work;
+use rumormill_epidemic::monte_carlo::trials_on_graph;
+use rumormill_epidemic::{Mode, Sender, Setting, answer_within};
+use rumormill_node::base::text::{format_count, format_thousands};
+use rumormill_node::id::NodeId;
+use rumormill_node::ratio::Chance;
 
-use crate::base::id::NodeId;
-use crate::base::ratio::Chance;
-use crate::base::text::{format_count, format_thousands};
-use crate::epidemic::exact::Work;
-use crate::epidemic::monte_carlo::trials_on_graph;
-use crate::epidemic::{Mode, Sender, Setting, answer_within};
 use crate::numbers::format_percent;
 use crate::report::terminal::Row;
-use crate::run::Summary;
 
 /// The share of lost values at which a fanout counts as sufficient.
 const TOLERATED_LOSS: f64 = 0.001;

@@ -1,12 +1,12 @@
 //! The rows of a short report about a node that has stopped answering: since when, what its threads wait for,
 //! and how to look closer.
 
-use rumormill_engine::internal::{Hang, StackDump};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::hang::{Hang, StackDump};
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::time::Span;
 
-use crate::base::rounded::format_time;
-use crate::base::time::Span;
 use crate::report::terminal::Row;
-use crate::run::Summary;
 
 /// Number of characters that certainly fit into a line of a row.
 const LINE_CHARS: usize = 82;

@@ -1,7 +1,12 @@
 //! The report of a recorded history: as text, as JSON, and for its page.
 //! Sentences and evidence are those of a run.
 
-use rumormill_engine::internal::{Focus, Timeline};
+use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_engine::workload::evidence::CitedOperation;
+use rumormill_engine::workload::{RunFigures, Verdict};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_node::id::NodeId;
 use serde::Serialize;
 
 use super::failure::{
@@ -9,16 +14,11 @@ use super::failure::{
     steps_of_first_problem,
 };
 use super::pass::warning_rows;
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::text::{format_count, truncate_chars};
 use crate::history::{Clock, Counts, History, Judgement, Place, WorkloadKind};
 use crate::report::json::{ProblemEvidence, problem_evidence};
 use crate::report::summary::reported_problems;
 use crate::report::terminal::{Row, Screen, Terminal, join_counts, join_facts};
 use crate::report::{FORMAT, ReportSummary};
-use crate::workload::evidence::CitedOperation;
-use crate::workload::{RunFigures, Verdict};
 
 /// Maximum number of operations whose places and clients are named.
 const MAX_NAMED_OPERATIONS: usize = 8;

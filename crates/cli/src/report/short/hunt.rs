@@ -2,16 +2,18 @@
 
 use std::cmp::Reverse;
 
-use rumormill_engine::internal::{AmbientKind, advise_on_nondeterminism};
+use rumormill_engine::run::testing::determinism::advise_on_nondeterminism;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::base::text::file_names::from_os;
+use rumormill_node::base::text::{format_count, printable};
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_node::time::Span;
 
 use super::failure::list_quote_rows;
 use super::known::{NOTHING_TO_JUDGE, add_entry};
 use super::pass::forgiven_row;
-use crate::base::hash::IndexMap;
-use crate::base::rounded::format_span;
-use crate::base::text::file_names::from_os;
-use crate::base::text::{format_count, printable};
-use crate::base::time::Span;
 use crate::numbers::format_percent;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::results::hunt_result::{
@@ -20,7 +22,6 @@ use crate::results::hunt_result::{
 use crate::results::reach::{FaultGroup, Reach};
 use crate::results::step_coverage::TaskCoverage;
 use crate::results::tally::Tally;
-use crate::workload::Verdict;
 
 /// Maximum number of tasks whose steps are shown.
 const MAX_SHOWN_TASKS: usize = 12;

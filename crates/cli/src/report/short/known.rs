@@ -1,12 +1,13 @@
 //! What reports say about `[[known]]`: which entries have matched, and which one would accept a new failure.
 
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::{format_count, printable};
+
 use super::describe_subject;
 use super::pass::Pass;
-use crate::base::text::{format_count, printable};
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::report::{Report, system};
 use crate::results::tally::{CountedEntry, KnownTally};
-use crate::workload::Verdict;
 
 /// The reason why runs with only known failures do not pass.
 pub(crate) const NOTHING_TO_JUDGE: &str = "known failures have left the checks nothing to judge";

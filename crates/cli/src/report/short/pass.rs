@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use rumormill_engine::internal::Forgiven;
+use rumormill_engine::scenario::expect::valid_bounds;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::forgiven::Forgiven;
 
 use super::{describe_cost, describe_subject};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::report::{Report, network, system, warnings};
-use crate::scenario::expect::valid_bounds;
-use crate::workload::Verdict;
 
 /// The parts of the report of a pass. Warnings and rows are ordered by importance.
 pub(super) struct Pass {

@@ -3,13 +3,14 @@
 //!
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
-use rumormill_engine::internal::{
-    LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, format_all_nodes,
-};
+use rumormill_engine::base::text::capitalized;
+use rumormill_engine::run::judging::summary::programs::{LogQuote, ProcessEnd, ProgramError, ProgramFailure};
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::synopsis::format_all_nodes;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::{printable, truncate_chars};
+use rumormill_node::id::{NodeId, abbreviate_nodes};
 
-use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::rounded::format_time;
-use crate::base::text::{capitalized, printable, truncate_chars};
 use crate::report::Report;
 use crate::report::error_lines::{choose_quote, find_error, is_frame};
 use crate::report::terminal::{Row, Screen, Style, Terminal};

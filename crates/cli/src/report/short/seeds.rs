@@ -3,22 +3,22 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use rumormill_engine::internal::{describe_untried_paths, round_up};
+use rumormill_engine::base::bounds::round_up;
+use rumormill_engine::run::judging::rare_paths::describe_untried_paths;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_node::base::text::format_count;
 
 use super::known::NOTHING_TO_JUDGE;
 use super::pass::{Pass, forgiven_row};
 use super::{describe_cost, describe_subject, format_figure};
-use crate::base::text::format_count;
-use crate::report::network;
-use crate::report::network::SHARED_GRAPH;
+use crate::report::network::{self, SHARED_GRAPH};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::system;
 use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::results::column::{Column, Quantiles};
 use crate::results::seed_stats::{FAULT_EVENTS, SeedStats, format_excluded_rate};
 use crate::results::tally::{CountedFailure, NO_FAULT_BEGAN, SeedResults, VerdictCount};
-use crate::scenario::Scenario;
-use crate::workload::Verdict;
 
 /// Maximum number of failing seeds that are named.
 const MAX_NAMED_SEEDS: usize = 5;

@@ -3,7 +3,7 @@
 //! An entry is one failure, and each of its findings is a way to reach it, with other kinds of faults.
 //! Grouping removes no finding: each keeps its file, its test case and its entry for `[[known]]`.
 
-use rumormill_engine::internal::{Fingerprint, ProblemKind};
+use rumormill_engine::workload::problem_kind::{Fingerprint, ProblemKind};
 
 use super::{Finding, HuntResult};
 

@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::internal::{CountedRun, FaultCoverage, Forgiven, UnknownCause, WrongWrites};
+use rumormill_engine::run::judging::fault_effects::FaultCoverage;
+use rumormill_engine::run::judging::summary::programs::WrongWrites;
+use rumormill_engine::run::search::tally::CountedRun;
+use rumormill_engine::run::search::unknown_runs::UnknownCause;
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::forgiven::Forgiven;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
 
 use super::{KnownTally, WarningGroup};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
 use crate::results::reach::FaultGroup;
-use crate::workload::Verdict;
 
 /// The verdict, the warnings and the faults of a run.
 #[derive(Clone, Debug)]

@@ -4,9 +4,10 @@
 //! Every command that runs many seeds, or reads their results, concludes from this count.
 //! A run with an unknown verdict is no failure.
 
+use rumormill_engine::workload::Verdict;
+
 use super::Tally;
 use crate::results::seed_stats::{Rate, format_excluded_rate};
-use crate::workload::Verdict;
 
 /// The verdicts of many runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use super::panics::catch_node_panic;
+use rumormill_harness::panics::catch_node_panic;
+
 use super::supervision::Supervision;
 use crate::node::Node;
 use crate::scenario::gone_nodes::JudgedFaults;

@@ -10,7 +10,7 @@ use crate::base::text::format_bytes;
 use crate::base::time::Time;
 use crate::sim::Counters;
 use crate::watch::traffic::ByteTotals;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(unix)]
 use crate::{
     scenario::{Scenario, regions::Regions},
     watch::traffic::Traffic,
@@ -191,7 +191,7 @@ struct ByteRates {
 
 impl Summary {
     /// Adds the byte metrics, if traffic was measured.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(unix)]
     #[doc(hidden)]
     pub fn with_traffic(self, traffic: Option<Traffic<'_>>, scenario: &Scenario) -> Summary {
         let regions = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);

@@ -8,6 +8,7 @@
 //! node downwards in the other, and together last for `settle`. A node may apply an update only after it has
 //! acknowledged it, so a difference must show again with long waits before the turns and after them.
 
+use rumormill_harness::panics::QuietThread;
 use serde_json::Value as Json;
 
 use super::Summary;
@@ -15,7 +16,6 @@ use super::summary::Finding;
 use super::warnings::{WarningCause, WarningKind, WarningTopic, add_warnings};
 use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
 use crate::base::time::{Span, Time};
-use crate::run::execution::panics::QuietThread;
 use crate::scenario::Scenario;
 use crate::scenario::order_dependence::{KEY, OrderDependence};
 use crate::sim::Digest;

@@ -4,7 +4,7 @@
 //! Single runs, `explore`, `why` and walks all take it, and differ only in their [`Need`]. It sees a cluster
 //! through trait objects, so it is compiled once.
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::Summary;
 use super::late_power_loss::LatePowerLoss;

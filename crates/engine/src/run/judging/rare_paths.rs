@@ -1,6 +1,6 @@
 //! What a summary says about the rare paths and the varied settings of a Rust node.
 
-use rumormill_node::internal::{RarePathSwitch, RarePathUse};
+use rumormill_node::node::rare_paths::{RarePathSwitch, RarePathUse};
 
 use super::Summary;
 use crate::base::ratio::Chance;

@@ -4,8 +4,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use rumormill_node::internal::AmbientKind;
-use rumormill_node::internal::files::has_files;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_node::node::file_support::has_files;
 
 use super::Summary;
 use super::late_power_loss::LatePowerLoss;
@@ -27,7 +28,6 @@ use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::node::{Node, RequestOf, ResponseOf, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, check_exchanges, to_run_context};
-use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::run_to_end::{
     Ending, find_destructor_panic, find_unmet_invariant, run_to_end, stop_evidence,
 };

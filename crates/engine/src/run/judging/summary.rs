@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rumormill_node::internal::RarePathUse;
+use rumormill_node::node::rare_paths::RarePathUse;
 
 use super::figures::push_common_metrics;
 use super::patience::Backlog;
@@ -15,8 +15,7 @@ use super::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, NodeSet};
-use crate::base::text::format_count;
-use crate::base::text::printable;
+use crate::base::text::{format_count, printable};
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::expect::valid_bounds;
@@ -36,9 +35,9 @@ use crate::workload::{
 
 mod evidence;
 mod final_answers;
-pub(crate) mod hang;
+pub mod hang;
 mod masking;
-pub(crate) mod programs;
+pub mod programs;
 
 pub(crate) use evidence::Finding;
 pub use evidence::resolve_citation;

@@ -8,7 +8,8 @@
 use std::fmt;
 use std::mem::{Discriminant, discriminant};
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::Summary;
 use super::fault_effects::{FaultEffect, NoEffectCause, fault_effects};
@@ -23,7 +24,6 @@ use crate::base::rounded::format_time;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::node::SettingsReview;
-use crate::run::execution::panics::catch_node_panic;
 use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
@@ -33,7 +33,7 @@ use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 use crate::workload::{Evidence, Problem, Verdict};
 
 mod cause;
-pub(crate) mod groups;
+pub mod groups;
 
 pub use cause::WarningCause;
 

@@ -4,10 +4,11 @@
 //! After a change of the program or of the scenario, something else happens at those times.
 //! The run shows the new ones, so its result is again a plain scenario.
 
+use rumormill_harness::panics::QuietThread;
+
 use super::protocol::Protocol;
 use super::shrink::times::storm_end;
 use crate::base::time::Time;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::options::RunOptions;
 use crate::scenario::Scenario;

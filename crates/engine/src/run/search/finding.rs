@@ -1,8 +1,9 @@
 //! A shrunk failure with all that a [retest](super::retest) and a report need to know about it.
 //! Tests and commands save and print this one value. It reads no clock, and writes no file.
 
+use rumormill_harness::overflow_checks::is_overflow;
+
 use super::anchors::find_anchors;
-use super::overflow_checks::is_overflow;
 use super::protocol::Protocol;
 use super::retest::lengths::list_found_lengths;
 use super::retest::rates::find_found_rate;

@@ -1,7 +1,7 @@
 //! Makes runs side by side for a search in which each result decides what to run next.
 //!
 //! The search names the run that it needs, and those that it will probably need then. It never waits for a
-//! wrong guess: that run is [abandoned](crate::base::abandonment). This module does not know what a run is.
+//! wrong guess: that run is [abandoned](rumormill_harness::abandonment). This module does not know what a run is.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
@@ -10,10 +10,9 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, Builder, Scope};
 use std::time::Duration;
 
-use rumormill_node::internal::with_shown_labels;
-
-use crate::base::abandonment::with_abandonment;
-use crate::base::thread_pool::STACK_BYTES;
+use rumormill_harness::abandonment::with_abandonment;
+use rumormill_harness::thread_pool::STACK_BYTES;
+use rumormill_node::base::id::labels::with_shown_labels;
 
 /// The longest wait for a result, after which a search can look at its time limit.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -113,8 +112,9 @@ impl<I, T> Drop for Lookahead<'_, '_, I, T> {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_harness::abandonment::check_abandonment;
+
     use super::*;
-    use crate::base::abandonment::check_abandonment;
 
     /// Runs with an odd number end only if they are abandoned.
     fn run(number: &u32) -> u32 {

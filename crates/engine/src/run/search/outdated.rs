@@ -2,10 +2,10 @@
 //! checks.
 //! A pass of such a file says nothing about its bug.
 
-use rumormill_node::internal::OWN_PATHS;
+use rumormill_harness::overflow_checks::explain_unchecked_overflow;
+use rumormill_node::node::adapters::OWN_PATHS;
 use serde_json::{Value as Json, json};
 
-use super::overflow_checks::explain_unchecked_overflow;
 use super::protocol::{Protocol, read};
 use crate::base::ratio::Chance;
 use crate::base::text::printable;

@@ -1,12 +1,13 @@
 //! Repeats a failing run for its diagram, and finds passing runs that are close to it. The diagram then shows
 //! what only the failing run has.
 
+use rumormill_harness::panics::QuietThread;
+
 use super::explicit::with_fired_faults;
 use super::protocol::Protocol;
 use super::shrink::without_faults;
 use super::views::add_views;
 use crate::base::time::{Span, Time};
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};

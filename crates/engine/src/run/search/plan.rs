@@ -24,13 +24,13 @@ use crate::sim::script::{Script, scale};
 use crate::sim::step::Clients;
 use crate::workload::forgiven::Forgiven;
 
-pub(crate) mod deal;
-pub(crate) mod loads;
-pub(crate) mod mix;
-pub(crate) mod omissions;
-pub(crate) mod pace;
+pub mod deal;
+pub mod loads;
+pub mod mix;
+pub mod omissions;
+pub mod pace;
 mod scenario_trials;
-pub(crate) mod trials;
+pub mod trials;
 
 use deal::Turn;
 use loads::find_time_limit;

@@ -1,7 +1,7 @@
 //! The interface through which commands run a node type.
 //! It has no type parameters, so commands are compiled only once.
 
-use rumormill_node::internal::RoleLayout;
+use rumormill_node::node::roles::layout::RoleLayout;
 
 use super::explicit::with_fired_faults;
 use crate::base::rng::Reseed;
@@ -15,13 +15,13 @@ use crate::sim::step::Clients;
 use crate::sim::{Observer, WhenBusy};
 use crate::watch::lost_values::LostValueTraces;
 
-pub(crate) mod missing_durable;
-pub(crate) mod options;
+pub mod missing_durable;
+pub mod options;
 pub(crate) mod repeated_runs;
-pub(crate) mod role_names;
+pub mod role_names;
 mod snapshot_cache;
 mod typed;
-pub(crate) mod warm_up;
+pub mod warm_up;
 
 pub use missing_durable::MissingDurable;
 use options::{Detail, RunOptions};

@@ -3,7 +3,8 @@
 //! This module does not know which line matters. It repeats the run with an observer, which gets the events
 //! of programs with their secrets masked.
 
-use rumormill_node::internal::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE};
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::adapters::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE};
 use serde::{Deserialize, Serialize};
 
 use super::advice::list_advice;
@@ -12,7 +13,6 @@ use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::base::time::Time;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::silence::list_waiting_rows;
 use crate::scenario::Scenario;
 use crate::sim::outcomes::describes_state;

@@ -10,7 +10,6 @@ use crate::scenario::expect::Expect;
 use crate::scenario::file::ScenarioFile;
 use crate::workload::Verdict;
 
-pub(crate) mod files;
 mod later_load;
 pub(super) mod lengths;
 mod moves;

@@ -122,8 +122,9 @@ impl UnknownCount {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_protocols::echo::Echoer;
+
     use super::*;
-    use crate::protocol::echo::Echoer;
     use crate::run::search::protocol::{of, read};
 
     #[test]

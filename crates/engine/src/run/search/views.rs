@@ -5,9 +5,10 @@
 //! For that, the run is repeated with a read after each handler. A durable state that has encoded bytes is
 //! not shown next to a view.
 
+use rumormill_harness::panics::QuietThread;
+
 use super::protocol::Protocol;
 use super::protocol::options::RunOptions;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::scenario::Scenario;
 use crate::sim::Digest;

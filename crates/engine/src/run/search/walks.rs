@@ -11,10 +11,11 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
+
 use super::explicit::explicit_without_run;
 use super::protocol::Protocol;
 use super::shrink::times::{set_storm_end, storm_end};
-use crate::base::abandonment::{has_abandoned_run, spare_work};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};

@@ -2,12 +2,14 @@
 
 use std::ops::Range;
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::output::print_note;
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
-use super::notes::{describe_caveats, print_note, reword_for_test};
+use super::notes::{describe_caveats, reword_for_test};
 use super::test_failure::{
     FailureMessage, describe_failure, describe_unknown, describe_verdict, type_in_code,
 };
@@ -15,7 +17,6 @@ use super::totals::RunTotals;
 use super::unshrunk_file::UnshrunkFile;
 use crate::base::text::{format_count, printable};
 use crate::node::Node;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::{count_forgiven, is_failure};
 use crate::run::judging::warnings::groups::list_counted;
@@ -32,7 +33,6 @@ use crate::workload::{Verdict, Workload};
 /// Each seed also draws the [rare paths](crate::node::Context::rare_path) of its run.
 ///
 /// ```
-/// # use rumormill_engine as rumormill;
 /// use rumormill::protocol::gossip::Gossip; // or a node of your own
 ///
 /// let scenario = r#"{

@@ -2,7 +2,6 @@
 //! access to the state of each node.
 //!
 //! ```
-//! # use rumormill_engine as rumormill;
 //! use rumormill::Value;
 //! use rumormill::cluster::{Cluster, ms, secs};
 //! use rumormill::node::Node as _;
@@ -102,7 +101,7 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     run_failed: Cell<bool>,
     log: LogQueue,
     /// Keeps the names of the roles in use.
-    _names: Option<rumormill_node::internal::NodeLabels>,
+    _names: Option<rumormill_node::base::id::labels::NodeLabels>,
     supervision: Supervision,
     /// The nodes that cannot crash, because they have no method for their durable state.
     missing_durable: Vec<MissingDurable>,
@@ -332,7 +331,6 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Runs an action at the first event after which the condition holds.
     ///
     /// ```
-    /// # use rumormill_engine as rumormill;
     /// # use rumormill::{Value, cluster::{Cluster, ms, secs}, node::Node as _};
     /// # use rumormill::{protocol::gossip::Gossip, workload::broadcast::Request};
     /// # let mut cluster = Cluster::<Gossip>::new(3).latency(ms(10)).start();

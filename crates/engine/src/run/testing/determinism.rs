@@ -1,8 +1,8 @@
 //! The determinism check for tests, and the message that explains a divergence.
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::ambient::AmbientKind;
 
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::role_names::show_role_names;

@@ -1,16 +1,9 @@
 //! What a test says although it passes.
 
-use std::io::Write as _;
-
 use crate::base::text::printable;
 use crate::run::judging::warnings::groups::WarningGroup;
 use crate::run::judging::warnings::is_about_differing_runs;
 use crate::run::search::tally::Tally;
-
-/// Prints a text on stderr. The test harness would hide the output of `eprintln!` if the test passes.
-pub(crate) fn print_note(text: &str) {
-    _ = std::io::stderr().write_all(format!("note: {text}\n").as_bytes());
-}
 
 /// Returns a line for each warning of a tally, one for each of the `others`, and one for what was forgiven.
 /// Each begins with a line break. `noun` is the word for a run.

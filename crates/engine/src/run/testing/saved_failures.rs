@@ -3,24 +3,25 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use rumormill_harness::failure_file::{FOLDER, REGRESS, VIEW, format_commands, to_node_folder};
+use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
+use rumormill_harness::output::print_note;
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::thread_pool::{core_count, run_in_order, run_on_worker};
+
 use super::cluster::or_panic;
 use super::durable::assert_durable;
-use super::notes::print_note;
 use super::test_failure::{describe_verdict, explain, save_file, to_text, to_title};
 use crate::base::text::{format_count, printable};
-use crate::base::thread_pool::{core_count, run_in_order, run_on_worker};
 use crate::node::Node;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::is_failure;
 use crate::run::search::finding::Finding;
 use crate::run::search::outdated::{explain_outdated, may_be_harmless};
 use crate::run::search::protocol::{Protocol, of, read_file};
-use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
 use crate::run::search::retest::{AnsweredRun, Effort, Trial, TrialVerdict, expect_pass, retest};
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
-use crate::scenario::failure_text::{FOLDER, REGRESS, VIEW, format_commands, to_node_folder};
 use crate::scenario::file::ScenarioFile;
 use crate::workload::{Verdict, Workload};
 
@@ -67,7 +68,6 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 /// It uses all cores.
 ///
 /// ```no_run
-/// # use rumormill_engine as rumormill;
 /// # use rumormill::protocol::gossip::Gossip as MyNode;
 /// rumormill::run::assert_all_fixed::<MyNode>("failures");
 /// ```

@@ -1,58 +1,23 @@
-//! Random storms for property tests of your own node.
-//! Failing storms are shrunk in the same way as by `rumormill shrink`.
-//!
-//! As proptest's "minimal failing input", a storm prints its verdict, its diagram and a test that repeats it,
-//! and saves itself below `failures/`. If the judge reports a failure, the storm is shrunk immediately, to
-//! the smallest one that fails for the same reason. If only your own property fails, proptest shrinks the
-//! storm by testing the property again and again, up to its limit `max_shrink_iters`. Some hundreds of
-//! iterations are needed.
-//!
-//! [`Storms::assert_pass_within`] is a whole test. For properties of your own, use the strategy in
-//! `proptest!`:
-//!
-//! ```
-//! # use rumormill_engine as rumormill;
-//! use proptest::prelude::*;
-//! use rumormill::protocol::gossip::Gossip; // or a node of your own
-//! use rumormill::strategy::storms;
-//! use rumormill::workload::Verdict;
-//!
-//! const SCENARIO: &str = r#"{
-//!     "name": "any-storm", "nodes": 5, "protocol": { "gossip": {} },
-//!     "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": 0.1 },
-//!     "workload": { "broadcast": { "rate": 10.0, "time_limit": "10s" } },
-//!     "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "2s" }
-//! }"#;
-//!
-//! proptest! {
-//!     #![proptest_config(ProptestConfig::with_cases(5))]
-//!     // #[test]
-//!     fn every_storm_passes(storm in storms::<Gossip>(SCENARIO).with_walks()) {
-//!         prop_assert_eq!(storm.run().verdict, Verdict::Pass);
-//!     }
-//! }
-//! every_storm_passes();
-//!
-//! // Without assertions of your own, this does the same.
-//! storms::<Gossip>(SCENARIO).assert_pass(5);
-//! ```
+//! The property test of a scenario: draws storms, runs them within a budget, and shrinks one that fails.
 
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, OnceLock};
 
+use rumormill_harness::abandonment::has_abandoned_run;
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::overflow_checks;
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::thread_pool::lock;
+
 use super::assertions::shrink_and_describe;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::test_failure::{FailureMessage, describe_unknown};
-use crate::base::abandonment::has_abandoned_run;
-use crate::base::thread_pool::lock;
 use crate::node::Node;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::summary::is_failure;
 use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::explicit::explicit_schedule;
-use crate::run::search::overflow_checks;
 use crate::run::search::plan::Plan;
 use crate::run::search::plan::loads::find_open_settings;
 use crate::run::search::retest::expect_pass;
@@ -61,29 +26,23 @@ use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::workload::{FaultClass, Verdict, Workload};
 
-pub(crate) mod allowance;
 mod assertions;
-pub(crate) mod batch;
-mod cores;
 mod defaults;
-pub(crate) mod host_failures;
-pub(crate) mod hosts;
+pub mod host_failures;
+pub mod hosts;
 #[cfg(feature = "proptest")]
 mod properties;
 mod storm;
-pub(crate) mod variables;
 mod verdicts;
 #[cfg(feature = "proptest")]
 mod without_walks;
 
-use allowance::Allowance;
-pub use assertions::Budget;
 use defaults::{Defaults, NodeTraits};
 use host_failures::ShrunkRun;
 use hosts::FailingRun;
 #[cfg(feature = "proptest")]
-#[doc(hidden)]
 pub use properties::StormTree;
+pub use rumormill_harness::allowance::Budget;
 pub use storm::Storm;
 use verdicts::{Cases, JudgedCase, StormVerdict};
 

@@ -6,11 +6,13 @@
 
 use std::fmt;
 
+use rumormill_harness::failure_file::{FailureFile, REGRESS, REPLAY, VIEW, to_node_folder, to_test_folder};
+use rumormill_harness::panics::{QuietThread, list_callers_of_described_panic};
+
 use super::whole_run::write_whole_run;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::Node;
-use crate::run::execution::panics::{QuietThread, list_callers_of_described_panic};
 use crate::run::judging::Summary;
 use crate::run::judging::silence::list_waiting_rows;
 use crate::run::search::advice::list_advice;
@@ -22,8 +24,8 @@ use crate::run::search::quotes::RunQuotes;
 use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::{REGRESS, REPLAY, ScenarioText, VIEW, to_node_folder, to_test_folder};
 use crate::scenario::file::{FoundRun, ScenarioFile};
+use crate::scenario::test_source::to_regression_test;
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::convergence::VIEW_LABEL;
@@ -88,7 +90,7 @@ pub(super) fn describe_failure_while(
     let message = FailureMessage {
         commands: write_whole_run(protocol, smallest) + &save_file(protocol, smallest, &text) + &retest,
         explanation: explain_without_files(protocol, smallest, summary),
-        test: Some(text.regression_test(node_type)),
+        test: Some(to_regression_test(&text, node_type)),
     };
 
     let needs = finding.list_needs(End::FixedPoint, keep_going).words;
@@ -97,7 +99,7 @@ pub(super) fn describe_failure_while(
 
 /// Saves the text of a failure in the folder of its test, and returns the rows with its path and its
 /// commands.
-pub(super) fn save_file(protocol: &dyn Protocol, scenario: &Scenario, text: &ScenarioText) -> String {
+pub(super) fn save_file(protocol: &dyn Protocol, scenario: &Scenario, text: &FailureFile) -> String {
     text.save_in(&to_test_folder(protocol.node_type_name(), &scenario.name), &[REGRESS, VIEW])
 }
 
@@ -106,8 +108,8 @@ pub(super) fn to_title(scenario: &Scenario, summary: &Summary) -> String {
     to_file_title(&summary.fingerprint(scenario).unwrap_or_default())
 }
 
-pub(super) fn to_text(file: &ScenarioFile) -> ScenarioText {
-    ScenarioText::new(file.to_concise_document().root().pretty())
+pub(super) fn to_text(file: &ScenarioFile) -> FailureFile {
+    FailureFile::new(file.to_concise_document().root().pretty())
 }
 
 /// Returns the message for a run without a verdict, and saves its scenario.
@@ -119,7 +121,7 @@ pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> 
         text += &format!("  {label:<9}  {row}\n");
     }
     text += &write_whole_run(protocol, scenario);
-    text + &ScenarioText::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY])
+    text + &FailureFile::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY])
 }
 
 /// Returns the verdict of a run with a sentence, its diagram, rows of advice, and the files of the whole run.

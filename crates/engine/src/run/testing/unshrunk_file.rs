@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
+use rumormill_harness::failure_file::to_test_folder;
+
 use super::test_failure::{to_text, to_title};
 use crate::run::judging::Summary;
 use crate::run::search::finding::to_found_run;
 use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::to_test_folder;
 use crate::scenario::file::ScenarioFile;
 
 /// A saved failure that a smaller one will replace. Dropping it removes the file, except during a panic.

@@ -5,7 +5,9 @@ use std::cell::RefCell;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_node::internal::NodeLabels;
+use rumormill_harness::failure_file::{format_path, write_at_once};
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::base::id::labels::NodeLabels;
 use serde_json::json;
 
 use super::secret_variables::mask_bytes;
@@ -15,13 +17,11 @@ use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
-use crate::run::execution::panics::QuietThread;
 use crate::run::execution::trace_header::new_tracer;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::role_names::show_role_names;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::{format_path, write_at_once};
 use crate::sim::{MultiObserver, Observer, TraceEvent};
 use crate::watch::capture::{Capture, CaptureFile};
 use crate::watch::transcript::{Transcript, Window};

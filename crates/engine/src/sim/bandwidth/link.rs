@@ -77,7 +77,7 @@ impl LinkQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::ms;
+    use crate::run::cluster::ms;
 
     #[test]
     fn a_link_sends_messages_in_the_order_in_which_they_reach_it() {

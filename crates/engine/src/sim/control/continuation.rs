@@ -76,7 +76,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns whether the limits of the network have dropped a message, or keep a link busy for longer than
     /// a client waits.
-    #[doc(hidden)]
     pub fn is_congested(&self) -> bool {
         let Some(queues) = &self.send_queues else { return false };
         self.counters.overflows + self.counters.too_long > 0 || queues.is_busy_at(self.end() + self.timeout)

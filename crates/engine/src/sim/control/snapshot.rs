@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
+use rumormill_node::node::rare_paths::{RarePathSwitch, with_rare_paths};
 
 use crate::base::rng::Reseed;
 use crate::base::time::Time;

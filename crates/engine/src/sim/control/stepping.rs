@@ -3,9 +3,10 @@
 //! This is all that a walk needs to know of a [step](crate::sim::step). It comes from the counters,
 //! because an observer that follows steps back to their causes would cost more than the nodes themselves.
 
-use rumormill_node::internal::files::has_files;
-use rumormill_node::internal::streams::Segment;
-use rumormill_node::internal::tcp::PacketType;
+use rumormill_harness::handler_status::{HandlerCall, InputKind};
+use rumormill_node::node::file_support::has_files;
+use rumormill_node::node::streams::Segment;
+use rumormill_node::node::tcp::PacketType;
 
 use super::by_hand::ProcessedEvent;
 use crate::base::hash::hash_of;
@@ -13,7 +14,6 @@ use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::sim::Sim;
-use crate::sim::guards::handler_status::{HandlerCall, InputKind};
 use crate::workload::EventCollector;
 
 /// An event in which a node has handled an input, has finished a sync, or has changed a file.

@@ -3,9 +3,8 @@
 //!
 //! This module is compiled only for nodes with files, and does not know what a crash keeps.
 
-use rumormill_node::internal::files::{
-    CallNote, CallTiming, FileDisk, OrderedEffects, PREVENTED, Root, has_files,
-};
+use rumormill_node::node::file_support::order::OrderedEffects;
+use rumormill_node::node::file_support::{CallNote, CallTiming, FileDisk, PREVENTED, Root, has_files};
 
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;

@@ -6,7 +6,7 @@
 use std::any::Any;
 use std::panic::resume_unwind;
 
-use rumormill_node::internal::files::{
+use rumormill_node::node::file_support::{
     CallTiming, DiskFaults, FailingSyncs, FileDisk, LackOfSpace, Scope, postpones_power_loss,
 };
 

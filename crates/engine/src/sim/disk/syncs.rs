@@ -3,8 +3,8 @@
 
 use std::collections::VecDeque;
 
-use rumormill_node::internal::files::has_files;
-use rumormill_node::internal::has_opaque_parts;
+use rumormill_node::node::adapters::has_opaque_parts;
+use rumormill_node::node::file_support::has_files;
 
 use super::DataLoss;
 use super::file_calls::{GAP, HeldHandler};

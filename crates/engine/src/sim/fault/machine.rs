@@ -2,7 +2,7 @@
 //!
 //! This module has only the data. The simulator records their times, and the tracer carries them out.
 
-pub use rumormill_node::internal::LookupError;
+pub use rumormill_node::node::machine_settings::LookupError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -37,7 +37,6 @@ impl FaultKind {
     }
 
     /// Returns what the fault does, in words for readers who do not know scenario files.
-    #[cfg(feature = "cli")]
     pub fn description(&self) -> &'static str {
         match self {
             FaultKind::Link(change) if change.loss.is_some() => "lossy links",

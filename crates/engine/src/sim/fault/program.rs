@@ -10,10 +10,9 @@ use crate::base::id::NodeSet;
 
 pub(super) mod draw;
 mod simpler;
-pub(crate) mod words;
+pub mod words;
 
 /// The pattern of all faults that [`ProgramFault`] describes. `FaultKind` must be in scope.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! program_fault {
     () => {

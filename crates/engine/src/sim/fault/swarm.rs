@@ -63,7 +63,6 @@ impl Nemesis {
     /// advance.
     /// If the kinds also include "swarm", the swarm takes one in three seeds, or all seeds if "reactive" has
     /// no fault to react with.
-    #[doc(hidden)]
     pub fn reacts_with(&self, seed: u64) -> bool {
         if !self.is_reactive() {
             return false;

@@ -1,8 +1,8 @@
 //! The faults of TCP connections: resets, silent drops, and data that arrives in parts.
 //! The simulator records their times, and the sockets of the nodes carry them out.
 
-pub use rumormill_node::internal::ResetMoment;
-use rumormill_node::internal::tcp::{ConnectionEffect, ConnectionFault, Peer};
+pub use rumormill_node::node::machine_settings::ResetMoment;
+use rumormill_node::node::tcp::{ConnectionEffect, ConnectionFault, Peer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

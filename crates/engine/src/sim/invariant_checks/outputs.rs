@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use rumormill_node::internal::Exposure;
+use rumormill_node::node::invariants::history::Exposure;
 
 use crate::base::id::NodeId;
 use crate::base::time::Time;

@@ -49,7 +49,7 @@ impl<T> Backlogs<T> {
     }
 
     /// Returns whether the node was killed and has not started again.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(unix)]
     pub fn is_killed(&self, node: NodeId) -> bool {
         self.find_killed(node).is_ok()
     }

@@ -111,17 +111,14 @@ pub struct NetworkConfig {
     /// The bandwidth of each node, indexed by node, if nodes differ. The scenario has it in `groups`.
     #[serde(skip)]
     #[schemars(skip)]
-    #[doc(hidden)]
     pub node_rates: Option<Arc<[NodeRates]>>,
     /// The links between regions. The scenario has them in `regions`.
     #[serde(skip)]
     #[schemars(skip)]
-    #[doc(hidden)]
     pub regions: Option<Arc<RegionLinks>>,
     /// The latencies of single links. The scenario has them in `edges`.
     #[serde(skip)]
     #[schemars(skip)]
-    #[doc(hidden)]
     pub edges: Option<Arc<EdgeLatencies>>,
 }
 

@@ -19,7 +19,7 @@ const FILE_MEMORY: u64 = 8;
 
 /// A kind of moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum CueKind {
+pub(crate) enum CueKind {
     /// A random time.
     Clock,
     /// A message arrives.
@@ -42,7 +42,7 @@ pub enum CueKind {
 
 /// A moment, with the node that has acted and the one that it has dealt with.
 #[derive(Clone, Copy, Debug)]
-pub struct Cue {
+pub(crate) struct Cue {
     /// What has happened.
     pub kind: CueKind,
     /// The sender of a message, or the node of another event.
@@ -62,7 +62,7 @@ fn single_cue(kind: CueKind, node: NodeId) -> EventCues {
 
 /// Follows the events of a run.
 #[derive(Clone, Debug)]
-pub struct CueFinder {
+pub(crate) struct CueFinder {
     peer_count: usize,
     busiest: BusiestFinder,
     message_count: u64,
@@ -76,7 +76,7 @@ pub struct CueFinder {
 impl CueFinder {
     /// Creates a finder for a cluster with `id_count` ids.
     /// `first` counts as the busiest node until there are messages.
-    pub fn new(id_count: u32, first: NodeId) -> CueFinder {
+    pub(crate) fn new(id_count: u32, first: NodeId) -> CueFinder {
         CueFinder {
             peer_count: id_count.saturating_sub(1).max(1) as usize,
             busiest: BusiestFinder::new(id_count, first),
@@ -88,13 +88,13 @@ impl CueFinder {
     }
 
     /// Returns the node that takes part in most of the latest messages.
-    pub fn busiest(&self) -> NodeId {
+    pub(crate) fn busiest(&self) -> NodeId {
         self.busiest.busiest()
     }
 
     /// Returns the cues of an event.
     #[inline]
-    pub fn find(&mut self, event: &TraceEvent<'_>) -> EventCues {
+    pub(crate) fn find(&mut self, event: &TraceEvent<'_>) -> EventCues {
         match *event {
             TraceEvent::Deliver(envelope, body) => self.add_message(envelope, body),
             TraceEvent::Drop(envelope, _, body) => {

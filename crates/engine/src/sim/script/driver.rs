@@ -2,6 +2,8 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use rumormill_harness::thread_pool::lock;
+
 use super::aftermath::{Interruptions, ObservedPair};
 use super::effect::{Effect, Target};
 use super::look::{ListedLoad, MovedRequest};
@@ -10,7 +12,6 @@ use super::{Line, Script, TICK, scale};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
-use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::scope::FaultScope;
 use crate::sim::fault::system::OneClient;

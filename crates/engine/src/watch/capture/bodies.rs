@@ -2,8 +2,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_node::internal::streams::{STREAM_PREFIX, SegmentBody};
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::streams::{STREAM_PREFIX, SegmentBody};
+use rumormill_node::node::tcp::{Packet, PacketType};
 use serde::Deserialize;
 
 use crate::node::wire::Payload;

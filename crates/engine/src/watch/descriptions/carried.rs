@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use rumormill_node::internal::streams::STREAM_PREFIX;
+use rumormill_node::node::streams::STREAM_PREFIX;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
@@ -428,9 +428,9 @@ fn split_items(text: &str) -> Option<Vec<&str>> {
 mod tests {
     use std::fmt;
 
+    use rumormill_node::library::{Frame, Opaque, Packet};
     use serde_json::json;
 
-    use crate::library::{Frame, Opaque, Packet};
     use crate::watch::descriptions::describe_payload;
 
     #[derive(Clone)]

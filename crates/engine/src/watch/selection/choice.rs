@@ -11,10 +11,10 @@ use super::wording::event_kind::EventKind;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 
-pub(crate) mod call_rows;
-pub(crate) mod candidates;
-pub(crate) mod grouping;
-pub(crate) mod rules;
+pub mod call_rows;
+pub mod candidates;
+pub mod grouping;
+pub mod rules;
 
 use call_rows::CallPlaces;
 use candidates::{Candidate, Subject};

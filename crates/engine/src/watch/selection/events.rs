@@ -16,20 +16,20 @@ use crate::sim::Cause;
 use crate::sim::fault::Fault;
 
 pub(crate) mod connections;
-pub(crate) mod contrast;
+pub mod contrast;
 mod delays;
 pub(crate) mod differing;
 pub(crate) mod exchanges;
 mod fatal_line;
 pub(crate) mod followed;
-pub(crate) mod identifiers;
-pub(crate) mod indices;
+pub mod identifiers;
+pub mod indices;
 pub(crate) mod lives;
 mod mentions;
 pub(crate) mod origins;
 pub(crate) mod remarks;
 pub(crate) mod repeats;
-pub(crate) mod requests;
+pub mod requests;
 pub(crate) mod texts;
 
 use connections::Connections;

@@ -4,9 +4,10 @@
 //! run that passes pays little. Faults and operations are kept like the history of a run. Messages and log
 //! lines are kept up to a limit.
 
-use rumormill_node::internal::files::PREVENTED;
-use rumormill_node::internal::streams::STREAM_PREFIX;
-use rumormill_node::internal::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, is_log_file, is_note_of_own_path};
+use rumormill_node::node::adapters::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE, is_note_of_own_path};
+use rumormill_node::node::file_support::PREVENTED;
+use rumormill_node::node::log_files::is_log_file;
+use rumormill_node::node::streams::STREAM_PREFIX;
 
 use super::wording::changes::Change;
 use super::wording::event_kind::EventKind;
@@ -57,7 +58,7 @@ const MAX_CHANGE_CHARS: usize = 60;
 #[derive(Clone, Debug, Default)]
 pub struct Timeline {
     pub(super) entries: Vec<Entry>,
-    pub(crate) packets: Option<Box<dyn PacketReader>>,
+    pub packets: Option<Box<dyn PacketReader>>,
     /// The messages and notes that were not kept.
     pub(super) discarded: Tally,
     /// The time of the first message or note that was not kept, if all later ones were not kept either.
@@ -357,7 +358,6 @@ impl Timeline {
     }
 
     /// Describes packets with a reader from this function.
-    #[doc(hidden)]
     pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Timeline {
         self.packets = Some(new_reader());
         self

@@ -3,8 +3,8 @@
 //! These modules know neither the run nor its failure.
 
 pub(crate) mod changes;
-pub(crate) mod event_kind;
+pub mod event_kind;
 pub(crate) mod fault_words;
 pub(crate) mod folding;
-pub(crate) mod labels;
-pub(crate) mod log_lines;
+pub mod labels;
+pub mod log_lines;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use rumormill_node::base::text::escape_invisible;
+
 use super::LastStates;
 use crate::base::id::NodeId;
-use crate::base::text::escape_invisible;
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 
@@ -48,7 +49,7 @@ impl RecordedStates {
     /// Records the state of a node if it has changed.
     /// When `MAX_BYTES` is reached, a state up to `window_end` displaces the oldest ones. A later state ends
     /// the recording instead, so that the window's states are kept. Only `last` is updated after that.
-    pub(crate) fn push(&mut self, at: Time, node: NodeId, state: &InspectedState<'_>, window_end: Time) {
+    pub fn push(&mut self, at: Time, node: NodeId, state: &InspectedState<'_>, window_end: Time) {
         let changes = self.last.update(node, state).join("\t");
         if changes.is_empty() || self.cut_at.is_some() {
             return;

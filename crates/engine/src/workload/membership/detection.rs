@@ -12,7 +12,6 @@ use crate::workload::time_to_all::{columns, format_cell, header_line};
 use crate::workload::{Judged, RunContext, Verdict, format_metric};
 
 /// Defines the terms "live" and "observer", which the descriptions of the figures use.
-#[cfg(feature = "cli")]
 pub const TERMS: &str = "\
     A node is *live* from its start until it goes down, hangs forever, or is asked to leave. A node that \
     is paused for a while, busy or cut off is live. The *observers* of a node are all other nodes that are \

@@ -18,7 +18,6 @@ mod results;
 pub use results::Figures;
 
 /// A note for the glossary: the nodes and values that the figures leave out.
-#[cfg(feature = "cli")]
 pub const TERMS: &str = "Nodes that go down or hang, and never return, are left out. Values that count as `forgiven` have no `time_to_all`.";
 
 /// Figures for which the scenario key `expect` may set bounds.

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use rumormill_node::base::hash::hash_of;
-use rumormill_node::internal::volume::PAGE;
+use rumormill_node::node::volume::PAGE;
 
 use super::disk::{Disk, sorted_names};
 use super::lower_layer::FIRST_REVEALED_INODE;

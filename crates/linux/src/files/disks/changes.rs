@@ -6,9 +6,9 @@ use std::ops::Range;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use rumormill_node::internal::volume::{Entry, Inode, NameChange, SizeChange, SyncTarget};
 use rumormill_node::node::file_operation::FileCall;
 use rumormill_node::node::program_disks::SyncOutcome;
+use rumormill_node::node::volume::{Entry, Inode, NameChange, SizeChange, SyncTarget};
 use rustix::fs::{AtFlags, CWD, FallocateFlags, fallocate, linkat};
 
 use super::disk::Disk;

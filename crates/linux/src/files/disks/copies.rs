@@ -8,7 +8,7 @@ use std::sync::Mutex;
 
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::text::printable;
-use rumormill_node::internal::volume::{PAGE, WHOLE_FILE, ZEROS, to_pages};
+use rumormill_node::node::volume::{PAGE, WHOLE_FILE, ZEROS, to_pages};
 
 use super::Disks;
 use super::disk::{Disk, walk};

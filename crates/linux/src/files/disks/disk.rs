@@ -14,7 +14,7 @@ use std::sync::Arc;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::id::NodeId;
 use rumormill_node::base::rng::Key;
-use rumormill_node::internal::volume::{Inode, PAGE, ROOT, Times, Volume, to_pages};
+use rumormill_node::node::volume::{Inode, PAGE, ROOT, Times, Volume, to_pages};
 
 use super::copies::copy_tree;
 use super::full::SpaceFault;

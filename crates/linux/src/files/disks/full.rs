@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::Path;
 
-use rumormill_node::internal::volume::{Inode, PAGE, to_pages};
+use rumormill_node::node::volume::{Inode, PAGE, to_pages};
 
 use super::disk::Disk;
 use super::paths::is_volatile;

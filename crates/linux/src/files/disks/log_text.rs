@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use rumormill_node::internal::is_log_file;
+use rumormill_node::node::log_files::is_log_file;
 
 use super::disk::Disk;
 

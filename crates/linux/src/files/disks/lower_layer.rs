@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use nix::libc::{EIO, ENOSPC, EPERM};
 use rumormill_node::base::hash::{IndexMap, IndexSet, hash_of};
-use rumormill_node::internal::volume::{Inode, NameChange, PAGE, ROOT};
+use rumormill_node::node::volume::{Inode, NameChange, PAGE, ROOT};
 use rustix::fs::{CWD, Mode, mkfifoat};
 
 use super::copies::{copy_attributes, copy_file};

@@ -5,8 +5,8 @@ use std::fs::Metadata;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use rumormill_node::internal::volume::SyncTarget;
 use rumormill_node::node::file_operation::{FileCall, FileOperation, MISSING_FILE};
+use rumormill_node::node::volume::SyncTarget;
 
 use super::disk::Disk;
 use super::paths::is_volatile;

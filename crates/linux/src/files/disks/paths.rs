@@ -9,7 +9,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use rumormill_node::base::text::{printable, truncate_chars};
-use rumormill_node::internal::volume::Inode;
+use rumormill_node::node::volume::Inode;
 
 use super::disk::Disk;
 use crate::PrivatePaths;

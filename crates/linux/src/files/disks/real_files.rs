@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, PermissionsExt as _};
 
 use rumormill_node::base::hash::IndexMap;
-use rumormill_node::internal::volume::{
+use rumormill_node::node::volume::{
     Cache, CachedFile, Inode, PAGE, Page, PageVisitor, SharedPage, ZEROS, share,
 };
 use rustix::fs::{SeekFrom, seek};

@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rumormill_node::internal::volume::Inode;
+use rumormill_node::node::volume::Inode;
 use rustix::fs::{Access, FlockOperation, StatVfsMountFlags, access, flock, statvfs};
 use rustix::process::geteuid;
 

@@ -6,8 +6,8 @@ use std::{fs, io};
 
 use rumormill_node::base::hash::{IndexMap, IndexSet};
 use rumormill_node::base::rng::Stream;
-use rumormill_node::internal::volume::{Inode, LostFile, NameChange, ROOT};
 use rumormill_node::node::program_disks::DataLoss;
+use rumormill_node::node::volume::{Inode, LostFile, NameChange, ROOT};
 
 use super::copies::copy_attributes;
 use super::disk::{Disk, sorted_names, walk};

@@ -14,7 +14,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use nix::libc::{EIO, ELOOP, ENOENT, ENOTDIR};
-use rumormill_node::internal::volume::Inode;
+use rumormill_node::node::volume::Inode;
 
 use super::disk::Disk;
 use super::paths::{HOST, MOUNT_POINT, SHARED_MEMORY, SHARED_MEMORY_PATH, TEMPORARY};
@@ -499,7 +499,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use rumormill_node::base::id::NodeId;
-    use rumormill_node::internal::DiskModel;
+    use rumormill_node::node::machine_settings::DiskModel;
 
     use super::*;
     use crate::files::disks::NameChange;

@@ -24,7 +24,7 @@ struct Slot {
 
 /// Offers the event loop of this thread a way to wait, and returns whether there is one that takes it.
 ///
-/// If so, the node sets a timer to [`UNTIL_WOKEN`](crate::internal::UNTIL_WOKEN) whenever it is idle.
+/// If so, the node sets a timer to [`UNTIL_WOKEN`](crate::node::adapters::UNTIL_WOKEN) whenever it is idle.
 /// `waker` is called at each input. It must end the present sleep, or else the next one.
 pub fn offer_sleep(sleep: impl Fn(Span) + 'static, waker: Waker) -> bool {
     SLOT.with_borrow_mut(|slot| {

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
+use rumormill_engine::sim::fault::{Fault, Nemesis, NemesisKind};
+use rumormill_engine::sim::network::{Latency, NetworkConfig, Profile};
+use rumormill_engine::sim::{RunOutcome, Setup, Sim};
+use rumormill_engine::workload::{Operation, Phase, ReadOrWrite};
+use rumormill_node::id::{ClientId, Members, NodeSet};
 use test_size::choose_size;
 
 use super::*;
-use crate::base::id::{ClientId, Members, NodeSet};
-use crate::sim::fault::{Fault, Nemesis, NemesisKind};
-use crate::sim::network::{Latency, NetworkConfig, Profile};
-use crate::sim::{RunOutcome, Setup, Sim};
-use crate::workload::{Operation, Phase, ReadOrWrite};
 
 /// Returns a cluster of `nodes` nodes in a random storm with these kinds of faults.
 fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span) -> Sim<'static, Relay> {

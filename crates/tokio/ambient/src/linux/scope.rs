@@ -7,9 +7,9 @@ use std::cell::Cell;
 
 use rumormill_node::node::AmbientValues;
 
-pub(crate) mod clock_loops;
+pub mod clock_loops;
 mod hash_keys;
-pub(crate) mod libc_functions;
+pub mod libc_functions;
 mod thread_rngs;
 
 use hash_keys::HashKeys;

@@ -5,7 +5,7 @@
 
 use std::fmt::{self, Debug, Write as _};
 
-use rumormill_engine::text::truncate_chars;
+use rumormill_node::base::text::truncate_chars;
 
 /// Maximum length of the details, in characters.
 const MAX_CHARS: usize = 200;

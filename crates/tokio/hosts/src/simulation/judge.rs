@@ -3,12 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::hosts::note_progress;
-use rumormill_engine::internal::{Forgivable, forgive, has_abandoned_run, spare_work};
-use rumormill_engine::prelude::*;
-use rumormill_engine::text::truncate_chars;
 use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::citation::note_progress;
+use rumormill_engine::workload::forgiven::{Forgivable, forgive};
+use rumormill_engine::workload::{Citation, Judged, Outcome, Phase, Problem, RunContext};
+use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::NodeId;
+use rumormill_node::base::text::truncate_chars;
+use rumormill_node::time::Time;
 
 use crate::error::Details;
 use crate::role::{DEFAULT_RECOVERY_TIME, END_OF_RUN};

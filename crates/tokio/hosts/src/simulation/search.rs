@@ -4,18 +4,20 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::hosts::{
-    Allowance, FailingRun, HostSearch, Repetition, SearchEnd, choose_test_seed, print_note, repeat_run,
-    run_quietly,
-};
-use rumormill_engine::internal::plan::IdleCost;
-use rumormill_engine::internal::{ProblemKind, find_differing_event, show_role_names};
 use rumormill_engine::run::of;
+use rumormill_engine::run::search::protocol::role_names::show_role_names;
+use rumormill_engine::run::search::walks::IdleCost;
+use rumormill_engine::run::strategy::storms;
+use rumormill_engine::run::testing::determinism::{Repetition, find_differing_event, repeat_run};
+use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_engine::run::testing::strategy::hosts::{FailingRun, HostSearch, SearchEnd, run_quietly};
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::strategy::storms;
-use rumormill_engine::text::format_count;
+use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::thread_pool::lock;
+use rumormill_harness::variables::choose_test_seed;
+use rumormill_node::base::text::format_count;
 use rumormill_node::rng::Key;
 
 use crate::simulation::host::machine::Machine;

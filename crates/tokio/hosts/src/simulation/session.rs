@@ -11,9 +11,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::plan::IdleCost;
+use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_engine::scenario::Date;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::ratio::Rate;
 

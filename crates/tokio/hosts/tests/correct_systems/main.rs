@@ -16,7 +16,7 @@ mod table;
 mod wire;
 mod workers;
 
-use rumormill_hosts::{Budget, Sim, Test, internal};
+use rumormill_hosts::{Budget, Sim, Test, probes};
 
 /// Returns the number of seeds for each system. The variable `SEEDS` can lower it.
 fn count_seeds() -> u64 {
@@ -28,7 +28,7 @@ fn assert_passes(name: &str, describe: fn(&mut Sim), seed_count: u64) {
     let mut alarms = Vec::new();
     for seed in 1..=seed_count {
         _ = std::fs::remove_dir_all(format!("host-failures/{name}"));
-        match internal::check(Test::new(name, describe).seed(seed), Budget::Cases(5)) {
+        match probes::check(Test::new(name, describe).seed(seed), Budget::Cases(5)) {
             Ok(note) if !note.lines().any(is_warning_about_behaviour) => {}
             Ok(note) => alarms.push(note),
             Err(report) => alarms.push(report.to_string()),

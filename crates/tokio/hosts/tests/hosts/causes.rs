@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::process::Command;
 use std::sync::Arc;
 
-use rumormill_hosts::internal::{digest_runs, limit_shrinking};
+use rumormill_hosts::probes::{digest_runs, limit_shrinking};
 use rumormill_hosts::{Fault, NetworkFault, OrUnknown as _, Result, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};

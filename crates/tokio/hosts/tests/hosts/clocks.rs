@@ -2,7 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, address, internal};
+use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, address, probes};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, timeout};
@@ -84,7 +84,7 @@ fn a_pass_lists_the_faults_that_it_has_not_tried() {
         sim.host("app", async || Ok(())).step("idle", async |(), _| Ok(()));
     });
     let list = "Fault::Kill, Crash of `app`, Fault::ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe of `db` or `app`";
-    assert_says(internal::check(test, Budget::Cases(1)).ok().as_deref(), &[list]);
+    assert_says(probes::check(test, Budget::Cases(1)).ok().as_deref(), &[list]);
 }
 
 #[test]

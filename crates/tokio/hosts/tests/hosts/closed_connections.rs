@@ -4,7 +4,7 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_hosts::internal::find_problem;
+use rumormill_hosts::probes::find_problem;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};

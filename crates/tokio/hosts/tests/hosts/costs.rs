@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use rumormill_hosts::internal::{self, run_calmly};
+use rumormill_hosts::probes::{self, run_calmly};
 use rumormill_hosts::{Budget, Sim};
 use tokio::time::sleep;
 
@@ -43,7 +43,7 @@ fn count_seconds(name: &str, interval: Duration) -> u64 {
         sim.clients("app", 1, async |_| Ok(())).step("nothing", async |(), _| Ok(()));
     });
 
-    internal::check(test.seed(1), Budget::Cases(1)).expect("the test passes");
+    probes::check(test.seed(1), Budget::Cases(1)).expect("the test passes");
     tick_count.load(Ordering::Relaxed) * interval.as_millis() as u64 / 1_000
 }
 

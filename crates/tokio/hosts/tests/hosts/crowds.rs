@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_hosts::internal::find_problem;
+use rumormill_hosts::probes::find_problem;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Role, Sim, Test};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep;

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Condvar, Mutex, RwLock};
 use std::thread::{self, JoinHandle};
 
-use rumormill_hosts::internal::check;
+use rumormill_hosts::probes::check;
 use rumormill_hosts::{Budget, Result};
 
 use crate::{SECOND, assert_says, new_test, run_on_host};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_hosts::internal::{find_problem, limit_shrinking, run_calmly};
+use rumormill_hosts::probes::{find_problem, limit_shrinking, run_calmly};
 use rumormill_hosts::{Budget, Channel, Promise, Result, Sim, Test};
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc::{self, UnboundedReceiver};

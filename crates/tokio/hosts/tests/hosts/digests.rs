@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use rumormill_engine::protocol::gossip::Gossip;
-use rumormill_engine::run::{of, read};
-use rumormill_engine::scenario::Scenario;
-use rumormill_hosts::internal::digest_runs;
+use rumormill::protocol::gossip::Gossip;
+use rumormill::run::{of, read};
+use rumormill::scenario::Scenario;
+use rumormill_hosts::probes::digest_runs;
 use rumormill_hosts::{Fault, Sim, Test};
 
 use crate::files::{Sync, add_tcp_store, add_udp_counter};
@@ -31,7 +31,7 @@ fn print_test(name: &str, describe: fn(&mut Sim)) {
 fn of_scenarios() {
     let protocol = of::<Gossip>();
     for name in ["crash-and-wipe", "lossy-without-repair", "one-way-cut", "partition-heals", "quickstart"] {
-        let path = format!("{}/../../scenarios/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/../../../scenarios/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let scenario = read(protocol, &path, &std::fs::read_to_string(&path).unwrap()).unwrap();
 
         let summaries = SEEDS.map(|seed| protocol.run(&Scenario { seed, ..scenario.clone() }, None, None));

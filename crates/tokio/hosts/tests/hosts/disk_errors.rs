@@ -7,7 +7,7 @@ use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::rc::Rc;
 
-use rumormill_hosts::{Budget, Fault, Files, OrUnknown as _, Result, Role, Sim, address, internal};
+use rumormill_hosts::{Budget, Fault, Files, OrUnknown as _, Result, Role, Sim, address, probes};
 use rumormill_node::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -105,7 +105,7 @@ fn a_write_that_the_disk_has_refused_must_not_be_acknowledged() {
 fn a_host_may_stop_soon_after_an_error_of_its_disk() {
     for reaction in [Reaction::Returns, Reaction::Panics] {
         let test = new_test("stops", move |sim| _ = add_store(sim, reaction).with_faults(DISK_FAULTS));
-        let note = internal::check(test.seed(1), Budget::Cases(4));
+        let note = probes::check(test.seed(1), Budget::Cases(4));
         assert!(note.as_ref().is_ok_and(|note| note.contains("`main` failed")), "{note:?}");
     }
     assert_finds("stops-late", &["`main` on db failed"], |sim| {

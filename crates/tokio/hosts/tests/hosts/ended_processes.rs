@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-use rumormill_hosts::internal::{check, check_script, run_calmly};
+use rumormill_hosts::probes::{check, check_script, run_calmly};
 use rumormill_hosts::{Budget, Fault, Result, Test};
 use tokio::sync::Notify;
 use tokio::time::sleep;

@@ -6,15 +6,15 @@ use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rumormill_hosts::{
-    Budget, Fault, NetworkFault, OrUnknown as _, Result, Role, Sim, Test, address, internal,
+    Budget, Fault, NetworkFault, OrUnknown as _, Result, Role, Sim, Test, address, probes,
 };
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
 
-#[path = "../../../../tests/fixtures/sabotage/conduct.rs"]
+#[path = "../../../../../tests/fixtures/sabotage/conduct.rs"]
 mod conduct;
-#[path = "../../../../tests/fixtures/sabotage/excuses.rs"]
+#[path = "../../../../../tests/fixtures/sabotage/excuses.rs"]
 mod table;
 
 use conduct::Conduct;
@@ -29,7 +29,7 @@ const ANSWERS: [&str; 3] = ["ok", "not now", "another value"];
 
 /// Returns the note of a pass, or the message of a failure.
 pub(crate) fn report(test: Test, case_count: u32) -> String {
-    internal::check(test.seed(1), crate::to_budget(case_count)).unwrap_or_else(|report| report.to_string())
+    probes::check(test.seed(1), crate::to_budget(case_count)).unwrap_or_else(|report| report.to_string())
 }
 
 fn list_warnings(report: &str) -> Vec<&str> {
@@ -102,7 +102,7 @@ fn hosts_agree_with_hunts_on_each_excuse() {
             // The test names its steps itself, so one that is never served is a mistake in it.
             Expected::Warning(_) | Expected::Failure(_) => {
                 let words = if let Expected::Failure(words) = expected { words } else { "before any fault" };
-                assert_says(internal::find_problem(test, Budget::Cases(10)).as_deref(), &["fail", words]);
+                assert_says(probes::find_problem(test, Budget::Cases(10)).as_deref(), &["fail", words]);
             }
         }
     }

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use rumormill_hosts::Test;
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 use rumormill_node::rng::{Key, Stream};
 
 use crate::{SECOND, create_real_folder, run_on_host};

@@ -5,7 +5,7 @@ use std::io::{self, Read as _, Write as _};
 use std::net::Shutdown;
 use std::time::Duration;
 
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim, Test, address};
 use rumormill_node::fs::{self, File};
 use socket2::SockRef;

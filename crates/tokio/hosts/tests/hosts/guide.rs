@@ -1,6 +1,6 @@
 //! The examples of docs/guides/hosts.md.
 
-#[path = "../../../../template/hosts/src/lib.rs"]
+#[path = "../../../../../examples/template/hosts/src/lib.rs"]
 #[allow(unreachable_pub, reason = "it is the library of another crate")]
 mod my_service;
 

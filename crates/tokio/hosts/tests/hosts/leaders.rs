@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_hosts::internal::find_problem;
+use rumormill_hosts::probes::find_problem;
 use rumormill_hosts::{Budget, Result, Sim, Test, address};
 use tokio::net::UdpSocket;
 use tokio::time::{Instant, timeout_at};

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use rumormill_hosts::internal::{check, check_script};
+use rumormill_hosts::probes::{check, check_script};
 use rumormill_hosts::{Budget, Result, Test};
 
 use crate::{assert_says, create_real_folder, new_test};

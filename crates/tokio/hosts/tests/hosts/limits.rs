@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::Write as _;
 use std::process::Command;
 
-use rumormill_hosts::internal::{self, run_calmly};
+use rumormill_hosts::probes::{self, run_calmly};
 use rumormill_hosts::{Budget, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
@@ -145,7 +145,7 @@ fn add_retry_storm(sim: &mut Sim) {
 #[test]
 fn a_budget_of_seconds_also_ends_the_first_run() {
     let test = new_test("storm", add_retry_storm);
-    let report = internal::check(test.seed(1), Budget::Seconds(1)).unwrap_err().to_string();
+    let report = probes::check(test.seed(1), Budget::Seconds(1)).unwrap_err().to_string();
     assert_says(Some(&report), &["UNKNOWN", "before the first run"]);
     assert_says(Some(&report), &[" % of the time, and 100 % of the packets go between app0 and db:7"]);
 }
@@ -157,8 +157,7 @@ fn a_test_whose_seconds_are_over_still_tries_faults() {
         DELAY.call_once(|| std::thread::sleep(2 * SECOND));
         crate::store::add_store(sim, crate::store::Bug::NeverReconnects);
     });
-    let report = internal::check(internal::limit_shrinking(test, 0).seed(1), Budget::Seconds(1))
-        .unwrap_err()
-        .to_string();
+    let report =
+        probes::check(probes::limit_shrinking(test, 0).seed(1), Budget::Seconds(1)).unwrap_err().to_string();
     assert_says(Some(&report), &["FAIL", "Broken pipe"]);
 }

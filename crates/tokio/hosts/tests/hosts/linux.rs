@@ -7,7 +7,7 @@ use std::net::{Ipv6Addr, Shutdown, SocketAddr};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 use rumormill_hosts::{NetworkFault, Result, Test};
 use socket2::SockRef;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};

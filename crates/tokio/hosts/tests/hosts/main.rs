@@ -66,7 +66,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::Duration;
 
-use rumormill_hosts::internal::{limit_shrinking, run_calmly};
+use rumormill_hosts::probes::{limit_shrinking, run_calmly};
 use rumormill_hosts::{Budget, Result, Sim, Test};
 use tokio::net::{TcpListener, UdpSocket};
 

@@ -1,6 +1,6 @@
 //! What a report must not leave out: the effects of faults, binary headers, callers, and counts of the rest.
 
-use rumormill_hosts::internal::limit_shrinking;
+use rumormill_hosts::probes::limit_shrinking;
 use rumormill_hosts::{Fault, NetworkFault, OrUnknown as _, Sim};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};

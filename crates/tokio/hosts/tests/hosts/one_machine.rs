@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::env::var;
 use std::net::SocketAddr;
 
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 use rumormill_hosts::{Error, OrUnknown as _, Result, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::io::{self, ErrorKind};
 use std::rc::Rc;
 
-use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Sim, Test, address, internal};
+use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Sim, Test, address, probes};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
@@ -37,7 +37,7 @@ fn add_pinger(sim: &mut Sim, forgotten: Option<ErrorKind>) {
 #[test]
 fn an_outage_outlasts_the_retransmissions_of_tcp() {
     let test = Test::new("timed-out", |sim| add_pinger(sim, Some(ErrorKind::TimedOut)));
-    assert_says(internal::find_problem(test, Budget::Cases(3)).as_deref(), &["the forgotten error"]);
+    assert_says(probes::find_problem(test, Budget::Cases(3)).as_deref(), &["the forgotten error"]);
     assert_passes("reconnects", |sim| add_pinger(sim, None));
     assert_passes("short-outages", |sim| {
         add_pinger(sim.without_faults([NetworkFault::LongOutage]), Some(ErrorKind::TimedOut));
@@ -55,7 +55,7 @@ fn a_pass_says_if_its_hosts_are_too_busy_for_such_an_outage() {
                 }
             });
         });
-        let note = internal::check(test.seed(1), Budget::Cases(1)).unwrap();
+        let note = probes::check(test.seed(1), Budget::Cases(1)).unwrap();
         assert_eq!(note.contains("too busy for an outage"), is_too_busy, "{note}");
     }
 }
@@ -72,7 +72,7 @@ fn an_outage_without_a_verdict_does_not_count_as_survived() {
             Ok(())
         });
     });
-    let note = internal::check(test.seed(1), Budget::Cases(1)).unwrap();
+    let note = probes::check(test.seed(1), Budget::Cases(1)).unwrap();
     assert_says(Some(&note), &["no run with an outage that outlasts TCP's 925 s had a verdict"]);
 }
 

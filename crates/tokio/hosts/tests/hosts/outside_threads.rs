@@ -5,7 +5,7 @@ use std::sync::{Arc, Condvar, Mutex, RwLock, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use rumormill_hosts::internal::{check, check_script};
+use rumormill_hosts::probes::{check, check_script};
 use rumormill_hosts::{Budget, Test};
 use tokio::sync::oneshot;
 

@@ -9,7 +9,7 @@ use std::panic::{catch_unwind, resume_unwind};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 use rumormill_hosts::{Result, Test};
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;

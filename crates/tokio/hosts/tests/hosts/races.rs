@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
-use rumormill_hosts::internal::find_problem;
+use rumormill_hosts::probes::find_problem;
 use rumormill_hosts::{Budget, OrUnknown as _, Result, Sim, Test, address};
 use rumormill_node::fs::File;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

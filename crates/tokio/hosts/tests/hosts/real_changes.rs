@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use rumormill_hosts::internal::check_script;
+use rumormill_hosts::probes::check_script;
 use rumormill_hosts::{Result, Test};
 
 use crate::{SECOND, assert_says, create_real_folder, is_in_own_process, run_in_own_process};

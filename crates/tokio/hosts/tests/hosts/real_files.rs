@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::time::UNIX_EPOCH;
 
 use rumormill_hosts::Test;
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 
 use crate::{assert_says, create_real_folder, run_on_host};
 

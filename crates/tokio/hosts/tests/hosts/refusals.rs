@@ -6,7 +6,7 @@ use std::process::Command;
 use std::rc::Rc;
 use std::sync::{LazyLock, Mutex, OnceLock};
 
-use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::probes::run_calmly;
 use rumormill_hosts::{Test, address};
 use socket2::{Domain, Socket, Type};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -3,7 +3,7 @@
 use std::future::pending;
 use std::io;
 
-use rumormill_hosts::internal::limit_shrinking;
+use rumormill_hosts::probes::limit_shrinking;
 use rumormill_hosts::{Fault, NetworkFault, OrUnknown as _, Result, Sim};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::UNIX_EPOCH;
 
-use rumormill_hosts::internal::{self, digest_runs, run_calmly};
+use rumormill_hosts::probes::{self, digest_runs, run_calmly};
 use rumormill_hosts::{Budget, Fault, NetworkFault, Test};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -98,7 +98,7 @@ fn a_pass_counts_the_runs_of_all_stages() {
     let test = new_test("counted", |sim| {
         sim.host("app", async || Ok(())).without_faults([Fault::Pause]).step("idle", async |(), _| Ok(()));
     });
-    let note = internal::check(test.seed(1), Budget::Cases(2)).unwrap();
+    let note = probes::check(test.seed(1), Budget::Cases(2)).unwrap();
     assert_says(Some(&note), &["passed 8 runs"]);
 }
 

@@ -4,11 +4,11 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::UNIX_EPOCH;
 
-use rumormill_engine::internal::hosts::{Retest, retest};
-use rumormill_engine::protocol::echo::Echoer;
-use rumormill_engine::run::of;
-use rumormill_hosts::internal::{self, limit_shrinking};
+use rumormill::run::of;
+use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
+use rumormill_hosts::probes::{self, limit_shrinking};
 use rumormill_hosts::{Budget, Fault, Sim, Step, Test};
+use rumormill_protocols::echo::Echoer;
 
 use crate::{SECOND, assert_says, check, new_test};
 
@@ -30,7 +30,7 @@ fn add_fragile_host(sim: &mut Sim, faults: &[Fault], has_bug: bool) {
 }
 
 fn to_note(test: Test) -> String {
-    internal::check(test.seed(1), Budget::Cases(1)).expect("the test passes")
+    probes::check(test.seed(1), Budget::Cases(1)).expect("the test passes")
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::future::pending;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rumormill_hosts::internal::{find_problem, run_calmly};
+use rumormill_hosts::probes::{find_problem, run_calmly};
 use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Result, Sim, Test, address};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -5,7 +5,7 @@ use std::future::pending;
 use std::io::{ErrorKind, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rumormill_hosts::internal::check_script;
+use rumormill_hosts::probes::check_script;
 use rumormill_hosts::{Result, Script, Sim, Test};
 use rumormill_node::fs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -3,11 +3,10 @@
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_engine::internal::hosts::ShrunkRun;
-use rumormill_engine::protocol::flood::Flood;
-use rumormill_engine::run::{of, read};
-use rumormill_hosts::internal;
-use rumormill_hosts::{Budget, Fault, Sim, Test};
+use rumormill::run::{of, read};
+use rumormill_engine::run::testing::strategy::host_failures::ShrunkRun;
+use rumormill_hosts::{Budget, Fault, Sim, Test, probes};
+use rumormill_protocols::flood::Flood;
 
 use crate::{assert_says, check, is_in_own_process, new_test, run_in_own_process};
 
@@ -49,7 +48,7 @@ fn a_test_that_is_stopped_while_it_shrinks_has_saved_its_failure_and_goes_on() {
 #[test]
 fn the_warning_of_low_coverage_counts_what_the_test_can_try() {
     let to_note = |name, describe: fn(&mut Sim)| {
-        internal::check(new_test(name, describe).seed(1), Budget::Cases(1)).unwrap()
+        probes::check(new_test(name, describe).seed(1), Budget::Cases(1)).unwrap()
     };
 
     let note = to_note("few-steps", |sim| {

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_hosts::internal::{check, digest_runs};
+use rumormill_hosts::probes::{check, digest_runs};
 use rumormill_hosts::{Budget, Fault, Files, Result, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, mpsc};
 use std::thread::{self, JoinHandle};
 
-use rumormill_hosts::internal::{check, digest_runs, run_calmly};
+use rumormill_hosts::probes::{check, digest_runs, run_calmly};
 use rumormill_hosts::{Budget, Fault, Test};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
@@ -58,6 +58,17 @@ fn read_status(name: &str) -> u64 {
     line.split_whitespace().next().and_then(|number| number.parse().ok()).expect("it begins with a number")
 }
 
+/// Returns the size of the blocks that `malloc` has handed out and not got back, in KiB.
+///
+/// The resident memory would also count what is free. That grows with the number of threads that happen to
+/// allocate at the same time, because each gets an arena of its own.
+#[expect(unsafe_code, reason = "the standard library has no figures of its allocator")]
+fn measure_heap() -> usize {
+    // SAFETY: the function has no precondition.
+    let heap = unsafe { libc::mallinfo2() };
+    (heap.uordblks + heap.hblkhd) / 1024
+}
+
 /// Returns true in a process that runs only this test. Otherwise it starts one, and checks that it passes.
 fn is_alone(test: &str) -> bool {
     if !is_in_own_process() {
@@ -81,7 +92,7 @@ fn kills_leave_neither_threads_nor_memory() {
         });
         let measure = |run_count| {
             assert!(digest_runs(test.clone(), 0..run_count, 2).iter().all(|run| run.starts_with("pass")));
-            (read_status("Threads:"), read_status("RssAnon:"))
+            (read_status("Threads:"), measure_heap())
         };
 
         let (first_threads, first_kilobytes) = measure(4);
@@ -89,10 +100,7 @@ fn kills_leave_neither_threads_nor_memory() {
         println!("threads: {first_threads}, then {threads}; KiB: {first_kilobytes}, then {kilobytes}");
         // A thread that has had its last turn may not have left Linux yet.
         assert!(threads < first_threads + 20, "{first_threads} threads have become {threads}");
-        // mimalloc keeps freed memory.
-        if !cfg!(mimalloc) {
-            assert!(kilobytes < first_kilobytes + 4_000, "{first_kilobytes} KiB have become {kilobytes}");
-        }
+        assert!(kilobytes < first_kilobytes + 1_000, "{first_kilobytes} KiB have become {kilobytes}");
     }
 }
 

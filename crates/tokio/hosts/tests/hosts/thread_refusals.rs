@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, LazyLock, Mutex, mpsc};
 use std::thread;
 
-use rumormill_hosts::internal::check;
+use rumormill_hosts::probes::check;
 use rumormill_hosts::{Budget, Result};
 use tokio::sync::oneshot;
 

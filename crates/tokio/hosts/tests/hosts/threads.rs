@@ -9,7 +9,7 @@ use std::sync::{Arc, Barrier, Condvar, Mutex, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use rumormill_hosts::internal::{digest_runs, run_calmly};
+use rumormill_hosts::probes::{digest_runs, run_calmly};
 use rumormill_hosts::{Fault, OrUnknown as _, Sim, Test};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -299,7 +299,7 @@ fn a_hang_names_the_threads_that_wait() {
             Ok(sender)
         });
     });
-    let report = rumormill_hosts::internal::check_script(test, async |_| std::future::pending().await);
+    let report = rumormill_hosts::probes::check_script(test, async |_| std::future::pending().await);
     let text = report.unwrap_err().to_string();
     assert_says(Some(&text), &["1 thread started in hosts::threads::a_hang_names"]);
 }

@@ -6,7 +6,7 @@ use std::process::Output;
 
 use crate::{assert_says, create_real_folder, is_in_own_process, run_in_own_process};
 
-const PAGE: &str = include_str!("../../../../docs/tutorials/tokio.md");
+const PAGE: &str = include_str!("../../../../../docs/tutorials/tokio.md");
 
 #[allow(unreachable_pub, reason = "it is the library of another crate")]
 #[path = "tutorial"]

@@ -9,13 +9,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::time::Duration;
 
-use rumormill_hosts::internal::limit_shrinking;
+use rumormill_hosts::probes::limit_shrinking;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Role, Sim, Test};
 use rumormill_node::fs;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-#[path = "../../../../tests/released/restore.rs"]
+#[path = "../../../../../tests/released/restore.rs"]
 mod restore;
 
 use restore::{read_engine, restore_folder};
@@ -140,7 +140,7 @@ fn failures_that_a_release_has_saved_still_fail() {
     }
 
     let mut count = 0;
-    for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").read_dir().unwrap() {
+    for release in Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/released").read_dir().unwrap() {
         let release = release.unwrap().path();
         if !release.is_dir() || read_engine(&release) < FIRST_ENGINE {
             continue;

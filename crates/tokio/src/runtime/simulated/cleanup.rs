@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use rumormill_node::internal::{DEFERRED_CLEANUP, DeferredCleanup};
+use rumormill_node::node::adapters::{DEFERRED_CLEANUP, DeferredCleanup};
 
 use super::panics::{PHASE, Phase, ignore_panic};
 use crate::lock;

@@ -7,7 +7,8 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use rumormill_node::internal::{PanicFilter, PanicSite};
+use rumormill_node::node::adapters::PanicSite;
+use rumormill_node::node::panic_hook::PanicFilter;
 use tokio::task::try_id;
 
 use super::tasks::Method;

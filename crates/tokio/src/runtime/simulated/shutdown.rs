@@ -5,7 +5,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-use rumormill_node::internal::files::{Root, enter};
+use rumormill_node::node::file_support::{Root, enter};
 use tokio::runtime::Handle;
 
 use super::{CleanupStep, Simulated, defer_cleanup};

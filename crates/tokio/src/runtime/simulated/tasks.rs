@@ -11,8 +11,8 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 
+use rumormill_node::base::hash::BuildWordHasher;
 use rumormill_node::base::rounded::format_time;
-use rumormill_node::hash::BuildWordHasher;
 use rumormill_node::time::Time;
 use tokio::task::Id;
 

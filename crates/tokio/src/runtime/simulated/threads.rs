@@ -10,9 +10,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread;
 
-use rumormill_node::internal::{
-    AbortContext, BlockingThread, PanicSite, find_exit_handler, set_exit_handler,
-};
+use rumormill_node::node::adapters::{AbortContext, BlockingThread, PanicSite};
+use rumormill_node::node::exits::{find_exit_handler, set_exit_handler};
 use tokio::runtime::{Builder, Handle};
 
 use super::SocketHooks;

@@ -1,15 +1,18 @@
 //! A step of the wall clock after each read of it. Two reads that should agree are rarely far apart in time,
 //! so a step at a random moment does not come between them.
 
-use rumormill_engine::internal::ClockStep;
-use rumormill_engine::internal::script::{Cue, Effect, Line, StepEvent, Target, TaskClass, UsualTask, scale};
+use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::fault::machine::ClockStep;
+use rumormill_engine::sim::script::effect::{Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, scale};
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_engine::sim::step::{StepEvent, TaskClass};
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Stream;
+use rumormill_node::time::{Offset, Span};
 
 use super::pairs::Aim;
-use crate::base::id::NodeId;
-use crate::base::rng::Stream;
-use crate::base::time::{Offset, Span};
 use crate::campaign::strategy_parts::planner::Planner;
-use crate::sim::fault::FaultKind;
 
 /// The size of a small step, and the bounds of a large one, in seconds.
 /// Large ones differ, because what an earlier trial has left for its hour may hide a bug.

@@ -3,16 +3,17 @@
 //! A costly system may get no other run. So each role that stores data is killed and loses power right after
 //! a write of each type, and each action is followed by a power loss.
 
-use rumormill_engine::internal::roles_of;
-use rumormill_engine::internal::script::{
-    Absence, Cue, Effect, Line, StepEvent, Target, TaskClass, UsualTask, scale,
-};
+use rumormill_engine::scenario::system::roles_of;
+use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, scale};
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_engine::sim::step::{StepEvent, TaskClass};
+use rumormill_engine::workload::ReadOrWrite;
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Stream;
 
 use super::pairs::Aim;
-use crate::base::id::NodeId;
-use crate::base::rng::Stream;
 use crate::campaign::strategies::restarts::to_action_line;
-use crate::workload::ReadOrWrite;
 
 /// Maximum number of types of writes, and of actions, that get these faults. A run has no time for more.
 const MAX_TYPES: usize = 6;

@@ -15,21 +15,26 @@
 //! | full disks | lets the write fail if it makes its file longer | `full-disk` |
 //! | clock steps | steps the wall clock right after a read of it, by 2 s or by one to nine hours | `clock-step` |
 
-use rumormill_engine::internal::script::{
-    Absence, Arrival, Cue, Effect, Line, Step, StepEvent, TICK, Target, Transport, UsualTask, scale,
-};
-use rumormill_engine::internal::{ClientCut, Direction, FaultScope, FullDisk, ResetMoment, roles_of};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::system::roles_of;
+use rumormill_engine::sim::fault::machine::FullDisk;
+use rumormill_engine::sim::fault::scope::FaultScope;
+use rumormill_engine::sim::fault::system::{ClientCut, Direction};
+use rumormill_engine::sim::fault::tcp::ResetMoment;
+use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
+use rumormill_engine::sim::network::LinkOverride;
+use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
+use rumormill_engine::sim::script::{Cue, Line, TICK, scale};
+use rumormill_engine::sim::step::log::UsualTask;
+use rumormill_engine::sim::step::{Arrival, Step, StepEvent, Transport};
+use rumormill_engine::sim::{FileCall, PacketHost};
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::ratio::Chance;
+use rumormill_node::rng::Stream;
+use rumormill_node::time::Span;
 
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::ratio::Chance;
-use crate::base::rng::Stream;
-use crate::base::time::Span;
 use crate::campaign::strategy_parts::planner::Planner;
 use crate::results::step_coverage::StepFault;
-use crate::scenario::Scenario;
-use crate::sim::fault::{FaultKind, NemesisKind};
-use crate::sim::network::LinkOverride;
-use crate::sim::{FileCall, PacketHost};
 
 /// The lengths of a fault in units: one that ends before a failover, and one that outlasts it.
 const SHORT_UNITS: f64 = 0.15;

@@ -2,19 +2,20 @@
 //!
 //! This module compares texts, and knows nothing of the outcomes of writes.
 
+use rumormill_engine::workload::{Entry, Outcome, Phase};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Rejection;
 use serde_json::Value;
 
 use super::{Mismatch, Objection};
-use crate::base::hash::IndexSet;
-use crate::base::id::NodeId;
-use crate::base::text::printable;
 use crate::deployment::http::selector::{find_json_error, is_meant_as_json, to_text};
 use crate::deployment::http::{
     Gap, HttpError, HttpRequest, HttpResponse, MAX_PAGES, Stage, to_one_line, to_quote,
 };
 use crate::deployment::templates::RequestTemplate;
 use crate::deployment::{Check, Demand, Deployment};
-use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::shorten;
 use crate::process::servers::clients::Clients;
@@ -24,7 +25,6 @@ use crate::process::servers::site::Site;
 use crate::process::servers::tasks::TaskEnd;
 use crate::process::servers::writes::list_writes;
 use crate::process::virtual_time::checks::Outlook;
-use crate::workload::{Entry, Outcome, Phase};
 
 /// Number of equal characters that a quote has before the first difference of two responses.
 const CONTEXT_CHARS: usize = 30;

@@ -5,23 +5,24 @@
 //! The first attempt of a check may itself have changed the system, for example by emptying a queue. So a
 //! late pass is confirmed by repeating the whole run without the earlier attempts.
 
-use rumormill_engine::internal::{ProblemKind, Retries, WarningKind, WarningTopic, describe_delay};
+use rumormill_engine::run::judging::patience::{Retries, describe_delay};
+use rumormill_engine::run::judging::warnings::{WarningKind, WarningTopic};
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Entry, Outcome, Phase, Problem};
+use rumormill_node::base::hash::stable_hash;
+use rumormill_node::base::rounded::format_span;
+use rumormill_node::base::text::printable;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::output::{Findings, explain_empty_pass, find_difference, parse_findings};
 use super::{Examiner, Stopped};
-use crate::base::hash::stable_hash;
-use crate::base::id::NodeId;
-use crate::base::rounded::format_span;
-use crate::base::text::printable;
-use crate::base::time::{Span, Time};
 use crate::deployment::Check;
 use crate::deployment::templates::RequestTemplate;
 use crate::process::Body;
 use crate::process::history_lines::to_history_lines;
 use crate::process::servers::checks::CheckProgress;
 use crate::process::servers::demands::{Listing, list_responses};
-use crate::report::failures::{FIRST_ANSWER_HEADING, to_settle_warning};
-
 use crate::process::servers::host_shell::SPARE_HOST;
 use crate::process::servers::identity::{list_data_words, to_identity};
 use crate::process::servers::scripts::advise_on_shell_status;
@@ -30,7 +31,7 @@ use crate::process::servers::tasks::TaskEnd;
 use crate::process::violations::{ViolationKind, is_caused_by_node};
 use crate::process::virtual_time::checks::{CheckFailure, Outlook, TimedFailure};
 use crate::process::virtual_time::patience::stretch_pause;
-use crate::workload::{Entry, Outcome, Phase, Problem};
+use crate::report::failures::{FIRST_ANSWER_HEADING, to_settle_warning};
 
 /// Virtual time between the first looks at whether a command has ended.
 const POLL_INTERVAL: Span = Span::from_millis(50);

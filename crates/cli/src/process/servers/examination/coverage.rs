@@ -3,12 +3,12 @@
 //!
 //! `listed_writes` decides which these are.
 
-use rumormill_engine::internal::{WarningKind, WarningTopic};
+use rumormill_engine::run::judging::warnings::{WarningKind, WarningTopic};
+use rumormill_node::base::hash::IndexSet;
+use rumormill_node::base::text::printable;
 use serde_json::Value;
 
 use super::Examiner;
-use crate::base::hash::IndexSet;
-use crate::base::text::printable;
 use crate::deployment::Check;
 use crate::process::servers::writes::{Write, list_writes};
 use crate::process::virtual_time::listed_writes::{Baseline, to_deleted_kind};

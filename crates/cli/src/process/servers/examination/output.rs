@@ -1,9 +1,9 @@
 //! Reads what the command of a check has printed. This module runs nothing.
 
-use rumormill_engine::internal::{clean_log_line, decode_log_line};
+use rumormill_node::base::text::log_line::{clean as clean_log_line, decode as decode_log_line};
+use rumormill_node::base::text::{printable, truncate_chars};
+use rumormill_node::id::NodeId;
 
-use crate::base::id::NodeId;
-use crate::base::text::{printable, truncate_chars};
 use crate::deployment::{Check, Demand};
 use crate::process::line::shorten_line;
 use crate::process::servers::scripts::advise_on_shell_status;

@@ -4,14 +4,16 @@
 //! Probes know no workload, and decide nothing: they collect an [`Ending`] for the rule of recovery.
 //! They follow the user's checks, which therefore never see a request twice.
 
-use rumormill_engine::internal::{ProblemKind, WarningKind};
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{Entry, Problem};
+use rumormill_node::base::rounded::{format_span, format_time};
+use rumormill_node::base::text::printable;
+use rumormill_node::id::{NodeId, abbreviate_nodes};
+use rumormill_node::time::{Span, Time};
 
 use super::survivors::StuckClient;
 use super::{Examiner, Stopped};
-use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::rounded::{format_span, format_time};
-use crate::base::text::printable;
-use crate::base::time::{Span, Time};
 use crate::deployment::http::HttpRequest;
 use crate::process::Body;
 use crate::process::line::shorten_line;
@@ -28,7 +30,6 @@ use crate::process::virtual_time::checks::{
     CheckFailure, ControlHistory, ControlPlan, Outlook, TimedFailure,
 };
 use crate::process::virtual_time::patience::stretch_pause;
-use crate::workload::{Entry, Problem};
 
 /// Virtual time for which probes are repeated at least. One that can only give a warning gets no more.
 const MIN_PROBE_TIME: Span = Span::from_secs(10);

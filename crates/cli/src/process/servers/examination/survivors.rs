@@ -1,19 +1,20 @@
 //! Asks the client processes that have lived through the faults.
 //! One is stuck if it keeps failing a request with which a new process succeeds.
 
-use rumormill_engine::internal::{RECOVERY_TIME, WarningKind};
+use rumormill_engine::run::judging::recovery::RECOVERY_TIME;
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::workload::Problem;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::time::Span;
 
 use super::{Examiner, ProbeTarget, Stopped};
-use crate::base::id::{ClientId, NodeId};
-use crate::base::rounded::format_time;
-use crate::base::time::Span;
 use crate::process::Body;
 use crate::process::servers::recovery::{Attempt, Ending, Reply, RequestType, Severity};
 use crate::process::servers::survivors::HungProcess;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::checks::{CheckFailure, Outlook};
 use crate::process::virtual_time::patience::{Patience, stretch_pause};
-use crate::workload::Problem;
 
 /// Virtual time between two requests to a survivor.
 /// A pool may need one failure for each of its broken connections.

@@ -1,11 +1,11 @@
 //! The exits of supervised servers. It knows no process.
 
-use rumormill_engine::internal::ProcessEnd;
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::format_count;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
-use crate::base::id::NodeId;
-use crate::base::rounded::format_time;
-use crate::base::text::format_count;
-use crate::base::time::{Span, Time};
 use crate::report::short::programs::describe_end;
 
 /// Number of crashes without a fault after which a server counts as one that keeps crashing.

@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use rumormill_node::base::hash::IndexSet;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
-use crate::base::hash::IndexSet;
 use crate::deployment::http::Selector;
 use crate::deployment::http::selector::to_text;
 use crate::deployment::templates::is_generated_id;

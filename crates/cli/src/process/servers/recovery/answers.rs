@@ -1,17 +1,17 @@
 //! Which node has answered which type of request, and when. From that follows what is left to ask.
 
-use rumormill_engine::internal::describes_state;
+use rumormill_engine::run::judging::summary::describes_state;
+use rumormill_engine::workload::{Entry, Outcome, Phase, Reason};
+use rumormill_node::base::hash::{IndexMap, IndexSet, stable_hash};
+use rumormill_node::id::NodeId;
+use rumormill_node::node::Rejection;
+use rumormill_node::time::{Span, Time};
 
 use super::series::Series;
-use crate::base::hash::{IndexMap, IndexSet, stable_hash};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::deployment::http::{HttpError, HttpRequest, is_refusal, is_write, to_one_line};
 use crate::deployment::templates::find_generated_id;
-use crate::node::Rejection;
 use crate::process::Body;
 use crate::process::line::{shorten_line, type_tag};
-use crate::workload::{Entry, Outcome, Phase, Reason};
 
 /// Virtual time from which a request that has failed may have waited for something.
 pub(crate) const MIN_WAIT: Span = Span::from_millis(100);

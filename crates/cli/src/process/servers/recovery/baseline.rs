@@ -1,8 +1,9 @@
 //! The record of what works without faults: for each type of request, what each node does with it in the end.
 
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::NodeId;
+
 use super::answers::{Answers, Attempt, MIN_SERIES, Origin, Reply, RequestType};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
 
 /// What a node does with one type of request without faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,8 +4,9 @@
 //! 500 (`e`rror) and 503 (`u`navailable). A bar is the time of the faults. Capitals are probes, which repeat
 //! the request that the node has last served.
 
+use rumormill_node::time::{Span, Time};
+
 use super::*;
-use crate::base::time::{Span, Time};
 use crate::process::Body;
 
 /// Whether the requests of a type are all the same, or each is new.

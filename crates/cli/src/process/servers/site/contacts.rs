@@ -3,8 +3,8 @@
 
 use std::cell::RefCell;
 
-use crate::base::id::NodeId;
-use crate::sim::fault::Fault;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_node::id::NodeId;
 
 /// The groups of nodes that packets connect, directly or through other nodes.
 pub(crate) struct Contacts {
@@ -45,10 +45,11 @@ impl Contacts {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::sim::fault::FaultKind;
+    use rumormill_node::id::NodeSet;
+    use rumormill_node::time::Time;
+
     use super::*;
-    use crate::base::id::NodeSet;
-    use crate::base::time::Time;
-    use crate::sim::fault::FaultKind;
 
     #[test]
     fn a_fault_reaches_the_nodes_that_packets_connect_with_its_own() {

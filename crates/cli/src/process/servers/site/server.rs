@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
-use rumormill_engine::internal::ProcessEnd;
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_node::time::Time;
 
-use crate::base::time::Time;
 use crate::process::servers::stops::Shutdown;
 use crate::process::servers::tasks::TaskOutput;
 use crate::process::stderr::Tail;

@@ -1,8 +1,8 @@
 //! The moments at which a run passes from faults to settling, and on to its final requests.
 
-use rumormill_engine::internal::RECOVERY_TIME;
+use rumormill_engine::run::judging::recovery::RECOVERY_TIME;
+use rumormill_node::time::{Span, Time};
 
-use crate::base::time::{Span, Time};
 use crate::process::virtual_time::patience::Patience;
 
 /// The planned end of a run, and how its servers have delayed that.

@@ -4,9 +4,12 @@
 use std::io;
 use std::sync::Mutex;
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::Setup;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{Members, NodeId};
+
 use super::Lockstep;
-use crate::base::hash::IndexMap;
-use crate::base::id::{Members, NodeId};
 use crate::cancellation::has_cancelled;
 use crate::process::external_node::{ExternalNode, NodeContext};
 use crate::process::line::shorten_line;
@@ -20,8 +23,6 @@ use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::stepped_process::{Process, StepInput, StepOutput, StepResult};
 use crate::process::virtual_time::worker::Worker;
 use crate::process::virtual_time::{BegunRun, Launcher, SpawnMode, StartError};
-use crate::scenario::Scenario;
-use crate::sim::Setup;
 
 #[derive(Debug)]
 pub(crate) struct LockstepPool {

@@ -1,15 +1,16 @@
 //! The requests of clients, `init` and `topology`, and the answers of programs to them.
 
+use rumormill_engine::sim::fault::Fault;
+use rumormill_node::id::{ClientId, NodeId};
+use rumormill_node::node::{Call, ErrorCode};
+use rumormill_node::time::Time;
+
 use super::MessageNodes;
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::Time;
-use crate::node::{Call, ErrorCode};
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::line::{in_reply_to, parse_response, shorten_line, with_msg_id};
 use crate::process::open_requests::{RequestKind, SentRequest, describe_late_reply};
 use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::violations::ViolationKind;
-use crate::sim::fault::Fault;
 
 /// Smallest id of the clients that send `init` and `topology`. Clients that send operations have smaller ids.
 const FIRST_STARTUP_CLIENT: u32 = 1_000_000_000;

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use rumormill_linux::Disks;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::{Invocation, TracedProcess};
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::process::system::System;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::StepInput;

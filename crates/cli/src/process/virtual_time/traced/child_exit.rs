@@ -5,14 +5,15 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 
-use rumormill_engine::internal::{ProgramError, ProgramIncidents, WarningKind};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::programs::{ProgramError, ProgramIncidents};
+use rumormill_engine::run::judging::warnings::WarningKind;
+use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_linux::ChildExit;
+use rumormill_node::base::rounded::format_time;
+use rumormill_node::base::text::printable;
 
-use crate::base::rounded::format_time;
-use crate::base::text::printable;
 use crate::process::violations::ViolationKind;
-use crate::run::Summary;
-use crate::workload::{Problem, Verdict};
 
 /// Number of ends that a report names.
 const MAX_NAMED_EXITS: usize = 3;

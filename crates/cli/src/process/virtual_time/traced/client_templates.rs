@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 
 use rumormill_linux::Incarnation;
+use rumormill_node::base::hash::IndexMap;
 
 use super::fork_server::ForkServer;
 use super::{Invocation, TracedProcess};
-use crate::base::hash::IndexMap;
 use crate::process::lock;
 use crate::process::virtual_time::StartError;
 

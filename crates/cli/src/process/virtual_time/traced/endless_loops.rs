@@ -4,8 +4,8 @@ use std::io::{self, Write as _};
 use std::time::Duration;
 
 use rumormill_linux::Tracer;
+use rumormill_node::time::Span;
 
-use crate::base::time::Span;
 use crate::process::virtual_time::stepped_process::STEP_TIMEOUT;
 use crate::report::ci_log::escape_commands;
 

@@ -1,12 +1,12 @@
 //! Which exits of programs are right responses to a fault.
 //! This module knows neither roles nor who restarts them.
 
-use rumormill_engine::internal::ProcessEnd;
+use rumormill_engine::run::judging::summary::programs::ProcessEnd;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 use signal_hook::consts::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS};
 
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
 use crate::process::virtual_time::nodes::{Excuse, ExitCause};
 
 /// Time after the end of a fault in which a program may still exit because of it.

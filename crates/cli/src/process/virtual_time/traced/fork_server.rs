@@ -11,17 +11,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use rumormill_engine::scenario::Date;
 use rumormill_linux::{Fork, ForkPoint, Incarnation, Template};
+use rumormill_node::base::hash::{IndexMap, IndexSet};
+use rumormill_node::id::NodeId;
 
 use super::{Invocation, Launch, TracedProcess};
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::NodeId;
 use crate::process::process_handle::ProcessHandle;
 use crate::process::process_tree::ProcessTimeout;
 use crate::process::virtual_time::processor::PinnedCpu;
 use crate::process::virtual_time::stepped_process::{Process, STARTUP_TIMEOUT};
 use crate::process::virtual_time::worker::Worker;
-use crate::scenario::Date;
 
 /// Maximum number of cached templates. Each is a stopped process, which uses memory.
 const MAX_TEMPLATES: usize = 100;

@@ -3,19 +3,19 @@
 //! Idle threads wait too. A wait counts if no idle thread would make it, as for a mutex, or if it has begun
 //! after the node's last answer.
 
-use rumormill_engine::internal::{Hang, StackDump, Wait};
+use rumormill_engine::run::judging::summary::hang::{Hang, StackDump, Wait};
+use rumormill_engine::watch::descriptions::describe_payload;
+use rumormill_engine::workload::Entry;
 use rumormill_linux::{Blocker, FIRST_CLIENT_HOST, Peer, Place, Runtime, Waiter, WaiterKind};
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::text::{format_count, printable};
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::TracedMachines;
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::text::{format_count, printable};
-use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::process::virtual_time::hung_requests::{Silence, may_have_been_refused};
 use crate::process::virtual_time::run_state::RunState;
-use crate::watch::descriptions::describe_payload;
-use crate::workload::Entry;
 
 /// Minimum length of a wait that counts.
 /// It is also the time in which the threads of a new process become idle.

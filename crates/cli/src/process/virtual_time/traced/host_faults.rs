@@ -6,24 +6,25 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use rumormill_engine::internal::{
-    ChildKill, ClockStep, FaultTiming, Hosts, ProgramFault, TcpHost, to_connection_fault,
-};
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::machine::{ChildKill, ClockStep, Hosts};
+use rumormill_engine::sim::fault::program::{FaultTiming, ProgramFault};
+use rumormill_engine::sim::fault::tcp::to_connection_fault;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
 use rumormill_linux::{ConnectionFault, Disks, LookupFault, PendingStep, Relative, SpaceFault, Subnet};
+use rumormill_node::base::byte_size::ByteSize;
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::{NodeId, NodeSet};
+use rumormill_node::node::tcp::Peer as TcpHost;
+use rumormill_node::rng::Key;
+use rumormill_node::time::Time;
 
 use super::TracedProcess;
 use super::excuses::Excuses;
-use crate::base::byte_size::ByteSize;
-use crate::base::hash::IndexMap;
-use crate::base::id::{NodeId, NodeSet};
-use crate::base::rng::Key;
-use crate::base::time::Time;
 use crate::process::external_node::ExternalNode;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{Excuse, ExitCause};
-use crate::sim::Setup;
-use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultKind};
 
 pub(crate) struct HostFaults {
     key: Key,

@@ -3,10 +3,11 @@
 //!
 //! Either shell is traced and confined like the node.
 
+use rumormill_harness::shell::script_word;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::{Span, Time};
+
 use super::{Invocation, TracedMachines, TracedProcess};
-use crate::base::id::NodeId;
-use crate::base::text::script_word;
-use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::process::Program;
 use crate::process::inspection::{Inspection, MAX_COMMAND_TIME, MAX_STDOUT_BYTES, Stage};

@@ -5,22 +5,29 @@ use std::io;
 use std::mem::{Discriminant, discriminant};
 use std::sync::atomic::Ordering;
 
-use rumormill_engine::internal::{
-    DiskModel, Hang, ProcessEnd, ProgramError, ProgramIncidents, WarningCause, WarningKind, add_warnings,
-    lock_driver, report_file_operation, report_stall,
-};
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::summary::hang::Hang;
+use rumormill_engine::run::judging::summary::programs::{ProcessEnd, ProgramError, ProgramIncidents};
+use rumormill_engine::run::judging::warnings::{WarningCause, WarningKind, add_warnings};
+use rumormill_engine::scenario::saved_program::DiskModel;
+use rumormill_engine::scenario::{Date, Scenario};
+use rumormill_engine::sim::Setup;
+use rumormill_engine::sim::fault::Fault;
+use rumormill_engine::sim::script::driver::lock_driver;
+use rumormill_engine::workload::{Entry, Verdict};
 use rumormill_linux::{
     Caveat, ChildExit, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps,
 };
+use rumormill_node::base::hash::IndexMap;
+use rumormill_node::id::NodeId;
+use rumormill_node::node::adapters::{report_file_operation, report_stall};
+use rumormill_node::time::Time;
 
 use super::child_exit::ChildExits;
 use super::host_faults::{FirstProcess, Host, HostFaults};
 use super::pool::TracedPool;
 use super::stalls::NodeStalls;
 use super::{TracedOutput, TracedProcess};
-use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::process::external_node::{Body, ExternalNode, NodeContext, Timer};
 use crate::process::history_lines::HISTORY_FILE;
 use crate::process::virtual_time::nodes::{Excuse, Machines, Warnings};
@@ -29,11 +36,6 @@ use crate::process::virtual_time::stepped_process::{
     Process, ProcessFailure, StepInput, StepOutput, StepResult, TimerUpdates,
 };
 use crate::process::virtual_time::{SpawnMode, StartError};
-use crate::run::Summary;
-use crate::scenario::{Date, Scenario};
-use crate::sim::Setup;
-use crate::sim::fault::Fault;
-use crate::workload::{Entry, Verdict};
 
 pub(crate) struct TracedMachines {
     pub(crate) pool: &'static TracedPool,

@@ -4,6 +4,8 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::Setup;
 use rumormill_linux::system::proc::read_proc;
 use rumormill_linux::{Disks, KeptDisks};
 
@@ -20,8 +22,6 @@ use crate::process::virtual_time::message_nodes::MessageNodes;
 use crate::process::virtual_time::nodes::SharedRunState;
 use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::{BegunRun, Launcher, PreparationError, Probe, StartError};
-use crate::scenario::Scenario;
-use crate::sim::Setup;
 
 #[derive(Debug)]
 pub(crate) struct TracedPool {

@@ -5,8 +5,8 @@ use std::io::{self, Write as _};
 use std::sync::Once;
 
 use rumormill_linux::Tracer;
+use rumormill_node::base::text::printable;
 
-use crate::base::text::printable;
 use crate::report::ci_log::escape_commands;
 use crate::test_mode;
 

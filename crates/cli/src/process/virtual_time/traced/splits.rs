@@ -1,10 +1,10 @@
 //! Tells the observers where a fault `split` has cut the data that a program receives.
 
-use rumormill_engine::internal::log_queue;
 use rumormill_linux::DataCut;
+use rumormill_node::id::ClientId;
+use rumormill_node::node::adapters::log_queue;
 
 use super::TracedProcess;
-use crate::base::id::ClientId;
 use crate::process::external_node::NodeContext;
 use crate::process::virtual_time::secrets::Secrets;
 

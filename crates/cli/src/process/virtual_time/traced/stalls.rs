@@ -5,12 +5,11 @@
 
 use std::ops::Range;
 
+use rumormill_engine::sim::fault::{Fault, FaultKind};
 use rumormill_linux::StallPace;
-
-use crate::base::id::NodeId;
-use crate::base::rng::Key;
-use crate::base::time::{Span, Time};
-use crate::sim::fault::{Fault, FaultKind};
+use rumormill_node::id::NodeId;
+use rumormill_node::rng::Key;
+use rumormill_node::time::{Span, Time};
 
 /// The stalls of one node during a whole run.
 #[derive(Clone, Debug)]

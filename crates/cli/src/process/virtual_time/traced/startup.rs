@@ -5,20 +5,19 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rumormill_engine::internal::format_stderr_tail;
+use rumormill_engine::run::judging::summary::programs::format_stderr_tail;
+use rumormill_engine::scenario::Date;
 use rumormill_linux::system::proc::{read_proc, read_thread_state};
 use rumormill_linux::{
     DiskOptions, Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps,
 };
+use rumormill_node::base::text::file_names::from_os;
+use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
 use super::fork_server::ForkedProcess;
-use crate::base::id::NodeId;
-use crate::base::text::file_names::from_os;
-use crate::base::time::Time;
-use crate::process::ChosenVariables;
-use crate::process::Program;
 use crate::process::failures::to_process_end;
 use crate::process::guard::{CURRENT_EXE, file_limit_option};
 use crate::process::process_tree::ProcessTimeout;
@@ -28,7 +27,7 @@ use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::processor::PinnedCpu;
 use crate::process::virtual_time::stepped_process::{Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT};
-use crate::scenario::Date;
+use crate::process::{ChosenVariables, Program};
 
 /// Real time between two checks whether a process has finished starting.
 const POLL_INTERVAL: Duration = Duration::from_micros(250);

@@ -5,17 +5,18 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
-use rumormill_node::internal::{RoleLayout, with_shown_labels};
+use rumormill_harness::handler_status::{HandlerCall, InputKind};
+use rumormill_harness::supervision::wait_clock::WaitClock;
+use rumormill_harness::supervision::{SpareThread, has_second_overflow};
+use rumormill_node::base::id::labels::with_shown_labels;
+use rumormill_node::node::roles::layout::RoleLayout;
 
-use super::wait_clock::WaitClock;
-use super::{RUNS, Recipe, spawn_and_wait};
+use super::Recipe;
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
-use crate::base::thread_pool::{STACK_BYTES, lock};
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 use crate::sim::active_faults::{is_ruled_out, spare_roles};
-use crate::sim::handler_status::{HandlerCall, InputKind};
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::describe_payload;
 use crate::watch::selection::{Focus, Timeline};
@@ -42,65 +43,38 @@ enum Finding {
     Diagram(Option<String>),
 }
 
-/// A thread that waits for one run to repeat.
-pub(super) struct Repeater(Sender<Box<dyn FnOnce() + Send>>);
+/// Repeats a run up to a call of a handler. With a `focus`, it also draws the diagram.
+///
+/// The result lacks what is not ready within `timeout`, or before the stack of another thread overflows.
+/// It is empty if the repetition diverges.
+pub(super) fn repeat_until(
+    spare_thread: &SpareThread,
+    recipe: Recipe,
+    call: HandlerCall,
+    focus: Option<Focus>,
+    timeout: Duration,
+) -> Prelude {
+    let (sender, findings) = channel();
+    let repeat = move || {
+        let drawing = focus.map(|focus| Drawing::new(focus, call, &recipe));
+        let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), drawing, sender };
+        (recipe.repeat)(&recipe.scenario, recipe.reseed, &mut finder);
+    };
+    let mut prelude = Prelude::default();
+    spare_thread.run(with_shown_labels(repeat));
 
-impl Repeater {
-    pub(super) fn spawn() -> std::io::Result<Repeater> {
-        let (sender, tasks) = channel::<Box<dyn FnOnce() + Send>>();
-        let run_tasks = move || {
-            for task in &tasks {
-                task();
-            }
-        };
-        spawn_and_wait(STACK_BYTES, Box::new(run_tasks))?;
-        Ok(Repeater(sender))
-    }
-
-    /// Repeats a run up to a call of a handler. With a `focus`, it also draws the diagram.
-    ///
-    /// The result lacks what is not ready within `timeout`, or before the stack of another thread overflows.
-    /// It is empty if the repetition diverges.
-    pub(super) fn repeat_until(
-        &self,
-        recipe: Recipe,
-        call: HandlerCall,
-        focus: Option<Focus>,
-        timeout: Duration,
-    ) -> Prelude {
-        let (sender, findings) = channel();
-        let repeat = move || {
-            let drawing = focus.map(|focus| Drawing::new(focus, call, &recipe));
-            let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), drawing, sender };
-            (recipe.repeat)(&recipe.scenario, recipe.reseed, &mut finder);
-        };
-        let mut prelude = Prelude::default();
-        if self.0.send(Box::new(with_shown_labels(repeat))).is_err() {
-            return prelude;
+    let mut clock = WaitClock::default();
+    let mut waited = Duration::ZERO;
+    while waited < timeout {
+        match findings.recv_timeout(CHECK_INTERVAL) {
+            Ok(Finding::Input(input)) => prelude.input = input,
+            Ok(Finding::Diagram(diagram)) => return Prelude { diagram, ..prelude },
+            Err(RecvTimeoutError::Timeout) if !has_second_overflow() => {}
+            Err(_) => break,
         }
-
-        let mut clock = WaitClock::default();
-        let mut waited = Duration::ZERO;
-        while waited < timeout {
-            match findings.recv_timeout(CHECK_INTERVAL) {
-                Ok(Finding::Input(input)) => prelude.input = input,
-                Ok(Finding::Diagram(diagram)) => return Prelude { diagram, ..prelude },
-                Err(RecvTimeoutError::Timeout) if !has_second_overflow() => {}
-                Err(_) => break,
-            }
-            waited += clock.advance(CHECK_INTERVAL);
-        }
-        prelude
+        waited += clock.advance(CHECK_INTERVAL);
     }
-}
-
-/// Returns whether a further thread has overflowed its stack. It cannot be held back, and kills the process
-/// within a fraction of a second.
-fn has_second_overflow() -> bool {
-    lock(&RUNS)
-        .iter()
-        .filter_map(|run| run.thread.measure())
-        .any(|usage| usage.has_faulted && !usage.is_aborting)
+    prelude
 }
 
 /// The events for the diagram of a call.

@@ -2,11 +2,13 @@
 
 use std::borrow::Cow;
 
+use rumormill_harness::panics::catch_node_panic;
+
 use super::{ClusterAction, EndedCluster, Question, Recovery};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
-use crate::run::execution::panics::{RunEnd, catch_node_panic};
+use crate::run::execution::panics::RunEnd;
 use crate::run::execution::run_to_end::{Guard, stop_evidence, to_problem};
 use crate::sim::network::RandomLoss;
 use crate::sim::outcomes::LateAnswers;

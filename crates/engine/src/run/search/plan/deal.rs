@@ -1,8 +1,6 @@
 //! Deals seeds to strategies by their shares. It knows no scenario.
 
-/// The number of seeds after which the deal begins again with its shortest runs.
-/// It is round, like the seeds at which people and shards begin.
-pub const SEEDS_PER_CYCLE: u64 = 100;
+use rumormill_harness::variables::SEEDS_PER_CYCLE;
 
 /// Distance between the first seeds of two shards that have no last one.
 pub const SEEDS_PER_SHARD: u64 = 1_000_000_000;

@@ -15,9 +15,7 @@ use crate::scenario::document::Document;
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::script::scale;
 use crate::workload::channel::Channel;
-#[cfg(feature = "full")]
 use crate::workload::kafka::Kafka;
-#[cfg(feature = "full")]
 use crate::workload::txn::{ListAppend, RwRegister};
 use crate::workload::{Workload as _, convergence};
 
@@ -158,7 +156,6 @@ fn measure_nodes(trials: &mut ScenarioTrials<'_>) -> (Pace, Cost) {
 fn find_size_setting(workload: &str) -> Option<(&'static str, [u32; 2])> {
     match workload {
         Channel::NAME => Some(("max_size", LARGE_SIZES)),
-        #[cfg(feature = "full")]
         Kafka::NAME | ListAppend::NAME | RwRegister::NAME => Some(("key_count", KEY_COUNTS)),
         _ => None,
     }

@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn the_scenario_of_a_new_crate_omits_nothing() {
-        assert_eq!(list_names(include_str!("../../../../../template/storm.json")), [""; 0]);
+        assert_eq!(list_names(include_str!("../../../../../../examples/template/storm.json")), [""; 0]);
     }
 
     #[test]

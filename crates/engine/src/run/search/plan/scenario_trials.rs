@@ -1,8 +1,9 @@
 //! Makes the [trials](super::trials) of a search that has only a scenario, as a test does.
 
+use rumormill_harness::abandonment::has_abandoned_run;
+
 use super::pace::RequestLog;
 use super::trials::{Observation, Outage, Redundancy, Trial, TrialEnd, TrialRunner, choose_outage};
-use crate::base::abandonment::has_abandoned_run;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::run::judging::Summary;

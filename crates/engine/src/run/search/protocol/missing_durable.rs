@@ -5,13 +5,13 @@
 
 use std::fmt;
 
-use rumormill_node::internal::{describe_missing_durable, detect_missing_durable};
+use rumormill_harness::panics::{QuietThread, catch_node_panic};
+use rumormill_node::node::missing_durable::{describe_missing_durable, detect_missing_durable};
 
 use super::{Protocol, of};
 use crate::base::id::{NodeId, NodeSet};
 use crate::node::Node;
 use crate::run::execution::build::build_sim;
-use crate::run::execution::panics::{QuietThread, catch_node_panic};
 use crate::run::execution::supervision::Supervision;
 use crate::scenario::{Scenario, roles};
 use crate::sim::deviations::Deviation;

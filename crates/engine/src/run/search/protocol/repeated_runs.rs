@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use rumormill_node::internal::list_diskless_nodes;
+use rumormill_node::node::roles::layout::list_diskless_nodes;
 
 use super::Protocol;
 use crate::base::id::NodeId;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use rumormill_node::internal::NodeLabels;
+use rumormill_node::base::id::labels::NodeLabels;
 use serde_json::json;
 
 use super::Protocol;

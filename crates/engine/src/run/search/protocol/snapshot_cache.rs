@@ -3,10 +3,11 @@
 //! A search asks for many reruns from one instant, and then moves to a later instant or bisects.
 //! So it needs only two snapshots: the current one, and an earlier one to resume from.
 
+use rumormill_harness::panics::catch_node_panic;
+
 use super::repeated_runs::SnapshotUnsupported;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
-use crate::run::execution::panics::catch_node_panic;
 use crate::sim::{RunOutcome, Sim};
 use crate::workload::EventCollector;
 
@@ -76,13 +77,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_protocols::flood::Flood;
+    use rumormill_protocols::heartbeat::Heartbeat;
+    use rumormill_protocols::plumtree::Plumtree;
+    use rumormill_protocols::push_pull::PushPull;
+    use rumormill_protocols::relay::Relay;
+    use rumormill_protocols::swim::Swim;
     use test_size::choose_cases;
 
     use super::*;
     use crate::base::rng::Reseed;
     use crate::base::time::Span;
-    use crate::protocol::{flood::Flood, gossip::Gossip, heartbeat::Heartbeat, plumtree::Plumtree};
-    use crate::protocol::{push_pull::PushPull, relay::Relay, swim::Swim};
+    use crate::protocol::gossip::Gossip;
     use crate::run::{of, read};
     use crate::scenario::Scenario;
     use crate::sim::Setup;

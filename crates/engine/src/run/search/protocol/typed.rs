@@ -5,8 +5,12 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use rumormill_node::internal::files::has_files;
-use rumormill_node::internal::{AmbientKind, RoleLayout};
+use rumormill_harness::overflow_checks::has_overflow_checks;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_node::node::file_support::has_files;
+use rumormill_node::node::roles::layout::RoleLayout;
 
 use super::missing_durable::{MissingDurable, probe_nodes};
 use super::options::{Additions, Detail, RunOptions};
@@ -14,13 +18,11 @@ use super::snapshot_cache::SnapshotCache;
 use super::warm_up::{WarmRuns, run_warm};
 use super::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported};
 use crate::base::rng::Reseed;
-use crate::base::thread_pool::lock;
 use crate::base::time::Time;
 use crate::base::typed::Typed;
 use crate::base::value::Value;
 use crate::node::Node;
 use crate::run::execution::build::{CollectorOf, ConfigOf, JudgedSim, build_sim};
-use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::supervision::Supervision;
 use crate::run::judging::Summary;
 use crate::run::judging::figures::METRICS;
@@ -28,7 +30,6 @@ use crate::run::judging::pipeline::{Need, Outcome};
 use crate::run::judging::recovery::HeldEvents;
 use crate::run::judging::simulated::{RunPlan, SimulatedCluster};
 use crate::run::search::explicit::explicit;
-use crate::run::search::overflow_checks::has_overflow_checks;
 use crate::run::search::walks::cluster::WalkSetup;
 use crate::run::search::walks::{Screening, Walker};
 use crate::scenario::document::{Document, ScenarioError};

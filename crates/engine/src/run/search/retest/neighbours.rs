@@ -11,13 +11,14 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_harness::thread_pool::run_in_order;
+
 use super::moves::{Moments, list_places, move_fault, with_longer_waits};
 use super::pauses::{self, Step};
 use super::trial::{Trial, TrialVerdict};
 use super::{MAX_MOVED, later_load, lengths, rates};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
-use crate::base::thread_pool::run_in_order;
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};

@@ -6,6 +6,8 @@
 
 use std::sync::{Mutex, OnceLock};
 
+use rumormill_harness::thread_pool::lock;
+
 use super::load::with_only_requests;
 use super::reason::Symptom;
 use super::record::RunRecord;
@@ -13,7 +15,6 @@ use super::solvable::Reference;
 use super::trials::{FaultFreeVerdicts, is_interrupted, key_of};
 use super::without_faults;
 use crate::base::hash::IndexMap;
-use crate::base::thread_pool::lock;
 use crate::base::value::Value;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;

@@ -7,6 +7,8 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_harness::thread_pool::run_in_order;
+
 use super::aims::{Candidate, as_played};
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
@@ -20,7 +22,6 @@ use super::solvable::Reference;
 use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted};
 use super::{End, Shrinker, request_count};
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::thread_pool::run_in_order;
 use crate::base::value::Value;
 use crate::run::judging::Summary;
 use crate::run::search::explicit::ExplicitScenario;

@@ -3,14 +3,15 @@
 use std::ops::ControlFlow;
 use std::sync::Mutex;
 
+use rumormill_harness::abandonment::has_abandoned_run;
+use rumormill_harness::thread_pool::{lock, run_in_order};
+
 use super::aims::Candidate;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
 use super::solvable::{is_connected, is_tolerated};
-use crate::base::abandonment::has_abandoned_run;
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
-use crate::base::thread_pool::{lock, run_in_order};
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::run::judging::Summary;

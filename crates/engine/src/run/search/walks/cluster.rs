@@ -6,18 +6,19 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
-use rumormill_node::internal::files::has_files;
-use rumormill_node::internal::{AmbientKind, take_wall_clock_read};
+use rumormill_harness::abandonment::check_abandonment_after;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_node::node::file_support::has_files;
+use rumormill_node::node::wall_clock::take_wall_clock_read;
 
 use super::{FollowerCounts, Screening, Walk, Walker};
-use crate::base::abandonment::check_abandonment_after;
 use crate::base::id::{ClientId, NodeId};
-use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 use crate::node::wire::{Payload as _, type_of};
 use crate::node::{Node, RequestOf};
 use crate::run::execution::build::to_run_context;
-use crate::run::execution::panics::catch_node_panic;
 use crate::run::judging::pipeline::{self, Need, Run, SettledCluster};
 use crate::run::judging::simulated::SimulatedCluster;
 use crate::run::judging::summary::{

@@ -3,6 +3,8 @@
 
 use std::sync::{Arc, Mutex};
 
+use rumormill_harness::thread_pool::lock;
+
 use super::cluster::WalkedCluster;
 use super::habits::Habits;
 use super::moves::{Ending, MIN_VOTERS, Move, Targets, draw_background};
@@ -13,7 +15,6 @@ use super::traffic::{Exchange, LeaderSign, Traffic};
 use super::{Walk, Walks};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
-use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 use crate::run::search::shrink::times::round_up;
 use crate::sim::fault::{Fault, FaultKind};

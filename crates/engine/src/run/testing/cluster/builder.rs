@@ -4,7 +4,8 @@ use std::cell::Cell;
 use std::fmt;
 use std::marker::PhantomData;
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::journal::Journal;
 use super::{Cluster, Simulation, or_panic};
@@ -15,7 +16,6 @@ use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 use crate::node::Node;
 use crate::node::log::LogQueue;
-use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::supervision::Supervision;
 use crate::run::judging::warnings::DATE_WITHOUT_EFFECT;
 use crate::run::search::explicit::explicit_schedule;

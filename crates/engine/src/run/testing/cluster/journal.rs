@@ -2,14 +2,14 @@
 
 use std::cell::Cell;
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::panics::{QuietThread, catch_node_panic};
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::builder::build_sim;
 use super::{Cluster, FOREVER, Simulation};
 use crate::base::time::Time;
 use crate::node::log::LogQueue;
 use crate::node::{Node, RequestOf};
-use crate::run::execution::panics::{QuietThread, catch_node_panic};
 use crate::run::testing::determinism::describe_difference;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Digest, Observer};

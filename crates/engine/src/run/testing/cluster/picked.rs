@@ -42,7 +42,6 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the first message [in flight](Cluster::in_flight) that meets a condition.
     ///
     /// ```
-    /// # use rumormill_engine as rumormill;
     /// # use rumormill::cluster::{Cluster, ms};
     /// # use rumormill::{protocol::gossip::Gossip, workload::broadcast::Request};
     /// # let mut cluster = Cluster::<Gossip>::new(3).latency(ms(10)).start();

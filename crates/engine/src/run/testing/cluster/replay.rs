@@ -1,11 +1,11 @@
 //! Converts a manually driven run into a scenario, which is printed if the test fails.
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::Cluster;
 use crate::base::time::{Span, Time};
 use crate::node::{LogLine, Node};
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::search::explicit::explicit;
 use crate::run::search::protocol::{Protocol, of, run_with_stories};
@@ -139,11 +139,12 @@ fn plain_report(protocol: &dyn Protocol, scenario: &Scenario, now: Time) -> Stri
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::{NodeId, Value, ValueSet};
+
     use super::*;
-    use crate::cluster::{ms, secs};
     use crate::node::{Call, Context, Invariants};
+    use crate::run::cluster::{ms, secs};
     use crate::workload::broadcast::{Broadcast, Request, Response};
-    use crate::{NodeId, Value, ValueSet};
 
     /// A buggy protocol: it forgets its values when it gets the third one.
     struct Forgetful(ValueSet);

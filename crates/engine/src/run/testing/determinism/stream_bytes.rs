@@ -1,6 +1,6 @@
 //! Records the bytes that streams and datagrams deliver in a run, to compare them with those of another.
 
-use rumormill_node::internal::streams::SegmentBody;
+use rumormill_node::node::streams::SegmentBody;
 
 use crate::base::rounded::format_time;
 use crate::base::time::Time;

@@ -2,49 +2,29 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::allowance::Budget;
+use rumormill_harness::batch::Batch;
+use rumormill_harness::output::print_note;
+use rumormill_harness::thread_pool::{core_count, lock, run_on_worker};
+use rumormill_harness::variables::draw_first_seed;
+
 use super::Storms;
-use super::allowance::Allowance;
-use super::batch::Batch;
-use super::variables::draw_first_seed;
 use super::verdicts::{JudgedCase, StormVerdict};
 use crate::base::text::{format_count, printable};
-use crate::base::thread_pool::{core_count, lock, run_on_worker};
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::cluster::or_panic;
-use crate::run::testing::notes::print_note;
 use crate::run::testing::test_failure::FailureMessage;
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
 
-/// How long [`Storms::assert_pass_within`] searches.
-/// It goes on for longer while too few of its cases have a verdict.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Budget {
-    /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
-    Cases(u32),
-    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but
-    /// it first makes 40 runs with faults, or else 10 cases, however long they take. Later runs that are
-    /// still under way a second after the time are abandoned.
-    Seconds(u32),
-}
-
-impl Budget {
-    #[track_caller]
-    pub(crate) fn assert_positive(self) {
-        let (Budget::Cases(size) | Budget::Seconds(size)) = self;
-        assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
-    }
-}
-
 impl Storms {
     /// Searches for a failure as a hunt does, on all cores, and asserts that there is none.
     /// This is a whole property test:
     ///
     /// ```
-    /// # use rumormill_engine as rumormill;
     /// # use rumormill::protocol::gossip::Gossip as MyNode;
     /// # const SCENARIO: &str = r#"{ "name": "x", "nodes": 3, "protocol": { "gossip": {} },
     /// #     "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } } }"#;

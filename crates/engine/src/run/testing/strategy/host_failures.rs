@@ -7,12 +7,14 @@
 
 use std::path::{Path, PathBuf};
 
+use rumormill_harness::failure_file::{FailureFile, format_path, write_at_once};
+use rumormill_harness::supervision::unreported::UnreportedFailure;
+
 use super::hosts::FailingRun;
 use crate::base::hash::hash_of;
 use crate::base::ratio::Chance;
 use crate::base::rng::Key;
 use crate::base::text::printable;
-use crate::run::execution::supervision::unreported::UnreportedFailure;
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultEffect, fault_effects};
 use crate::run::search::explicit::{ExplicitRecorder, explicit};
@@ -27,8 +29,8 @@ use crate::run::testing::test_failure::{FailureMessage, describe_failure_while, 
 use crate::run::testing::whole_run::to_run_path;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
-use crate::scenario::failure_text::{ScenarioText, format_path, write_at_once};
 use crate::scenario::file::{FoundRun, ScenarioFile};
+use crate::scenario::hosts::save_for_hosts;
 use crate::scenario::hosts::to_host_folder;
 use crate::sim::active_faults::is_ruled_out;
 use crate::sim::network::Latency;
@@ -73,7 +75,7 @@ impl<'a> ShrunkRun<'a> {
     /// Returns `None`, and removes the file, if the run does not fail again.
     pub fn save_and_repeat(protocol: &'a dyn Protocol, scenario: &Scenario) -> Option<ShrunkRun<'a>> {
         let json = scenario.to_concise_json();
-        let path = ScenarioText::new(json.clone()).to_path(&to_host_folder(&scenario.name));
+        let path = FailureFile::new(json.clone()).to_path(&to_host_folder(&scenario.name));
         let first_file = write_at_once(&path, json.as_bytes()).is_ok().then_some(path.clone());
         // A note without a position and a fingerprint makes the next start shrink from the beginning.
         _ = write_at_once(&to_note_path(&scenario.name, &path), b"\n");
@@ -83,7 +85,7 @@ impl<'a> ShrunkRun<'a> {
             return None;
         };
 
-        let unreported = run.problems().first().map(|it| UnreportedFailure::keep(scenario, &it.text));
+        let unreported = run.problems().first().map(|it| keep_unreported(scenario, &it.text));
         Some(ShrunkRun { first_file, _unreported: unreported, ..run })
     }
 
@@ -263,7 +265,7 @@ impl<'a> ShrunkRun<'a> {
         let ShrunkRun { protocol, original, smallest, summary, .. } = self;
         let found = self.earlier.as_ref().map(|(_, found)| found.clone()).unwrap_or_default();
         let text = to_text(&Finding::new(*protocol, original, smallest, summary, &found).file);
-        let mut report = explain(*protocol, smallest, summary) + &text.save_for_hosts(&smallest.name);
+        let mut report = explain(*protocol, smallest, summary) + &save_for_hosts(&text, &smallest.name);
 
         let path = text.to_path(&to_host_folder(&smallest.name));
         report += self.remove_replaced_files(&path);
@@ -318,4 +320,16 @@ fn remove_saved(test_name: &str, saved: &Path) {
 fn to_note_path(test_name: &str, saved: &Path) -> PathBuf {
     to_run_path(test_name, &saved.file_stem().unwrap_or_default().to_string_lossy())
         .with_extension("shrinking")
+}
+
+/// Makes the report of a stuck handler save this failure, until the result is dropped.
+fn keep_unreported(scenario: &Scenario, problem: &str) -> UnreportedFailure {
+    let heading = format!("`{}`: {}.", printable(&scenario.name), printable(problem.trim_end_matches('.')));
+    let scenario = scenario.clone();
+    UnreportedFailure::keep(move || {
+        let rows = save_for_hosts(&FailureFile::new(scenario.to_concise_json()), &scenario.name);
+        format!(
+            "\nFAIL  {heading}\n      This other failure was still being shrunk, so it is saved as it was found.\n\n{rows}"
+        )
+    })
 }

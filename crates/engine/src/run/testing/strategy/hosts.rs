@@ -1,21 +1,23 @@
 //! The search and the retest of a property test as separate steps, for `rumormill-hosts`.
 //! That package words its own messages, so nothing here names a command or panics with a failure.
 
-pub use super::allowance::Allowance;
+pub use rumormill_harness::allowance::Allowance;
+use rumormill_harness::output;
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::thread_pool::{lock, run_on_worker};
+
 use super::verdicts::{JudgedCase, StormVerdict};
 use super::{DrawFurtherRuns, Storms};
-use crate::base::thread_pool::{lock, run_on_worker};
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::walks::FailingWalk;
-use crate::run::testing::notes;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
 use crate::run::testing::secret_variables::mask_text;
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
+use crate::scenario::hosts::save_for_hosts;
 use crate::sim::active_faults::is_ruled_out;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::forgiven::Forgivable;
@@ -55,7 +57,7 @@ pub enum Retest {
 
 /// Prints a note of a test of hosts, whose code may have read a secret from the list of all variables.
 pub fn print_note(text: &str) {
-    notes::print_note(&mask_text(text));
+    output::print_note(&mask_text(text));
 }
 
 /// Does some work on a thread that has the stack of a worker, and does not print the panics of nodes.
@@ -159,7 +161,7 @@ pub fn retest(
         Outcome::Outdated(reason) => Retest::Outdated(reason),
         Outcome::Fails(text) => Retest::Fails(text),
         Outcome::FailsNearby(text, file) => {
-            Retest::Fails(text + &to_text(&file).save_for_hosts(&file.scenario.name))
+            Retest::Fails(text + &save_for_hosts(&to_text(&file), &file.scenario.name))
         }
     })
 }

@@ -11,13 +11,14 @@ use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
+use rumormill_harness::output::print_note;
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::thread_pool::lock;
 
 use super::verdicts::{JudgedCase, StormVerdict};
 use super::without_walks::draw_without_walks;
 use super::{Storm, Storms};
 use crate::base::text::printable;
-use crate::base::thread_pool::lock;
-use crate::run::execution::panics::QuietThread;
 use crate::run::search::explicit::explicit;
 use crate::run::search::plan::mix;
 use crate::run::search::shrink::Shrinker;
@@ -25,7 +26,6 @@ use crate::run::search::shrink::search::shrink_in_test;
 use crate::run::search::walks::{FailingWalk, SMALL_BATCH_COUNT};
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::determinism::check_scenario;
-use crate::run::testing::notes::print_note;
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
 use crate::scenario::variation::with_random_rare_paths;
@@ -190,7 +190,6 @@ fn check_storm(storm: &Storm) -> TestCaseResult {
 }
 
 /// A storm, and the search for a smaller one after it has failed.
-#[doc(hidden)]
 pub struct StormTree {
     checks_determinism: bool,
     original: Storm,
@@ -428,8 +427,10 @@ mod tests {
     /// Its seed must draw the same storm in all later versions.
     #[test]
     fn a_saved_failure_of_a_released_version_is_drawn_again() {
-        const FILE: &str =
-            concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/released/4655519/files/node.proptest-regressions");
+        const FILE: &str = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../tests/released/4655519/files/node.proptest-regressions"
+        );
         let saved = std::fs::read_to_string(FILE).unwrap();
         let failure_persistence = Some(Box::new(FileFailurePersistence::Direct(FILE)) as Box<_>);
         let config = ProptestConfig { cases: 1, source_file: Some("x"), failure_persistence, ..config() };

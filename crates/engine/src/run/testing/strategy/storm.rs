@@ -4,12 +4,13 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use rumormill_node::internal::AmbientKind;
+use rumormill_harness::failure_file::{FailureFile, VIEW};
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::ambient::AmbientKind;
 
 use super::defaults::Defaults;
 use super::verdicts::StormVerdict;
 use crate::node::Node;
-use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::run::judging::summary::is_failure;
@@ -21,7 +22,7 @@ use crate::run::testing::test_failure::{
 };
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
-use crate::scenario::failure_text::{ScenarioText, VIEW};
+use crate::scenario::test_source::to_property_test;
 use crate::workload::{Verdict, Workload};
 
 /// The folder for storms that only a property of the user fails. It is hidden, because a retest does not know
@@ -131,7 +132,7 @@ impl Storm {
     fn describe_broken_property(&self, summary: &Summary) -> FailureMessage {
         let Storm { protocol, node_type, .. } = *self;
         let scenario = self.scenario();
-        let file = ScenarioText::new(scenario.to_concise_json());
+        let file = FailureFile::new(scenario.to_concise_json());
         let mut commands = file.save_in(PROPERTY_FOLDER, &[VIEW]);
 
         // If the original had no verdict, shrinking has probably removed all requests, and with them the
@@ -145,7 +146,7 @@ impl Storm {
         }
 
         let explanation = explain(protocol, scenario, summary);
-        FailureMessage { explanation, commands, test: Some(file.property_test(&node_type())) }
+        FailureMessage { explanation, commands, test: Some(to_property_test(&file, &node_type())) }
     }
 }
 

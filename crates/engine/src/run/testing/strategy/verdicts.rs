@@ -3,8 +3,10 @@
 //! A test goes on until that rule holds for all its cases so far, or is clearly broken. So any budget ends
 //! with enough verdicts.
 
-use crate::base::abandonment::spare_work;
-use crate::run::execution::panics::QuietThread;
+use rumormill_harness::abandonment::spare_work;
+use rumormill_harness::output::print_note;
+use rumormill_harness::panics::QuietThread;
+
 use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::run::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
@@ -16,7 +18,7 @@ use crate::run::search::unknown_runs::{
     UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small, lacks_drawn_faults,
 };
 use crate::run::search::walks::FailingWalk;
-use crate::run::testing::notes::{describe_caveats, print_note, reword_for_test};
+use crate::run::testing::notes::{describe_caveats, reword_for_test};
 use crate::run::testing::totals::RunTotals;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;

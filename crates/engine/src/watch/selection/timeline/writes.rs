@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_node::internal::streams::{STREAM_PREFIX, Segment};
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::streams::{STREAM_PREFIX, Segment};
+use rumormill_node::node::tcp::{Packet, PacketType};
 
 use super::{Entry, Event, Fate, Note, Outcome, Timeline};
 use crate::base::hash::{IndexMap, IndexSet};

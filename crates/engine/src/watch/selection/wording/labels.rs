@@ -8,7 +8,7 @@ use std::fmt;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rumormill_node::internal::streams::STREAM_PREFIX;
+use rumormill_node::node::streams::STREAM_PREFIX;
 use serde_json::value::RawValue;
 
 use super::event_kind::{TYPE_KEYS, words};

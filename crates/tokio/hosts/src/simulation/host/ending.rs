@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_node::time::Time;
-use rumormill_tokio::internal::MAX_LAG;
+use rumormill_tokio::host_runtime::MAX_LAG;
 
 use super::process::{Effect, Process};
 use super::run::Duty;

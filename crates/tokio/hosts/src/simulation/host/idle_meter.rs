@@ -1,6 +1,6 @@
 //! Counts the events of hosts in the last whole second before the end of a run, when no step is under way.
 
-use rumormill_engine::internal::plan::IdleCost;
+use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_node::time::Time;
 
 /// The events of an idle second from which its cost is high. Three nodes with a heartbeat every half second

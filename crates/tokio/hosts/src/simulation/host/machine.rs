@@ -3,19 +3,21 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::DataLoss;
-use rumormill_engine::text::printable;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{note_after_calls, offer_sync_timer, pin_calls};
-use rumormill_node::internal::streams::{
+use rumormill_node::base::text::printable;
+use rumormill_node::node::adapters::log_queue;
+use rumormill_node::node::file_support::note_after_calls;
+use rumormill_node::node::file_support::order::{offer_sync_timer, pin_calls};
+use rumormill_node::node::program_disks::DataLoss;
+use rumormill_node::node::roles::layout::{HostFaults, RoleLayout, to_host_layout};
+use rumormill_node::node::streams::{
     Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
     to_kernel_finder, with_release_observer,
 };
-use rumormill_node::internal::{HostFaults, RoleLayout, log_queue, to_host_layout};
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::HostRuntime;
+use rumormill_tokio::host_runtime::HostRuntime;
 
 use super::ending::end_run;
 use super::exit::{Exit, RESTART_DELAY};

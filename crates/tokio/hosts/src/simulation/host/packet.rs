@@ -1,6 +1,6 @@
 //! What hosts send to each other: the segments of byte streams, and datagrams in the same form.
 
-use rumormill_node::internal::streams::{Segment, SegmentBody};
+use rumormill_node::node::streams::{Segment, SegmentBody};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

@@ -9,13 +9,13 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use rumormill_engine::base::rounded::format_span;
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::{count_calls, has_synced, may_stop};
+use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::Call;
+use rumormill_node::node::file_support::{count_calls, has_synced, may_stop};
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::HostRuntime;
+use rumormill_tokio::host_runtime::HostRuntime;
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
 use super::admission::Concurrency;

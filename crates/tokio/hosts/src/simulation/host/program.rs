@@ -7,14 +7,14 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::base::rounded::format_span;
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::wake_tasks;
-use rumormill_node::internal::{DetachedContext, PanicSite, log_queue};
+use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::Context;
+use rumormill_node::node::adapters::{DetachedContext, PanicSite, log_queue};
+use rumormill_node::node::file_support::wake_tasks;
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::{HostRuntime, Lags, MAX_LAG};
+use rumormill_tokio::host_runtime::{HostRuntime, Lags, MAX_LAG};
 
 use super::machine::{Machine, Timer};
 use super::process::{Effect, Process};

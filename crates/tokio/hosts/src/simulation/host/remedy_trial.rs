@@ -9,7 +9,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use rumormill_node::time::Span;
-use rumormill_tokio::internal::MAX_LAG;
+use rumormill_tokio::host_runtime::MAX_LAG;
 
 use crate::simulation::os::current::with_kernel;
 use crate::{Error, Result};

@@ -7,12 +7,13 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use rumormill_ambient::internal::{report_clock_loops_with, route_system_calls_with};
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::{has_abandoned_run, spare_work};
+use rumormill_ambient::scope::clock_loops::report_clock_loops_with;
+use rumormill_ambient::scope::libc_functions::route_system_calls_with;
 use rumormill_engine::workload::HistoryIndex;
+use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::count_calls;
+use rumormill_node::node::file_support::count_calls;
 use rumormill_node::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 

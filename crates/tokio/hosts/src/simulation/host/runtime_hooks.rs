@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rumormill_tokio::internal::SocketHooks;
+use rumormill_tokio::host_runtime::SocketHooks;
 
 use crate::simulation::os::current::{OutsideHost, report_busy_task, with_kernel};
 use crate::simulation::os::kernel::Kernel;

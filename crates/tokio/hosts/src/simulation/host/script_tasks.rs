@@ -6,10 +6,10 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
-use rumormill_engine::base::rounded::{format_span, format_time};
+use rumormill_node::base::rounded::{format_span, format_time};
 use rumormill_node::node::Call;
 use rumormill_node::time::Time;
-use rumormill_tokio::internal::HostRuntime;
+use rumormill_tokio::host_runtime::HostRuntime;
 use tokio::time::{Instant, sleep};
 
 use super::process::{Effect, Process};

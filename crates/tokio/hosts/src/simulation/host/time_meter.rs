@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rumormill_ambient::internal::read_real_clock;
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_ambient::scope::libc_functions::read_real_clock;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::tcp::{Packet, PacketType};
 
 use crate::simulation::session::Session;
 use crate::simulation::session::time_use::{Route, TimeUse};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::tcp::Packet;
+use rumormill_node::node::tcp::Packet;
 use rumormill_node::time::{Span, Time};
 
 use super::closings::Closings;

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
 
 /// Time without data after which a server may also close a connection when the next request arrives.

@@ -3,7 +3,8 @@
 
 use std::ops::Range;
 
-use rumormill_engine::prelude::*;
+use rumormill_engine::workload::Operation;
+use rumormill_node::NodeId;
 use rumormill_node::rng::Stream;
 
 use super::workload::{History, Request};

@@ -5,8 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::prelude::*;
+use rumormill_engine::workload::{Citation, Outcome, Phase, Problem, RunContext};
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::NodeId;
+use rumormill_node::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::workload::{Event, Events, History, REQUEST_TIMEOUT, Response};

@@ -5,12 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::base::id::ClientId;
-use rumormill_engine::internal::hosts::cite_sources;
-use rumormill_engine::node::Rejection;
-use rumormill_engine::prelude::*;
+use rumormill_engine::workload::citation::cite_sources;
 use rumormill_engine::workload::lin_kv::{LinKv, Request, Response};
 use rumormill_engine::workload::{Entry, HistoryIndex, Reason};
+use rumormill_engine::workload::{EntryOf, Judged, Outcome, Phase, RunContext, Workload as _};
+use rumormill_node::id::ClientId;
+use rumormill_node::node::ErrorCode;
+use rumormill_node::node::Rejection;
+use rumormill_node::{NodeId, Value};
 
 use super::workload::{Event, Events, Execution, History, Reading, Success, find_success};
 

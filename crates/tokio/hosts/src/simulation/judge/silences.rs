@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
 
 /// Time without data after which a session may have expired. The usual timeouts of QUIC are 10 to 30 s.

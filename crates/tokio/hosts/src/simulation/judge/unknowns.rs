@@ -4,8 +4,10 @@
 
 use std::ops::Range;
 
-use rumormill_engine::prelude::*;
 use rumormill_engine::workload::FaultPeriod;
+use rumormill_engine::workload::{Outcome, RunContext};
+use rumormill_node::NodeId;
+use rumormill_node::time::{Span, Time};
 
 use super::workload::{Event, Events, FailureKind, History, Response, Unknown};
 

@@ -6,11 +6,16 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::panic::Location;
 
-use rumormill_engine::internal::RecoveryPlan;
-use rumormill_engine::internal::hosts::HOST_WORKLOAD;
-use rumormill_engine::prelude::*;
+use rumormill_engine::scenario::hosts::HOST_WORKLOAD;
 use rumormill_engine::workload::HistoryIndex;
+use rumormill_engine::workload::load::Load;
+use rumormill_engine::workload::recovery::RecoveryPlan;
+use rumormill_engine::workload::{EntryOf, Judged, Operation, Outcome, ReadOrWrite, RunContext, Workload};
+use rumormill_node::node::Interface;
+use rumormill_node::rng::Key;
 use rumormill_node::rng::Stream;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::{Members, NodeId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::causes::SeenCauses;

@@ -15,9 +15,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use libc::{EBADF, EEXIST, EINVAL, ENOTDIR};
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::fs::{self, File, Metadata};
-use rumormill_node::internal::files::report_failed_read;
+use rumormill_node::node::file_support::report_failed_read;
 
 use super::identity::Identity;
 use crate::simulation::session::refusal::Refusal;

@@ -13,12 +13,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use libc::{EAGAIN, ENOTCONN, ENOTSOCK, EPERM};
-use rumormill_engine::internal::write_without_lock;
+use rumormill_harness::output::write_without_lock;
 use rumormill_node::NodeId;
-use rumormill_node::internal::ambient_values_at;
-use rumormill_node::internal::files::count_calls;
-use rumormill_node::internal::streams::{HeldSegment, Segment, SharedStack};
 use rumormill_node::node::AmbientValues;
+use rumormill_node::node::ambient::ambient_values_at;
+use rumormill_node::node::file_support::count_calls;
+use rumormill_node::node::streams::{HeldSegment, Segment, SharedStack};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
 

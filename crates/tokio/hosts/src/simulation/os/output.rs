@@ -5,9 +5,10 @@ use std::fmt::Display;
 use std::os::fd::RawFd;
 use std::sync::Arc;
 
-use rumormill_engine::internal::{LogQueue, MAX_LINE_BYTES, decode_log_line};
-use rumormill_engine::text::printable;
 use rumormill_node::NodeId;
+use rumormill_node::base::text::log_line::{MAX_LINE_BYTES, decode as decode_log_line};
+use rumormill_node::base::text::printable;
+use rumormill_node::node::log::LogQueue;
 use rumormill_node::time::Time;
 
 use super::current::is_in_host;

@@ -10,7 +10,7 @@ use std::cell::Cell;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 
 use super::current::{has_worked_for_host, is_in_host, with_kernel};
 use super::outside_work::{Origin, set_origin};

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{CStr, CString};
 use std::sync::Mutex;
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 
 /// The real variables that a host sees. They configure logs and backtraces, or name public folders.
 const HARMLESS: [&str; 11] = [

@@ -1,10 +1,11 @@
 //! Warns of a pass that has tried little, and says what makes a slow test faster.
 //! It counts faults and steps, because one run may have a hundred times as many as another.
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::IS_OPTIMISED;
-use rumormill_engine::internal::hosts::{Allowance, HostSearch};
-use rumormill_engine::text::format_thousands;
+use rumormill_engine::IS_OPTIMISED;
+use rumormill_engine::run::testing::strategy::hosts::HostSearch;
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::text::format_thousands;
 
 use super::scenarios::to_plan;
 use crate::simulation::session::Session;

@@ -2,10 +2,11 @@
 //!
 //! They fail no test, because a correct lease refuses in the same way.
 
-use rumormill_engine::internal::Forgivable;
-use rumormill_engine::internal::hosts::{FailingRun, HostSearch, ShrunkRun};
+use rumormill_engine::run::testing::strategy::host_failures::ShrunkRun;
+use rumormill_engine::run::testing::strategy::hosts::{FailingRun, HostSearch};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_node::ratio::Rate;
 
 use super::scenarios::forbid_clock_errors;

@@ -4,10 +4,11 @@
 //! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
 //! runs are limited by their events, and a test that cannot afford one says so.
 
-use rumormill_engine::internal::hosts::{Allowance, FailingRun, HostSearch};
+use rumormill_engine::run::testing::strategy::hosts::{FailingRun, HostSearch};
 use rumormill_engine::run::{Summary, of};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
+use rumormill_harness::allowance::Allowance;
 use rumormill_node::time::Span;
 
 use super::has_reached_event_limit;

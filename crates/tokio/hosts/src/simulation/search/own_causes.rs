@@ -3,10 +3,10 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use rumormill_engine::base::thread_pool::lock;
 use rumormill_engine::run::of;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
+use rumormill_harness::thread_pool::lock;
 
 use super::report::TestError;
 use super::scenarios::with_flag;

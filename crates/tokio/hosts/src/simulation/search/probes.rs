@@ -2,14 +2,14 @@
 
 use std::ops::{ControlFlow, Range};
 
-use rumormill_engine::base::thread_pool::run_in_order;
-use rumormill_engine::internal::hosts::{Allowance, SearchEnd, run_quietly};
 use rumormill_engine::run::of;
+use rumormill_engine::run::testing::strategy::hosts::{SearchEnd, run_quietly};
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::thread_pool::run_in_order;
 
 use super::long_outages::try_outages;
 use super::report::{Lack, Report, TestError};
-use super::scenarios;
-use super::{examine_unknown, find_lack, new_search, search_runs, to_lost_failure};
+use super::{examine_unknown, find_lack, new_search, scenarios, search_runs, to_lost_failure};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::{Budget, Test};

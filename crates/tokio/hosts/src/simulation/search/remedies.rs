@@ -1,12 +1,13 @@
 //! Finds the call that would excuse a failure. It is advised only if the run passes with it.
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::{Forgivable, count_forgiven};
+use rumormill_engine::run::judging::summary::count_forgiven;
 use rumormill_engine::run::{Summary, of};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::forgiven::Forgivable;
+use rumormill_harness::thread_pool::lock;
 
 use super::scenarios::{has_syncing_roles, with_remedy};
 use crate::simulation::host::machine::Machine;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::retest::UnreadableFolder;
-use rumormill_engine::text::{format_thousands, printable};
+use rumormill_harness::failure_folder::UnreadableFolder;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::text::{format_thousands, printable};
 
 use super::coverage::describe_slowness;
 use crate::simulation::os::clocks::describe_counter_clock;

@@ -4,12 +4,14 @@ use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::internal::hosts::{HOST_WORKLOAD, Retest, print_note, retest, to_host_folder};
-use rumormill_engine::internal::retest::list_saved_failures;
+use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
 use rumormill_engine::run::{of, read};
+use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
+use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_node::time::Span;
-use rumormill_tokio::internal::MAX_LAG;
+use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
 use super::remedies::advise;

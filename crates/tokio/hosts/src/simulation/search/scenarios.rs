@@ -5,13 +5,15 @@
 
 use std::time::Duration;
 
-use rumormill_engine::internal::hosts::HOST_WORKLOAD;
-use rumormill_engine::internal::plan::{IdleCost, SEEDS_PER_CYCLE, Scenarios};
-use rumormill_engine::internal::{OpenSettings, with_random_rare_paths};
+use rumormill_engine::run::search::plan::Scenarios;
+use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::hosts::HOST_WORKLOAD;
+use rumormill_engine::scenario::variation::with_random_rare_paths;
+use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::time::Span;
-use rumormill_tokio::internal::MAX_LAG;
+use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
 use crate::script::MAX_TIME_LIMIT;
@@ -22,7 +24,7 @@ use crate::simulation::session::Session;
 use crate::simulation::session::remedy::Remedy;
 use crate::{Fault, NetworkFault};
 
-pub(super) const PROTOCOL: &str = rumormill_engine::internal::hosts::HOST_PROTOCOL;
+pub(super) const PROTOCOL: &str = rumormill_engine::scenario::hosts::HOST_PROTOCOL;
 
 /// The usual times between two faults, in milliseconds. Only the last pace has long outages.
 const PACES: [u64; 4] = [1_000, 100, 300, 3_000];

@@ -5,14 +5,17 @@ use std::any::Any;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::base::rounded::{format_span, format_time};
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::cluster::{Cluster, Sent};
-use rumormill_engine::internal::hosts::{explain, print_note, run_quietly};
-use rumormill_engine::run::{catch_node_panic, of};
+use rumormill_engine::run::cluster::{Cluster, Sent};
+use rumormill_engine::run::of;
+use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_engine::run::testing::strategy::hosts::run_quietly;
+use rumormill_engine::run::testing::test_failure::explain;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::text::printable;
 use rumormill_engine::workload::Verdict;
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::rounded::{format_span, format_time};
+use rumormill_node::base::text::printable;
 use rumormill_node::node::Node as _;
 use rumormill_node::time::Span;
 

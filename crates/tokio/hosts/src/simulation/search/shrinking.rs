@@ -4,9 +4,11 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::hosts::{FailingRun, ShrunkRun, print_note};
 use rumormill_engine::run::of;
+use rumormill_engine::run::testing::strategy::host_failures::ShrunkRun;
+use rumormill_engine::run::testing::strategy::hosts::FailingRun;
+use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_harness::thread_pool::lock;
 
 use super::own_causes::find_own_cause;
 use super::remedies::advise;

@@ -3,8 +3,8 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use rumormill_engine::text::format_thousands;
 use rumormill_node::ByteSize;
+use rumormill_node::base::text::format_thousands;
 
 /// Maximum size of the files of a host. They are kept in memory, several times for each run.
 pub(crate) const MAX_FILE_SIZE: ByteSize = ByteSize::MAX;

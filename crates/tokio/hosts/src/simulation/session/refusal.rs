@@ -5,8 +5,9 @@ use std::net::SocketAddr;
 use std::panic::Location;
 use std::path::PathBuf;
 
-use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
-use rumormill_engine::text::{format_thousands, printable};
+use rumormill_harness::callers::list_callers_in;
+use rumormill_harness::stack_text::format_stack;
+use rumormill_node::base::text::{format_thousands, printable};
 
 use super::remedy::Remedy;
 use super::sharing::Finding;

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::text::printable;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::text::printable;
 
 use super::linked_crates::is_linked;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::text::format_count;
+use rumormill_node::base::text::format_count;
 
 /// A step must succeed in one of this many runs that try it. Runs count instead of steps, because a single
 /// outage may fail hundreds of those.

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 
 use super::limit::Limit;
 use super::refusal::{Refusal, list_callers};

@@ -108,7 +108,9 @@ fn eventual_invariants_are_checked_at_the_end() {
 
 #[test]
 fn a_run_without_digest_differs_in_nothing_else() {
-    use crate::protocol::{gossip::Gossip, log::Log};
+    use rumormill_protocols::log::Log;
+
+    use crate::protocol::gossip::Gossip;
     for (protocol, names) in [
         (
             of::<Gossip>(),
@@ -184,7 +186,7 @@ fn adds_that_only_a_node_had_that_never_returns_are_forgiven() {
     let text = r#"{ "name": "x", "nodes": 3, "protocol": { "counter": {} }, "workload": { "g-counter": { "rate": 50.0, "time_limit": "4s" } },
             "faults": [{ "at": "0s", "for": "3s", "fault": { "partition": [["n0"], ["rest"]] } },
                        { "at": "2s", "for": "ever", "fault": { "crash": ["n0"] } }] }"#;
-    let protocol = of::<crate::protocol::counter::Counter<crate::workload::counter::Growing>>();
+    let protocol = of::<rumormill_protocols::counter::Counter<crate::workload::counter::Growing>>();
     let summary = protocol.run(&read(protocol, "x", text).unwrap(), None, None);
     assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
     assert!(matches!(summary.metric("forgiven"), Some(crate::workload::Metric::Count(1..))));

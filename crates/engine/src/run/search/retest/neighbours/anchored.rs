@@ -3,8 +3,9 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_harness::thread_pool::run_in_order;
+
 use super::{EXTRA_TIME, MAX_MOVED, Search, has_lasting_damage};
-use crate::base::thread_pool::run_in_order;
 use crate::run::search::anchors::run_anchored;
 use crate::run::search::protocol::Protocol;
 use crate::run::search::retest::pauses::extend_storm;

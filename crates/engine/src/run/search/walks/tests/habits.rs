@@ -28,7 +28,7 @@ struct Store {
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 struct Disk {
     start_count: u32,
-    writes: Vec<(crate::Value, crate::Value)>,
+    writes: Vec<(rumormill_node::Value, rumormill_node::Value)>,
 }
 
 impl Node for Store {
@@ -112,7 +112,7 @@ fn count_skews(faults: &[Fault]) -> usize {
 fn wrong_clocks_take_no_turn_of_nodes_that_read_none() {
     for seed in 0..20 {
         // A read in another run of this thread does not count.
-        rumormill_node::internal::note_wall_clock_read();
+        rumormill_node::node::wall_clock::note_wall_clock_read();
         let faults = list_first_faults(Quirk::None, &["crash", "skew"], seed);
         if count_skews(&faults) == 0 {
             assert_eq!(faults, list_first_faults(Quirk::None, &["crash"], seed));

@@ -2,10 +2,11 @@
 //!
 //! The active faults last throughout. The time of a stretch is added to the length of the walk's scenario.
 
+use rumormill_harness::thread_pool::lock;
+
 use super::{Course, Cue};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
-use crate::base::thread_pool::lock;
 use crate::base::time::Span;
 use crate::run::search::walks::cluster::WalkedCluster;
 use crate::run::search::walks::moves::{Move, Targets};

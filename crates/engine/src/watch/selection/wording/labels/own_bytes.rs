@@ -1,7 +1,7 @@
 //! Labels the binary data of hosts and async nodes: its strings as text, and the rest in hexadecimal.
 //! Most binary protocols begin a message with its type, its length and its number, so the order is kept.
 
-use rumormill_node::internal::streams::STREAM_PREFIX;
+use rumormill_node::node::streams::STREAM_PREFIX;
 
 use super::{Content, Label, MIN_WORD_BYTES, has_one_case, string_field, to_hex, truncate_field};
 use crate::base::text::{format_count, truncate_chars};

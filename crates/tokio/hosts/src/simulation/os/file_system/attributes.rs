@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rumormill_node::fs::Metadata;
-use rumormill_node::internal::files::to_inode;
+use rumormill_node::node::file_support::to_inode;
 
 /// What one host keeps through all its starts.
 #[derive(Clone, Default)]

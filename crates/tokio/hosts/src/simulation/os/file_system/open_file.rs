@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use libc::{EBADF, EINVAL, O_ACCMODE, O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_TRUNC, O_WRONLY};
 use rumormill_node::fs::{File, Metadata, OpenOptions};
-use rumormill_node::internal::files::evict_pages;
+use rumormill_node::node::file_support::evict_pages;
 
 use super::range_locks::RangeLocks;
 use super::{FileResult, OwnPath};

@@ -13,9 +13,9 @@ use std::os::unix::fs::DirEntryExt as _;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::hash::stable_hash;
 use rumormill_node::fs;
-use rumormill_node::hash::stable_hash;
 
 use super::FileResult;
 use super::attributes::{Attributes, find_inode};

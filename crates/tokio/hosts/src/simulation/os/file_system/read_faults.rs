@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use rumormill_node::internal::DetachedContext;
+use rumormill_node::node::adapters::DetachedContext;
 use rumormill_node::rng::Key;
 use rumormill_node::time::Time;
 

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
 
 use libc::epoll_event;
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 
 use super::{Descriptor, Errno, FIRST_FD, Kernel, Phase, SocketKey, State};
 use crate::simulation::session::refusal::Refusal;

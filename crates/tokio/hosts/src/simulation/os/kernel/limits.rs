@@ -1,6 +1,6 @@
 //! Ends a test whose host has reached a limit of the simulator.
 
-use rumormill_node::internal::files::is_over_limit;
+use rumormill_node::node::file_support::is_over_limit;
 
 use super::Kernel;
 use crate::simulation::session::limit::Limit;

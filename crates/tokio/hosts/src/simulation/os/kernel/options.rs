@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::os::fd::RawFd;
 
 use libc::{SOL_IP, SOL_IPV6, SOL_SOCKET, SOL_TCP, SOL_UDP};
-use rumormill_node::internal::tcp::{Keepalive, MAX_SEGMENT_BYTES};
+use rumormill_node::node::tcp::{Keepalive, MAX_SEGMENT_BYTES};
 use rumormill_node::time::Span;
 
 use super::addresses::Family;

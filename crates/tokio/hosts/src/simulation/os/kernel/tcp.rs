@@ -9,8 +9,8 @@ use std::task::Poll;
 
 use libc::{EAGAIN, EINVAL, ENOTCONN, EOPNOTSUPP, EPIPE};
 use rumormill_node::NodeId;
-use rumormill_node::internal::streams::Readiness;
-use rumormill_node::internal::tcp::{MAX_SEGMENT_BYTES, SocketId};
+use rumormill_node::node::streams::Readiness;
+use rumormill_node::node::tcp::{MAX_SEGMENT_BYTES, SocketId};
 
 use super::addresses::{Family, Route, to_local_source};
 use super::{Errno, Kernel, Received, Socket, SocketKey, State};

@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::files::count_calls;
-use rumormill_node::internal::streams::Segment;
-use rumormill_node::internal::tcp::{Packet, PacketType};
+use rumormill_node::node::file_support::count_calls;
+use rumormill_node::node::streams::Segment;
+use rumormill_node::node::tcp::{Packet, PacketType};
 
 use super::addresses::Route;
 use super::{Address, Errno, Kernel, Received, Socket, SocketKey, State};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::c_int;
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 
 use crate::simulation::os::current::OutsideHost;
 use crate::simulation::os::threads::call_site::CallSite;

@@ -8,9 +8,9 @@ use std::cell::Cell;
 use std::sync::Mutex;
 
 use parking_lot_core::{DEFAULT_PARK_TOKEN, DEFAULT_UNPARK_TOKEN, park, unpark_one};
-use rumormill_ambient::internal::replace_clocks;
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_node::internal::ambient_values_at;
+use rumormill_ambient::scope::replace_clocks;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::node::ambient::ambient_values_at;
 use rumormill_node::time::Time;
 
 /// The bytes whose addresses are our keys in the table. They reach all buckets of one for up to 341 threads.

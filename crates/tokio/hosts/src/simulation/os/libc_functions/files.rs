@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::os::unix::ffi::OsStrExt as _;
 
 use libc::{EINVAL, iovec, off_t};
-use rumormill_node::internal::files::report_short_write;
+use rumormill_node::node::file_support::report_short_write;
 
 use super::memory::{as_parts, as_slice, scatter, to_parts};
 use super::refused::is_real_file;

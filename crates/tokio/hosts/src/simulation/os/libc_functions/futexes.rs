@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use libc::timespec;
-use rumormill_ambient::internal::watch_futexes_with;
+use rumormill_ambient::scope::libc_functions::watch_futexes_with;
 
 use super::call_sites::find_call_site;
 use super::threads::{WAIT_DEPTH, is_scheduled, read_timeout};

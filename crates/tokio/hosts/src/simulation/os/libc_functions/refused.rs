@@ -5,7 +5,7 @@ use std::mem::MaybeUninit;
 use std::ptr::null_mut;
 
 use libc::{EPERM, mode_t, nfds_t, off_t, pollfd};
-use rumormill_engine::internal::write_without_lock;
+use rumormill_harness::output::write_without_lock;
 
 use super::paths::is_change_for_host;
 use super::streams::is_for_writing;

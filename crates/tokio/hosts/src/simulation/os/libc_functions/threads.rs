@@ -39,7 +39,7 @@ functions! {
         };
 
     fn abort() -> !,
-        if !rumormill_tokio::internal::is_crashing() && lifecycle::has_lost_process() => lifecycle::stay_behind();
+        if !rumormill_tokio::host_runtime::is_crashing() && lifecycle::has_lost_process() => lifecycle::stay_behind();
 
     // No signal interrupts a sleep, so none has a rest.
     fn nanosleep(time: *const timespec, rest: *mut timespec) -> c_int,

@@ -6,7 +6,7 @@
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::null_mut;
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 
 use super::{DONE, Nullable, on_host};
 use crate::simulation::os::current::{is_in_host, with_kernel};

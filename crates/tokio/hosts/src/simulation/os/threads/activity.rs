@@ -4,9 +4,9 @@
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_node::internal::AbortContext;
-use rumormill_tokio::internal::is_cleaner;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::node::adapters::AbortContext;
+use rumormill_tokio::host_runtime::is_cleaner;
 
 use super::thread::{Thread, find_me};
 use crate::simulation::os::current::OutsideHost;

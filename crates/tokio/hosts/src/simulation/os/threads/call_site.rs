@@ -4,7 +4,8 @@ use std::backtrace::Backtrace;
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 
-use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
+use rumormill_harness::callers::list_callers_in;
+use rumormill_harness::stack_text::format_stack;
 
 use crate::simulation::os::current::OutsideHost;
 

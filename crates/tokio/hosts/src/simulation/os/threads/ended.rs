@@ -7,10 +7,11 @@ use std::collections::BTreeSet;
 use std::os::fd::RawFd;
 use std::sync::{Arc, Mutex};
 
-use rumormill_ambient::internal::{enter, replace_clocks};
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_node::internal::files::{self, EndedFiles};
-use rumormill_tokio::internal::{CleanupStep, clean_up, defer_cleanup};
+use rumormill_ambient::scope::{enter, replace_clocks};
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::node::file_support;
+use rumormill_node::node::file_support::EndedFiles;
+use rumormill_tokio::host_runtime::{CleanupStep, clean_up, defer_cleanup};
 
 use super::Scheduling;
 use super::lifecycle::end_threads;
@@ -99,7 +100,7 @@ impl EndedProcess {
         }
 
         lock(&self.kernel).threads.blocked_step_count = 0;
-        let _files = files::enter(lock(&self.files).root());
+        let _files = file_support::enter(lock(&self.files).root());
         let _scope = HostScope::enter(&self.kernel);
         work();
     }

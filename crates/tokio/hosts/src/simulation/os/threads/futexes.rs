@@ -16,7 +16,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_engine::base::thread_pool::lock;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::time::Span;
 
 use super::activity::{Activity, OutsideWait, RunningHandler};

@@ -11,12 +11,13 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use libc::pthread_t;
-use rumormill_ambient::internal::replace_clocks;
-use rumormill_engine::internal::write_without_lock;
-use rumormill_engine::text::format_count;
-use rumormill_node::internal::files::{self, Root};
+use rumormill_ambient::scope::replace_clocks;
+use rumormill_harness::output::write_without_lock;
+use rumormill_node::base::text::format_count;
 use rumormill_node::node::AmbientValues;
-use rumormill_tokio::internal::leave_cleaner_behind;
+use rumormill_node::node::file_support;
+use rumormill_node::node::file_support::Root;
+use rumormill_tokio::host_runtime::leave_cleaner_behind;
 
 use super::Scheduling;
 use super::activity::Activity;
@@ -75,12 +76,12 @@ impl NewThread {
     pub(crate) fn adopt(self, id: i32) {
         adopt_thread(&self.kernel);
         let _outside = OutsideHost::begin();
-        std::mem::forget(self.root.as_ref().map(files::enter));
+        std::mem::forget(self.root.as_ref().map(file_support::enter));
         if let Some(hook) = self.start_hook {
             hook();
         }
 
-        rumormill_ambient::internal::enter(self.values);
+        rumormill_ambient::scope::enter(self.values);
         _ = self.thread.id.set(id);
         _ = self.thread.folder.0.set(format!("/proc/self/task/{id}").into());
         set_me(self.thread);

@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use libc::pthread_t;
-use rumormill_node::internal::files::RunningSync;
-use rumormill_node::internal::{DetachedContext, SLOW_TASKS};
+use rumormill_node::node::adapters::{DetachedContext, SLOW_TASKS};
+use rumormill_node::node::file_support::RunningSync;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
 

@@ -5,9 +5,9 @@ use std::mem::ManuallyDrop;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_node::internal::BlockingThread;
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::node::AmbientValues;
+use rumormill_node::node::adapters::BlockingThread;
 
 use super::activity::Activity;
 use super::call_site::CallSite;

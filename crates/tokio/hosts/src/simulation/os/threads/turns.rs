@@ -3,10 +3,10 @@
 //! A handler cannot wait for a later one. So if a blocked task needs time to pass, the clocks of its host go
 //! on at once, and the simulator holds the host and its later effects for that time, as for a sync.
 
-use rumormill_ambient::internal::replace_clocks;
-use rumormill_node::internal::files::stall;
+use rumormill_ambient::scope::replace_clocks;
+use rumormill_node::node::file_support::stall;
 use rumormill_node::time::{Span, Time};
-use rumormill_tokio::internal::HostRuntime;
+use rumormill_tokio::host_runtime::HostRuntime;
 
 use super::Scheduling;
 use super::table::Choice;

@@ -7,8 +7,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use libc::pthread_t;
-use rumormill_ambient::internal::replace_clocks;
-use rumormill_node::internal::files::RunningSync;
+use rumormill_ambient::scope::replace_clocks;
+use rumormill_node::node::file_support::RunningSync;
 use rumormill_node::time::Span;
 
 use super::Scheduling;

@@ -12,8 +12,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
-use rumormill_engine::base::thread_pool::lock;
-use rumormill_engine::internal::hosts::{format_stack, list_callers_in};
+use rumormill_harness::callers::list_callers_in;
+use rumormill_harness::stack_text::format_stack;
+use rumormill_harness::thread_pool::lock;
 
 use super::Finding;
 

@@ -1,19 +1,21 @@
 //! The built-in scenarios. They are compiled into the program, so that `run quickstart` works in any folder.
 
-/// A built-in scenario: its name and the text of its file.
-pub(super) struct Builtin {
-    pub(super) name: &'static str,
-    pub(super) text: &'static str,
+/// A built-in scenario.
+pub struct Builtin {
+    /// The name of its file, without `.json`.
+    pub name: &'static str,
+    /// The content of that file.
+    pub text: &'static str,
 }
 
 macro_rules! builtin {
     ($($name:literal),* $(,)?) => {
-        &[$(Builtin { name: $name, text: include_str!(concat!("../../scenarios/", $name, ".json")) }),*]
+        &[$(Builtin { name: $name, text: include_str!(concat!($name, ".json")) }),*]
     };
 }
 
-/// All built-in scenarios. Each is a file in `scenarios/`.
-pub(super) const ALL: &[Builtin] = builtin![
+/// All built-in scenarios. Each is a file in this folder.
+pub const ALL: &[Builtin] = builtin![
     "quickstart",
     "partition-heals",
     "crash-and-wipe",
@@ -29,6 +31,7 @@ pub(super) const ALL: &[Builtin] = builtin![
     "mesh",
 ];
 
-pub(super) fn names() -> Vec<&'static str> {
+/// Returns the names of all built-in scenarios.
+pub fn names() -> Vec<&'static str> {
     ALL.iter().map(|builtin| builtin.name).collect()
 }
