@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::hooks::HOST_HOOKS;
+
 /// What a [`Channel`] promises. Each promise is checked by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -16,7 +18,7 @@ pub enum Promise {
 }
 
 /// The record of the messages for one receiver, or for a group of workers that share them.
-/// [`Sim::channel`](crate::Sim::channel) creates it.
+/// `Sim::channel` creates it.
 ///
 /// Any step or task may use it. A message is known by a number that the test chooses, such as
 /// [`Step::id`](crate::Step::id). The test fails if a message arrives that was never sent, or if a
@@ -32,14 +34,15 @@ pub struct Channel {
 
 /// How far a message has come.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Stage {
+pub enum Stage {
     Sent,
     Acknowledged,
     Received,
 }
 
+/// A call on a channel.
 #[derive(Clone, Copy)]
-pub(crate) struct Record {
+pub struct Record {
     pub(crate) stage: Stage,
     pub(crate) channel: &'static str,
     pub(crate) message: u64,
@@ -66,8 +69,13 @@ impl Channel {
 
     #[track_caller]
     fn record(self, stage: Stage, message: u64) {
-        #[cfg(can_simulate)]
-        crate::simulation::os::current::push_record(Record { stage, channel: self.name, message });
+        let record = Record { stage, channel: self.name, message };
+        let is_recorded = HOST_HOOKS.get().is_some_and(|hooks| (hooks.push_record)(record));
+        assert!(
+            is_recorded,
+            "the channel `{}` is used outside a host; use it in a step or a task",
+            self.name
+        );
     }
 }
 

@@ -3,9 +3,11 @@
 use std::fmt::{self, Debug, Display};
 use std::panic::Location;
 
+use crate::hooks::HOST_HOOKS;
+
 mod details;
 
-pub(crate) use details::Details;
+pub use details::Details;
 
 /// The result of a `main`, a step or a check.
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
@@ -22,20 +24,40 @@ pub struct Error {
     pub(crate) is_unknown: bool,
 }
 
-impl Error {
-    /// Returns an error that has only a text, and fails the test.
-    pub(crate) fn from_text(text: String, place: &'static Location<'static>) -> Error {
-        Error { text, details: Details::None, place, is_unknown: false }
-    }
+// These are functions, because users could call any public method.
+
+/// Returns an error that has only a text, and fails the test.
+pub fn to_error(text: String, place: &'static Location<'static>) -> Error {
+    Error { text, details: Details::None, place, is_unknown: false }
+}
+
+/// Returns the same error as an unknown outcome.
+pub fn to_unknown(error: Error) -> Error {
+    Error { is_unknown: true, ..error }
+}
+
+/// Returns whether an error is an unknown outcome.
+pub fn is_unknown(error: &Error) -> bool {
+    error.is_unknown
+}
+
+/// Returns the text of an error, without its place.
+pub fn text_of(error: &Error) -> &str {
+    &error.text
 }
 
 impl<E: Display + Debug> From<E> for Error {
     #[track_caller]
     fn from(error: E) -> Error {
         let text = format!("{error:#}");
-        let details = Details::find(&error, &text);
-        #[cfg(can_simulate)]
-        crate::simulation::os::current::note_error(&text, &details);
+        let details = match HOST_HOOKS.get() {
+            Some(hooks) => {
+                let details = (hooks.run_outside)(&|| Details::find(&error, &text));
+                (hooks.note_error)(&text, &details);
+                details
+            }
+            None => Details::find(&error, &text),
+        };
         Error { details, text, place: Location::caller(), is_unknown: false }
     }
 }
@@ -63,7 +85,7 @@ impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
         // A closure would hide the line of the caller.
         match self {
             Ok(value) => Ok(value),
-            Err(error) => Err(Error { is_unknown: true, ..error.into() }),
+            Err(error) => Err(to_unknown(error.into())),
         }
     }
 }

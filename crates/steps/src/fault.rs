@@ -1,6 +1,15 @@
 //! The faults that a test can allow. The search decides when they happen.
 
-/// A fault of one host. See [`Role::with_faults`](crate::Role::with_faults).
+/// A set of faults. It is a trait, because users could call any public method.
+pub trait FaultSet<const COUNT: usize>: Copy {
+    /// All faults of the set.
+    const ALL: [Self; COUNT];
+
+    /// Returns the name of a fault among the kinds of a nemesis, and in saved failures.
+    fn as_kind(self) -> &'static str;
+}
+
+/// A fault of one host or node, which `with_faults` allows and `without_faults` rules out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Fault {
@@ -13,7 +22,7 @@ pub enum Fault {
     /// Hosts that sync a file have this by default.
     Crash,
     /// The wall clock is up to 5 s wrong, and all clocks and timers run at half to twice the correct speed.
-    /// [`Role::max_clock_drift`](crate::Role::max_clock_drift) narrows that range.
+    /// `max_clock_drift` narrows that range.
     ClockSkew,
     /// The wall clock steps forward or back by 1 s to 9 hours, and later returns. `Instant` is not affected.
     ClockStep,
@@ -26,14 +35,13 @@ pub enum Fault {
     Wipe,
 }
 
-impl Fault {
-    pub(crate) const ALL: [Fault; 8] = {
+impl FaultSet<8> for Fault {
+    const ALL: [Fault; 8] = {
         use Fault::*;
         [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe]
     };
 
-    /// Returns its name among the kinds of a nemesis.
-    pub(crate) fn as_kind(self) -> &'static str {
+    fn as_kind(self) -> &'static str {
         match self {
             Fault::Pause => "pause",
             Fault::Kill => "kill",
@@ -47,7 +55,7 @@ impl Fault {
     }
 }
 
-/// A fault of the network. See [`Sim::with_faults`](crate::Sim::with_faults).
+/// A fault of the network, which `Sim::without_faults` rules out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum NetworkFault {
@@ -71,14 +79,14 @@ pub enum NetworkFault {
     LostReset,
 }
 
-impl NetworkFault {
-    pub(crate) const ALL: [NetworkFault; 8] = {
+impl FaultSet<8> for NetworkFault {
+    const ALL: [NetworkFault; 8] = {
         use NetworkFault::*;
         [Partition, LongOutage, Flaky, Slow, Reset, Split, SilentDrop, LostReset]
     };
 
-    /// Returns its name among the kinds of a nemesis, and in saved failures. No nemesis draws `LostReset`.
-    pub(crate) fn as_kind(self) -> &'static str {
+    /// No nemesis draws `LostReset`.
+    fn as_kind(self) -> &'static str {
         match self {
             NetworkFault::Partition => "partition",
             NetworkFault::LongOutage => "long-outage",

@@ -14,19 +14,16 @@ use rumormill_node::base::text::truncate_chars;
 use rumormill_node::time::Time;
 
 use crate::error::Details;
-use crate::role::{DEFAULT_RECOVERY_TIME, END_OF_RUN};
-use crate::simulation::session::Session;
-use crate::simulation::session::refusal::Hint;
+use crate::plan::{DEFAULT_RECOVERY_TIME, END_OF_RUN};
+use crate::session::{Session, find_session};
 
-pub(crate) mod causes;
-mod closings;
+pub mod causes;
 mod crowds;
-pub(crate) mod delivery;
+pub mod delivery;
 mod registers;
-mod silences;
 mod unknowns;
-pub(crate) mod variant;
-pub(crate) mod workload;
+pub mod variant;
+pub mod workload;
 
 use crowds::to_crowd_seconds;
 use delivery::{count_awaited_arrivals, judge_delivery};
@@ -40,7 +37,7 @@ const MAX_ERROR_CHARS: usize = 300;
 /// Returns the verdict on a run. A failed closure and a register that is not linearizable are both reported.
 /// Each later rule is checked only if nothing has failed so far, because it may be broken as a consequence.
 fn judge(settings: &Settings, history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
-    let session = &Session::find(&settings.test);
+    let session = &*find_session(&settings.test);
     let registers = judge_registers(history, events, context);
     let mut problems = Vec::from_iter(find_failure(session, history, events, context));
     if registers.strict == Verdict::Fail && !has_abandoned_run() {
@@ -51,8 +48,8 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
         problems.extend(judge_unknowns(session, settings, history, events, context));
     }
 
-    if !session.outline.channels.is_empty() {
-        lock(&session.deliveries).last_broken = None;
+    if !session.outline().channels.is_empty() {
+        lock(&session.findings().deliveries).last_broken = None;
     }
     note_progress(context, measure_progress(session, settings, history, events, context));
 
@@ -72,10 +69,10 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
 
 /// Returns the verdict on a run that has broken no rule. It passes if the judge of registers has left no key
 /// `undecided`, and some step has succeeded or the test has none. Otherwise it proves nothing.
-fn conclude_without_failure(session: &Session, history: &History, undecided: Vec<Problem>) -> Judged<()> {
+fn conclude_without_failure(session: &dyn Session, history: &History, undecided: Vec<Problem>) -> Judged<()> {
     let has_success =
         history.iter().any(|entry| entry.request.step != END_OF_RUN && find_success(entry).is_some());
-    let is_proven = undecided.is_empty() && (has_success || !session.outline.has_steps());
+    let is_proven = undecided.is_empty() && (has_success || !session.outline().has_steps());
     let strict = if is_proven { Verdict::Pass } else { Verdict::Unknown };
     Judged { strict, ..Judged::new(undecided) }
 }
@@ -83,50 +80,50 @@ fn conclude_without_failure(session: &Session, history: &History, undecided: Vec
 /// Returns a number that grows while the hosts work off a crowd or may still recover, or while awaited
 /// messages arrive. The simulator gives a run more time for as long as it grows.
 fn measure_progress(
-    session: &Session,
+    session: &dyn Session,
     settings: &Settings,
     history: &History,
     events: &Events,
     context: &RunContext<'_>,
 ) -> usize {
-    let slow_recovery = session.outline.recovery_time.saturating_sub(DEFAULT_RECOVERY_TIME);
+    let slow_recovery = session.outline().recovery_time.saturating_sub(DEFAULT_RECOVERY_TIME);
     let crowd_seconds = if settings.crowd.is_some() { to_crowd_seconds(history) } else { 0 };
 
     // These further seconds count, because the judge cannot see a backoff, or work that no client waits for.
     let asked_at = history.iter().map(|entry| entry.invoked.at).fold(context.storm_end, Time::max);
     let seconds = asked_at.since(context.storm_end).as_millis() / 1_000;
     let mut progress = seconds.min(crowd_seconds.saturating_add(slow_recovery.as_secs())) as usize;
-    if !session.outline.channels.is_empty() {
+    if !session.outline().channels.is_empty() {
         progress += count_awaited_arrivals(history, events, context);
     }
     progress
 }
 
 /// Keeps a run with a register that is not linearizable from being abandoned, and prepares its report.
-fn note_register_failure(session: &Session, history: &History, problem: &Problem) {
+fn note_register_failure(session: &dyn Session, history: &History, problem: &Problem) {
     spare_work();
-    lock(&session.first_failure).get_or_insert(problem.text.clone());
+    lock(&session.findings().first_failure).get_or_insert(problem.text.clone());
     add_reader_hints(session, history);
 }
 
 /// Gives the report the lines of the steps that read, which the judge of registers does not know.
-fn add_reader_hints(session: &Session, history: &History) {
+fn add_reader_hints(session: &dyn Session, history: &History) {
     for entry in history.iter().filter(|entry| find_success(entry).is_some_and(|it| !it.read.is_empty())) {
-        let role = &session.outline.roles[session.outline.hosts[entry.node.index()].role];
-        session.add_hint(Hint::Reader(entry.request.step, role.steps[entry.request.step]));
+        let role = &session.outline().roles[session.outline().hosts[entry.node.index()].role];
+        session.note_reader(entry.request.step, role.steps[entry.request.step]);
     }
 }
 
 /// Returns the first error of a closure that fails the run. Later ones may only be its consequences.
 fn find_failure(
-    session: &Session,
+    session: &dyn Session,
     history: &History,
     events: &Events,
     context: &RunContext<'_>,
 ) -> Option<Problem> {
     events.iter().find_map(|(time, node, event)| {
         let Event::Fails(failure) = event else { return None };
-        *lock(&session.last_remedy) = failure.find_remedy();
+        *lock(&session.findings().last_remedy) = failure.find_remedy();
         let citation = cite_step(history, failure).unwrap_or(Citation::at(*time, *node)).not_before(*time);
         Some(context.cite(to_problem(*node, failure), || citation))
     })
@@ -135,7 +132,7 @@ fn find_failure(
 /// Returns the problem of the first unknown outcome without a cause. One that only a wrong clock explains is
 /// forgiven and counted, unless the run forbids that in order to illustrate its warning.
 fn judge_unknowns(
-    session: &Session,
+    session: &dyn Session,
     settings: &Settings,
     history: &History,
     events: &Events,
@@ -146,7 +143,7 @@ fn judge_unknowns(
         return None;
     }
 
-    let faults = Faults::new(context, session.outline.recovery_time.into());
+    let faults = Faults::new(context, session.outline().recovery_time.into());
     let mut request_times = BTreeMap::<NodeId, Vec<Time>>::new();
     for entry in history {
         request_times.entry(entry.node).or_default().push(entry.invoked.at);
@@ -160,7 +157,7 @@ fn judge_unknowns(
         }
 
         let failure = Failure { kind, ..unknown.failure.clone() };
-        *lock(&session.last_remedy) = failure.find_remedy();
+        *lock(&session.findings().last_remedy) = failure.find_remedy();
         let end = unknown.period.end;
         let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
         return Some(context.cite(to_problem(node, &failure), || citation));
@@ -170,7 +167,11 @@ fn judge_unknowns(
 
 /// Returns the problem of a host that has not ended its run. More time may remove it.
 /// A host that is stuck itself is blamed before one that only waits for others.
-fn find_unfinished_host(session: &Session, history: &History, context: &RunContext<'_>) -> Option<Problem> {
+fn find_unfinished_host(
+    session: &dyn Session,
+    history: &History,
+    context: &RunContext<'_>,
+) -> Option<Problem> {
     // A late power loss makes the earlier final requests a part of the load, and later ones replace them.
     let finals = history.iter().filter(|entry| entry.phase == Phase::Final);
     let unfinished =
@@ -182,7 +183,7 @@ fn find_unfinished_host(session: &Session, history: &History, context: &RunConte
 
     let (problem, step) = match &entry.outcome {
         Outcome::Ok(Response::NotYet(failure)) => {
-            *lock(&session.last_remedy) = failure.find_remedy();
+            *lock(&session.findings().last_remedy) = failure.find_remedy();
             (to_problem(entry.node, failure), cite_step(history, failure))
         }
         _ => (to_problem(entry.node, &Failure { kind: FailureKind::NoEnd, ..Failure::default() }), None),
@@ -195,7 +196,7 @@ fn cite_step(history: &History, failure: &Failure) -> Option<Citation> {
 }
 
 /// Puts a failure on a host into words. Failures of one kind at one place in the source count as the same.
-pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
+pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
     let Failure { action, kind, error, details, place, .. } = failure;
     let subject = format!("`{action}` on {node}");
     let error = error.trim_end_matches('.');

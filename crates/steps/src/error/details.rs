@@ -16,7 +16,7 @@ const MAX_FORMATTED_BYTES: usize = 2_000;
 const WRAPPER_WORDS: [&str; 9] = ["custom", "err", "error", "io", "kind", "none", "os", "other", "some"];
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) enum Details {
+pub enum Details {
     #[default]
     None,
     /// The error is a string, so it is probably a check of the test, and not the error of a library.
@@ -28,9 +28,6 @@ pub(crate) enum Details {
 impl Details {
     /// Returns the details of an error that displays as `text`.
     pub(super) fn find(error: &dyn Debug, text: &str) -> Details {
-        #[cfg(can_simulate)]
-        let _outside = crate::simulation::os::current::OutsideHost::begin();
-
         // For `{:?}`, anyhow and eyre would format a backtrace. The writer fails once it has enough.
         let mut beginning = Beginning(String::new());
         _ = write!(beginning, "{error:#?}");

@@ -14,17 +14,18 @@ use serde::{Deserialize, Serialize};
 use super::workload::{Event, Events, History, REQUEST_TIMEOUT, Response};
 use crate::Promise;
 use crate::channel::{Record, Stage};
-use crate::simulation::session::{Outline, Session};
+use crate::outline::Outline;
+use crate::session::Session;
 
 /// A message in an event.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(crate) struct Message {
+pub struct Message {
     id: u64,
     #[serde(rename = "on")]
     channel: String,
 }
 
-pub(crate) fn to_event(record: Record) -> Event {
+pub fn to_event(record: Record) -> Event {
     let message = Message { id: record.message, channel: record.channel.to_owned() };
     match record.stage {
         Stage::Sent => Event::Sends(message),
@@ -36,14 +37,14 @@ pub(crate) fn to_event(record: Record) -> Event {
 /// The messages for which the end of a run waits before its last steps, because a further message could
 /// make a stuck one arrive.
 #[derive(Default)]
-pub(crate) struct Awaited {
+pub struct Awaited {
     /// Each has the host that has recorded its acknowledgement.
     missing: BTreeMap<(&'static str, u64), NodeId>,
     received: BTreeSet<(&'static str, u64)>,
 }
 
 impl Awaited {
-    pub(crate) fn add(&mut self, record: Record, node: NodeId) {
+    pub fn add(&mut self, record: Record, node: NodeId) {
         let key = (record.channel, record.message);
         match record.stage {
             Stage::Acknowledged if !self.received.contains(&key) => _ = self.missing.insert(key, node),
@@ -57,11 +58,11 @@ impl Awaited {
 
     /// Stops waiting for the messages of a host that has gone down. It may have lost the events that wait for
     /// its disk, so only the judge knows which acknowledgements count.
-    pub(crate) fn forget_host(&mut self, node: NodeId) {
+    pub fn forget_host(&mut self, node: NodeId) {
         self.missing.retain(|_, sender| *sender != node);
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.missing.is_empty()
     }
 }
@@ -180,32 +181,32 @@ impl Ledger {
 
 /// Returns the first violation on any channel. A loss comes last, because more time may remove it.
 /// It also tells the session which channels the run has checked, and which promise it has broken.
-pub(crate) fn judge_delivery(
-    session: &Session,
+pub(super) fn judge_delivery(
+    session: &dyn Session,
     history: &History,
     events: &Events,
     context: &RunContext<'_>,
 ) -> Option<Problem> {
     let mut violations = Vec::new();
-    for (&channel, promises) in &session.outline.channels {
+    for (&channel, promises) in &session.outline().channels {
         let ledger = Ledger::new(channel, events);
         let broken = promises.iter().filter_map(|promise| ledger.find_violation(*promise));
         // A script has no steps, which usually record the sends.
-        let invented = ledger.find_invented().filter(|_| session.test.script.is_none());
+        let invented = ledger.find_invented().filter(|_| !session.outline().has_script);
         violations.extend(broken.chain(invented).map(|violation| (channel, violation)));
         if ledger.can_check(promises) {
-            lock(&session.deliveries).checked.insert(channel);
+            lock(&session.findings().deliveries).checked.insert(channel);
         }
     }
 
     let (channel, violation) =
         violations.into_iter().min_by_key(|(_, it)| (it.is_loss(), it.place.position))?;
-    lock(&session.deliveries).last_broken = violation.promise.map(|promise| (channel, promise));
+    lock(&session.findings().deliveries).last_broken = violation.promise.map(|promise| (channel, promise));
     Some(violation.to_problem(channel, history, context))
 }
 
 /// Returns the first broken promise in the events of a script, in words.
-pub(crate) fn find_broken_promise(outline: &Outline, events: &Events) -> Option<String> {
+pub fn find_broken_promise(outline: &Outline, events: &Events) -> Option<String> {
     outline.channels.iter().find_map(|(channel, promises)| {
         let ledger = Ledger::new(channel, events);
         let violation = promises.iter().find_map(|promise| ledger.find_violation(*promise))?;
@@ -247,7 +248,7 @@ impl Violation {
 ///
 /// A task may send forever. So until all hosts have ended their run, after which no acknowledgement is
 /// recorded, only those count that were acknowledged during the load or soon after it.
-pub(crate) fn count_awaited_arrivals(history: &History, events: &Events, context: &RunContext<'_>) -> usize {
+pub(super) fn count_awaited_arrivals(history: &History, events: &Events, context: &RunContext<'_>) -> usize {
     let mut finals = history.iter().filter(|entry| entry.phase == Phase::Final);
     let have_all_ended = finals.all(|entry| matches!(entry.outcome, Outcome::Ok(Response::Ok(_))));
 
@@ -263,10 +264,4 @@ pub(crate) fn count_awaited_arrivals(history: &History, events: &Events, context
         }
     }
     acknowledged.intersection(&received).count()
-}
-
-/// Returns a channel about which the runs of a test prove nothing.
-pub(crate) fn find_unchecked_channel(session: &Session) -> Option<&'static str> {
-    let findings = lock(&session.deliveries);
-    session.outline.channels.keys().copied().find(|channel| !findings.checked.contains(channel))
 }

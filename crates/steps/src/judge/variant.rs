@@ -7,7 +7,7 @@ use serde::de::{EnumAccess, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer};
 
 /// Returns the name of a variant, and its fields.
-pub(crate) fn read_variant<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+pub fn read_variant<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<(String, T), D::Error> {
     deserializer.deserialize_enum("Variant", &[], VariantVisitor(PhantomData))

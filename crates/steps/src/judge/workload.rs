@@ -24,9 +24,10 @@ use super::delivery::Message;
 use super::variant::read_variant;
 use crate::error::{Details, Error};
 use crate::names::intern;
-use crate::role::END_OF_RUN;
-use crate::simulation::session::remedy::Remedy;
-use crate::simulation::session::{Outline, Session};
+use crate::outline::Outline;
+use crate::plan::END_OF_RUN;
+use crate::session::find_session;
+use crate::session::remedy::Remedy;
 
 /// Number of ids that are shuffled together. Values that grow with time would hide the bugs of code that
 /// breaks ties by value.
@@ -40,19 +41,19 @@ const FIRST_ID_BOUND: u64 = 20_000;
 const MEAN_BURST_SIZE: u64 = 3;
 
 /// Time after which the simulator no longer waits for the response to a step.
-pub(crate) const REQUEST_TIMEOUT: Span = Span::from_secs(30);
+pub const REQUEST_TIMEOUT: Span = Span::from_secs(30);
 
 const FINAL_REQUEST: Request = Request { step: END_OF_RUN, id: 0 };
 
-pub(crate) struct Steps;
+pub struct Steps;
 
-pub(crate) type History = [EntryOf<Steps>];
-pub(crate) type Events = [(Time, NodeId, Event)];
+pub type History = [EntryOf<Steps>];
+pub type Events = [(Time, NodeId, Event)];
 
 #[derive(Clone, Copy, Debug, Hash)]
-pub(crate) struct Request {
-    pub(crate) step: &'static str,
-    pub(crate) id: u64,
+pub struct Request {
+    pub step: &'static str,
+    pub id: u64,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -77,7 +78,7 @@ impl<'de> Deserialize<'de> for Request {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Response {
+pub enum Response {
     Ok(Success),
     /// The step may have had its effect. If that fails the run, an event says so.
     Failed {
@@ -110,7 +111,7 @@ impl Hash for Response {
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Event {
+pub enum Event {
     Writes {
         key: String,
         value: u64,
@@ -130,12 +131,12 @@ pub(crate) enum Event {
 /// An unknown outcome of a step, with what its host knows about its [causes](super::causes).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct Unknown {
-    pub(crate) failure: Failure,
+pub struct Unknown {
+    pub failure: Failure,
     #[serde(skip)]
-    pub(crate) period: Range<Time>,
+    pub period: Range<Time>,
     #[serde(skip)]
-    pub(crate) causes: SeenCauses,
+    pub causes: SeenCauses,
 }
 
 impl Hash for Unknown {
@@ -146,18 +147,18 @@ impl Hash for Unknown {
 
 /// What the judge of registers must know of a step that has succeeded. Diagrams show only its reads.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Success {
+pub struct Success {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) read: BTreeMap<String, Reading>,
+    pub read: BTreeMap<String, Reading>,
     /// `None` if it has used no register.
     #[serde(skip)]
-    pub(crate) execution: Option<Execution>,
+    pub execution: Option<Execution>,
 }
 
 /// What a step has read from a register. It is no `Option`, because diagrams leave out a `null`.
 #[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Reading {
+pub enum Reading {
     Nothing,
     #[serde(untagged)]
     Value(u64),
@@ -170,35 +171,35 @@ impl Hash for Success {
     }
 }
 
-pub(crate) fn find_success(entry: &EntryOf<Steps>) -> Option<&Success> {
+pub fn find_success(entry: &EntryOf<Steps>) -> Option<&Success> {
     if let Outcome::Ok(Response::Ok(success)) = &entry.outcome { Some(success) } else { None }
 }
 
 /// When the closure of a step has run. Its request may have waited for earlier steps before that.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Execution {
-    pub(crate) id: u64,
-    pub(crate) began: HistoryIndex,
-    pub(crate) ended: HistoryIndex,
+pub struct Execution {
+    pub id: u64,
+    pub began: HistoryIndex,
+    pub ended: HistoryIndex,
 }
 
 /// What has gone wrong in a closure of the test. Diagrams show only its name and its error.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Failure {
+pub struct Failure {
     /// The name of the closure, such as "main".
     #[serde(rename = "in")]
-    pub(crate) action: String,
+    pub action: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub(crate) error: String,
+    pub error: String,
     #[serde(skip)]
-    pub(crate) details: Details,
+    pub details: Details,
     #[serde(skip)]
-    pub(crate) kind: FailureKind,
+    pub kind: FailureKind,
     #[serde(skip)]
-    pub(crate) place: String,
+    pub place: String,
     /// The id of its request, if it has one.
     #[serde(skip)]
-    pub(crate) id: Option<u64>,
+    pub id: Option<u64>,
 }
 
 /// As for [`Success`], the hash has only what is written as JSON.
@@ -209,7 +210,7 @@ impl Hash for Failure {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(crate) enum FailureKind {
+pub enum FailureKind {
     #[default]
     Error,
     /// An error in one of the first runs, which have no faults.
@@ -235,7 +236,7 @@ pub(crate) enum FailureKind {
 }
 
 impl Failure {
-    pub(crate) fn new(kind: FailureKind, action: &str, error: &Error) -> Failure {
+    pub fn new(kind: FailureKind, action: &str, error: &Error) -> Failure {
         Failure {
             error: error.text.clone(),
             details: error.details.clone(),
@@ -244,7 +245,7 @@ impl Failure {
     }
 
     /// Returns the call that could excuse it.
-    pub(crate) fn find_remedy(&self) -> Option<Remedy> {
+    pub fn find_remedy(&self) -> Option<Remedy> {
         use FailureKind::*;
         match self.kind {
             // A string is probably a check of the test.
@@ -257,7 +258,7 @@ impl Failure {
         }
     }
 
-    pub(crate) fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
+    pub fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
         Failure {
             action: action.to_owned(),
             kind,
@@ -271,19 +272,19 @@ impl Failure {
 
 /// The settings of the workload in a scenario.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, schemars::JsonSchema)]
-pub(crate) struct Settings {
+pub struct Settings {
     #[serde(flatten)]
     load: Load,
-    pub(crate) test: String,
+    pub test: String,
     /// Whether an error that only a wrong clock explains fails this run, so that its warning has a diagram.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) forbids_clock_errors: bool,
+    pub forbids_clock_errors: bool,
     /// Whether steps come in groups that begin at one instant.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_bursts: bool,
     /// The number of further steps that begin at one instant, on a host whose steps overlap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) crowd: Option<usize>,
+    pub crowd: Option<usize>,
 }
 
 impl AsRef<Load> for Settings {
@@ -365,7 +366,8 @@ impl Workload for Steps {
     /// Draws the times of the load, and gives each operation a random step of a random host.
     /// The settings may then group the operations into bursts, and add a crowd.
     fn draw(settings: &Settings, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-        let outline = &Session::find(&settings.test).outline;
+        let session = find_session(&settings.test);
+        let outline = session.outline();
         let mut choices = list_steps(outline);
         if choices.is_empty() {
             return Vec::new();

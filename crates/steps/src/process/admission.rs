@@ -21,13 +21,13 @@ pub(super) enum Concurrency {
 
 /// What the steps of a run have cost so far.
 #[derive(Default)]
-pub(super) struct StepCosts {
+pub struct StepCosts {
     event_count: Cell<usize>,
     returned_count: Cell<usize>,
 }
 
 impl StepCosts {
-    pub(super) fn count_event(&self) {
+    pub fn count_event(&self) {
         self.event_count.update(|count| count + 1);
     }
 

@@ -7,14 +7,15 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_node::time::Time;
-use rumormill_tokio::host_runtime::MAX_LAG;
+use rumormill_node::time::Span;
 
-use super::process::{Effect, Process};
-use super::run::Duty;
-use crate::role::{Action, DEFAULT_RECOVERY_TIME, EVENTUALLY, RoleKind};
-use crate::simulation::judge::workload::{Failure, FailureKind};
-use crate::simulation::os::current::with_kernel;
+use super::progress::Duty;
+use super::{Process, StepEffect, announce_success, judge_error, perform};
+use crate::judge::workload::{Failure, FailureKind};
+use crate::plan::{Action, DEFAULT_RECOVERY_TIME, EVENTUALLY, RoleKind};
+
+/// Time after which a host answers the final request although it has not ended its run.
+pub const REPORT_DELAY: Span = Span::from_secs(2);
 
 /// The bounds of the pause between two attempts, which doubles.
 const MIN_PAUSE: Duration = Duration::from_millis(10);
@@ -23,17 +24,17 @@ const MAX_PAUSE: Duration = Duration::from_secs(3);
 struct Backoff(Duration);
 
 impl Backoff {
-    async fn pause(&mut self) {
-        tokio::time::sleep(self.0).await;
+    async fn pause<P: Process>(&mut self) {
+        P::sleep(self.0).await;
         self.0 = MAX_PAUSE.min(2 * self.0);
     }
 }
 
 /// Does what remains of a host's duty.
-pub(crate) async fn end_run(process: Rc<Process>) {
-    let run = &process.run;
-    let duty = &run.duties[process.me.index()];
-    wait_until(|| run.open_step_count.get() == 0).await;
+pub async fn end_run<P: Process>(process: Rc<P>) {
+    let progress = process.progress();
+    let duty = &progress.duties[process.me().index()];
+    wait_until::<P>(|| progress.open_step_count.get() == 0).await;
 
     if duty.get() == Duty::Checks {
         for check in &process.role().checks {
@@ -42,71 +43,64 @@ pub(crate) async fn end_run(process: Rc<Process>) {
         duty.set(Duty::Steps);
     }
 
-    wait_until(|| run.awaited.borrow().is_empty()).await;
+    wait_until::<P>(|| progress.awaited.borrow().is_empty()).await;
 
     // A success proves no recovery if it makes a host fail. So the steps are repeated after a restart, and
     // then for as long as new processes fail early.
-    let restart_count = run.counts.borrow().restart_count;
+    let restart_count = progress.counts.borrow().restart_count;
     take_each_step(&process).await;
-    let mut must_repeat = run.counts.borrow().restart_count > restart_count;
+    let mut must_repeat = progress.counts.borrow().restart_count > restart_count;
     while must_repeat {
-        let early_exit_count = run.early_exit_count.get();
+        let early_exit_count = progress.early_exit_count.get();
         take_each_step(&process).await;
-        must_repeat = run.early_exit_count.get() > early_exit_count;
+        must_repeat = progress.early_exit_count.get() > early_exit_count;
     }
     duty.set(Duty::Nothing);
-    process.is_ending.set(false);
+    process.activity().is_ending.set(false);
 }
 
-async fn take_each_step(process: &Rc<Process>) {
+async fn take_each_step<P: Process>(process: &Rc<P>) {
     for step in &process.role().steps {
-        wait_until(|| process.run.duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
+        wait_until::<P>(|| process.progress().duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
         repeat_until_ok(process, step).await;
         // Within one instant, a diagram would draw the beginning of the next step before the end of this one.
-        tokio::time::sleep(MIN_PAUSE).await;
+        P::sleep(MIN_PAUSE).await;
     }
 }
 
 /// Polls a condition, because no host can wake another.
-async fn wait_until(holds: impl Fn() -> bool) {
+async fn wait_until<P: Process>(holds: impl Fn() -> bool) {
     let mut backoff = Backoff(MIN_PAUSE);
     while !holds() {
-        backoff.pause().await;
+        backoff.pause::<P>().await;
     }
 }
 
 /// Repeats a step or a check until it succeeds or fails the run.
-async fn repeat_until_ok(process: &Rc<Process>, action: &Action) {
-    process.push(Effect::Retry(action.name));
-    process.obstacle.replace(Some(Failure::without_error(FailureKind::Hang, action.name, action.place)));
+async fn repeat_until_ok<P: Process>(process: &Rc<P>, action: &Action) {
+    let obstacle = &process.activity().obstacle;
+    process.push_effect(StepEffect::Retry(action.name));
+    obstacle.replace(Some(Failure::without_error(FailureKind::Hang, action.name, action.place)));
     let mut backoff = Backoff(MIN_PAUSE);
-    let first_began = process.run.now.get();
+    let first_began = process.progress().now.get();
     loop {
-        let began = process.run.now.get();
-        let result = process.perform(action, process.run.take_new_id()).await;
-        let Err(error) = result.map(|success| process.announce_success(&success)) else { break };
+        let began = process.progress().now.get();
+        let result = perform(process, action, process.progress().take_new_id()).await;
+        let Err(error) = result.map(|success| announce_success(&**process, &success)) else { break };
         if !error.is_unknown && action.name != EVENTUALLY {
-            process.judge_error(action.name, None, process.run.now.get(), &error);
+            judge_error(&**process, action.name, None, process.progress().now.get(), &error);
             break;
         }
 
-        if began.since(first_began) >= DEFAULT_RECOVERY_TIME.into() && is_answered(process, began) {
-            process.run.needs_restarts.set(true);
+        if began.since(first_began) >= DEFAULT_RECOVERY_TIME.into() {
+            process.note_lasting_error(began);
         }
 
         let role = process.role();
         let keeps_client = error.is_unknown && role.kind == RoleKind::Clients && !role.reconnects;
         let kind = if keeps_client { FailureKind::BrokenClient } else { FailureKind::NoRecovery };
-        process.obstacle.replace(Some(Failure::new(kind, action.name, &error)));
-        backoff.pause().await;
+        obstacle.replace(Some(Failure::new(kind, action.name, &error)));
+        backoff.pause::<P>().await;
     }
-    process.obstacle.take();
-}
-
-/// Returns whether the error of an attempt that has begun at this time follows an answer or the end of a
-/// connection, or has come at once. Otherwise it is probably a timeout, because a host hangs.
-fn is_answered(process: &Process, began: Time) -> bool {
-    let silence = process.run.now.get().since(began.max(process.received_at.get()));
-    let since_end = with_kernel(|kernel| kernel.find_time_since_connection_end()).flatten();
-    since_end.map_or(silence, |time| time.min(silence)) <= MAX_LAG
+    obstacle.take();
 }

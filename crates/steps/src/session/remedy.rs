@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// A call that may excuse a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Remedy {
+pub enum Remedy {
     OrUnknown,
     Reconnect,
     Timeout,
@@ -15,7 +15,7 @@ pub(crate) enum Remedy {
 }
 
 impl Remedy {
-    pub(crate) fn describe(self) -> &'static str {
+    pub fn describe(self) -> &'static str {
         match self {
             Remedy::OrUnknown => {
                 "the network has failed before this error. If it reports no more than that, add `.or_unknown()`"

@@ -12,45 +12,45 @@ const MIN_RUNS: u64 = 50;
 
 /// The counts of one run, or of many. The steps after the faults are not included.
 #[derive(Default)]
-pub(crate) struct StepCounts {
+pub struct StepCounts {
     /// By the names of the role and the step.
     steps: BTreeMap<(&'static str, &'static str), Outcomes>,
-    pub(crate) write_count: u64,
-    pub(crate) read_count: u64,
+    pub write_count: u64,
+    pub read_count: u64,
     /// The reads that have found a value.
-    pub(crate) hit_count: u64,
+    pub hit_count: u64,
     /// How often a `main` has failed, and was started again.
-    pub(crate) restart_count: u64,
+    pub restart_count: u64,
     /// The largest number of steps that have overlapped on one host.
     max_open_count: usize,
 }
 
 #[derive(Default)]
-pub(crate) struct Outcomes {
-    pub(crate) successes: u64,
-    pub(crate) unknowns: u64,
+pub struct Outcomes {
+    pub successes: u64,
+    pub unknowns: u64,
     runs: u64,
     runs_with_success: u64,
 }
 
 /// A step that has succeeded in too few of the runs that have tried it.
-pub(crate) struct RareStep {
-    pub(crate) role: &'static str,
-    pub(crate) step: &'static str,
-    pub(crate) runs: u64,
-    pub(crate) runs_with_success: u64,
+pub struct RareStep {
+    pub role: &'static str,
+    pub step: &'static str,
+    pub runs: u64,
+    pub runs_with_success: u64,
 }
 
 impl StepCounts {
-    pub(crate) fn counts_of(&mut self, role: &'static str, step: &'static str) -> &mut Outcomes {
+    pub fn counts_of(&mut self, role: &'static str, step: &'static str) -> &mut Outcomes {
         self.steps.entry((role, step)).or_default()
     }
 
-    pub(crate) fn note_open_steps(&mut self, count: usize) {
+    pub fn note_open_steps(&mut self, count: usize) {
         self.max_open_count = self.max_open_count.max(count);
     }
 
-    pub(crate) fn add_run(&mut self, run: &StepCounts) {
+    pub fn add_run(&mut self, run: &StepCounts) {
         self.write_count += run.write_count;
         self.read_count += run.read_count;
         self.hit_count += run.hit_count;
@@ -67,12 +67,12 @@ impl StepCounts {
     }
 
     /// Returns the number of steps that have succeeded, or have an unknown outcome.
-    pub(crate) fn count_steps(&self) -> u64 {
+    pub fn count_steps(&self) -> u64 {
         self.steps.values().map(|outcomes| outcomes.successes + outcomes.unknowns).sum()
     }
 
     /// Returns a step that has succeeded too rarely for these runs to prove anything.
-    pub(crate) fn find_rare_step(&self) -> Option<RareStep> {
+    pub fn find_rare_step(&self) -> Option<RareStep> {
         for (&(role, step), &Outcomes { runs, runs_with_success, .. }) in &self.steps {
             if runs >= MIN_RUNS && runs_with_success * RUNS_PER_SUCCESS < runs {
                 return Some(RareStep { role, step, runs, runs_with_success });
@@ -82,18 +82,18 @@ impl StepCounts {
     }
 
     /// Returns whether steps have recorded calls on registers, but no read has seen any write.
-    pub(crate) fn has_unchecked_registers(&self) -> bool {
+    pub fn has_unchecked_registers(&self) -> bool {
         self.write_count + self.read_count > 0 && self.hit_count == 0
     }
 
     /// Forgets the runs so far, except for their calls on registers and their open steps.
-    pub(crate) fn forget_steps(&mut self) {
+    pub fn forget_steps(&mut self) {
         self.restart_count = 0;
         self.steps.clear();
     }
 
     /// Returns a text such as "; `get` of `app`: 950 ok, 41 unknown".
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let mut text = String::new();
         for ((role, step), counts) in &self.steps {
             text += &format!("; `{step}` of `{role}`: {} ok, {} unknown", counts.successes, counts.unknowns);

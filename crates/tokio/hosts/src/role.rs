@@ -1,64 +1,17 @@
 //! What some hosts of one kind do, and what may happen to them.
-//! The type of their state is erased here, so that the simulation is compiled once.
 
-use std::any::Any;
-use std::collections::BTreeSet;
 use std::ffi::CString;
 use std::marker::PhantomData;
-use std::ops::RangeInclusive;
-use std::panic::Location;
-use std::pin::Pin;
-use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
-use rumormill_node::ratio::Rate;
+use rumormill_steps::plan::{RoleKind, RolePlan};
 
-use crate::names::{assert_plain, intern};
-use crate::script::MAX_TIME_LIMIT;
 use crate::{Fault, Result, Step};
 
-/// The name of the checks.
-pub(crate) const EVENTUALLY: &str = "eventually";
-/// The name of the final request.
-pub(crate) const END_OF_RUN: &str = "end-of-run";
-
-/// Time after the faults for which steps may still fail. TCP retransmits far sooner.
-pub(crate) const DEFAULT_RECOVERY_TIME: Duration = Duration::from_secs(10);
-
-const SAME_TYPE: &str = "all closures of a role have the same type of state";
-
-/// What `main` or `connect` has returned.
-pub(crate) type State = Box<dyn Any>;
-type Task<'a, T = ()> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
-type Body = Box<dyn for<'a> Fn(&'a mut dyn Any, &'a Step) -> Task<'a>>;
-
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum RoleKind {
-    Hosts,
-    Clients,
-}
-
-pub(crate) struct RolePlan {
-    pub(crate) name: &'static str,
-    pub(crate) kind: RoleKind,
-    pub(crate) place: &'static Location<'static>,
-    pub(crate) host_count: usize,
-    /// `main` or `connect`.
-    pub(crate) start: Box<dyn Fn(usize) -> Task<'static, State>>,
-    pub(crate) steps: Vec<Action>,
-    pub(crate) checks: Vec<Action>,
-    pub(crate) faults: BTreeSet<Fault>,
-    /// Those of `without_faults`, which not even a sync implies.
-    pub(crate) ruled_out_faults: BTreeSet<Fault>,
-    pub(crate) recovery_time: Duration,
-    /// The speeds that a skew may give their clocks.
-    pub(crate) clock_rates: RangeInclusive<Rate>,
-    pub(crate) timeout: Option<Duration>,
+/// What a role says about the processes of its hosts, besides their steps.
+#[derive(Default)]
+pub(crate) struct ProgramPlan {
     pub(crate) restarts: bool,
-    pub(crate) reconnects: bool,
-    /// `Some` if steps may overlap.
-    pub(crate) clone_state: Option<fn(&dyn Any) -> State>,
     pub(crate) allowed_panics: &'static [&'static str],
     pub(crate) drops_at_kill: bool,
     pub(crate) variables: Vec<Variable>,
@@ -72,74 +25,17 @@ pub(crate) struct Variable {
     pub(crate) values: Vec<CString>,
 }
 
-impl RolePlan {
-    #[track_caller]
-    pub(crate) fn new<S: 'static>(
-        name: &str,
-        kind: RoleKind,
-        start: impl AsyncFn(usize) -> Result<S> + 'static,
-    ) -> RolePlan {
-        let start = Rc::new(start);
-        RolePlan {
-            name: intern(name),
-            kind,
-            place: Location::caller(),
-            host_count: 0,
-            start: Box::new(move |index| {
-                let start = Rc::clone(&start);
-                Box::pin(async move { Ok(Box::new(start(index).await?) as State) })
-            }),
-            steps: Vec::new(),
-            checks: Vec::new(),
-            faults: BTreeSet::from([Fault::Pause]),
-            ruled_out_faults: BTreeSet::new(),
-            recovery_time: DEFAULT_RECOVERY_TIME,
-            clock_rates: to_rate(0.5)..=to_rate(2.0),
-            timeout: None,
-            restarts: false,
-            reconnects: false,
-            clone_state: None,
-            allowed_panics: &[],
-            drops_at_kill: false,
-            variables: Vec::new(),
-            local_ports: Vec::new(),
-        }
-    }
-}
-
-fn to_rate(speed: f64) -> Rate {
-    Rate::new(speed).expect("a speed from 0.5 to 2 is valid")
-}
-
-/// A step or a check.
-pub(crate) struct Action {
-    pub(crate) name: &'static str,
-    pub(crate) place: &'static Location<'static>,
-    pub(crate) body: Body,
-}
-
-impl Action {
-    #[track_caller]
-    fn new<S: 'static>(name: &str, body: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Action {
-        let body = Rc::new(body);
-        let body: Body = Box::new(move |state, step| {
-            let body = Rc::clone(&body);
-            Box::pin(async move { body(state.downcast_mut().expect(SAME_TYPE), step).await })
-        });
-        Action { name: intern(name), place: Location::caller(), body }
-    }
-}
-
 /// Some hosts of one kind. `S` is what their `main` or `connect` returns.
 #[non_exhaustive]
 pub struct Role<'a, S> {
     plan: &'a mut RolePlan,
+    program: &'a mut ProgramPlan,
     state: PhantomData<fn(S) -> S>,
 }
 
-impl<S> Role<'_, S> {
-    pub(crate) fn new(plan: &mut RolePlan) -> Role<'_, S> {
-        Role { plan, state: PhantomData }
+impl<'a, S> Role<'a, S> {
+    pub(crate) fn new(plan: &'a mut RolePlan, program: &'a mut ProgramPlan) -> Role<'a, S> {
+        Role { plan, program, state: PhantomData }
     }
 }
 
@@ -153,13 +49,7 @@ impl<S: 'static> Role<'_, S> {
     /// If the name is taken, or is not one word.
     #[track_caller]
     pub fn step(self, name: &str, step: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Self {
-        assert_plain(name, "a step");
-        let is_taken = [EVENTUALLY, END_OF_RUN].contains(&name)
-            || RESERVED_TYPES.contains(&name)
-            || self.plan.steps.iter().any(|other| other.name == name);
-        assert!(!is_taken, "the name `{name}` is taken; choose another for this step");
-
-        self.plan.steps.push(Action::new(name, step));
+        self.plan.add_step(name, step);
         self
     }
 
@@ -169,7 +59,7 @@ impl<S: 'static> Role<'_, S> {
     /// about two minutes of virtual time. A panic fails the test at once.
     #[track_caller]
     pub fn eventually(self, check: impl AsyncFn(&mut S) -> Result + 'static) -> Self {
-        self.plan.checks.push(Action::new(EVENTUALLY, async move |state, _| check(state).await));
+        self.plan.add_check(check);
         self
     }
 
@@ -185,7 +75,7 @@ impl<S: 'static> Role<'_, S> {
         assert!(!name.is_empty() && !name.contains(['=', '\0']), "{name:?} cannot be the name of a variable");
         let values = (0..self.plan.host_count).map(|index| CString::new(value(index).to_string()));
         let Ok(values) = values.collect() else { panic!("the value of `{name}` contains a zero byte") };
-        self.plan.variables.push(Variable { name: name.to_owned(), values });
+        self.program.variables.push(Variable { name: name.to_owned(), values });
         self
     }
 
@@ -194,7 +84,7 @@ impl<S: 'static> Role<'_, S> {
     /// All hosts then reach it there, over the network and with its faults. So a cluster that is configured
     /// for one machine runs as it is. The test panics if two hosts have the same port.
     pub fn local_port(self, port: impl Fn(u16) -> u16) -> Self {
-        self.plan.local_ports.push((0..).take(self.plan.host_count).map(port).collect());
+        self.program.local_ports.push((0..).take(self.plan.host_count).map(port).collect());
         self
     }
 
@@ -207,10 +97,7 @@ impl<S: 'static> Role<'_, S> {
 
     /// Rules out faults of these hosts.
     pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
-        for fault in faults {
-            self.plan.faults.remove(&fault);
-            self.plan.ruled_out_faults.insert(fault);
-        }
+        self.plan.rule_out(faults);
         self
     }
 
@@ -219,7 +106,7 @@ impl<S: 'static> Role<'_, S> {
     /// The default is 10 s. Any step may depend on these hosts, so the longest time of a test applies to all
     /// its steps. They also get as long as the faults have lasted.
     pub fn recovers_within(self, time: Duration) -> Self {
-        self.plan.recovery_time = time.min(MAX_TIME_LIMIT);
+        self.plan.set_recovery_time(time);
         self
     }
 
@@ -230,11 +117,7 @@ impl<S: 'static> Role<'_, S> {
     /// Unless the fraction is from 0.000001 to 0.5.
     #[track_caller]
     pub fn max_clock_drift(self, fraction: f64) -> Self {
-        assert!(
-            (0.000_001..=0.5).contains(&fraction),
-            "a drift of {fraction} is not from 0.000001 to 0.5; write 0.01 for clocks that are off by 1 %"
-        );
-        self.plan.clock_rates = to_rate(1.0 - fraction)..=to_rate(1.0 + fraction);
+        self.plan.limit_clock_drift(fraction);
         self
     }
 
@@ -254,7 +137,7 @@ impl<S: 'static> Role<'_, S> {
     #[track_caller]
     pub fn restart(self) -> Self {
         assert!(self.plan.kind == RoleKind::Hosts, "clients have no `main` to restart; use `reconnect`");
-        self.plan.restarts = true;
+        self.program.restarts = true;
         self
     }
 
@@ -277,14 +160,14 @@ impl<S: 'static> Role<'_, S> {
     where
         S: Clone,
     {
-        self.plan.clone_state = Some(|state| Box::new(state.downcast_ref::<S>().expect(SAME_TYPE).clone()));
+        self.plan.allow_overlap::<S>();
         self
     }
 
     /// Lets tasks and threads panic with a message that has one of these beginnings. By default any panic
     /// fails the test, even one that is caught. A second call replaces the list.
     pub fn allow_panics(self, beginnings: &'static [&'static str]) -> Self {
-        self.plan.allowed_panics = beginnings;
+        self.program.allowed_panics = beginnings;
         self
     }
 
@@ -293,7 +176,7 @@ impl<S: 'static> Role<'_, S> {
     /// By default that happens after the run, so that no check sees it. Use this if the test needs it, as
     /// when a guard marks a host as alive, or a task holds an async lock that all starts share.
     pub fn drop_at_kill(self) -> Self {
-        self.plan.drops_at_kill = true;
+        self.program.drops_at_kill = true;
         self
     }
 }

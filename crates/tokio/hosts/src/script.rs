@@ -13,9 +13,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rumormill_steps::error::{to_error, to_unknown};
+use rumormill_steps::plan::Action;
 use tokio::sync::{Notify, SetOnce};
 
-use crate::role::Action;
 use crate::{Error, Fault, Promise, Result, Sim};
 
 /// The name of the host on which a script runs.
@@ -113,23 +114,24 @@ pub(crate) struct ScriptState {
 impl ScriptState {
     /// Adds the host of a script, allows all faults that it can cause, and removes what only a search runs.
     pub(crate) fn install(plan: &ScriptPlan, sim: &mut Sim) {
-        let is_taken = sim.hosts.iter().any(|host| host.name == SCRIPT);
+        let is_taken = sim.plan.hosts.iter().any(|host| host.name == SCRIPT);
         assert!(!is_taken, "a script runs on a host with the name `{SCRIPT}`; rename yours");
         sim.host(SCRIPT, async || Ok(()));
 
         // A script may end before a message has had the time to arrive.
-        for promises in sim.channels.values_mut() {
+        for promises in sim.plan.channels.values_mut() {
             promises.remove(&Promise::AtLeastOnce);
         }
-        for role in &mut sim.roles {
+        for role in &mut sim.plan.roles {
             role.faults.extend([Fault::Kill, Fault::Crash, Fault::Wipe, Fault::Pause]);
             role.steps.clear();
             role.checks.clear();
         }
 
+        sim.plan.has_script = true;
         sim.script = Some(Rc::new(ScriptState {
             plan: plan.clone(),
-            hosts: sim.hosts.iter().map(|host| host.name).collect(),
+            hosts: sim.plan.hosts.iter().map(|host| host.name).collect(),
             commands: RefCell::default(),
             calls: RefCell::default(),
             time_limit: Cell::new(DEFAULT_TIME_LIMIT),
@@ -301,7 +303,7 @@ impl Script {
                 (CallEnd::Returned, Some(error)) => Err(error),
                 (CallEnd::HostIsDown, _) => {
                     let text = format!("{name} was down before the call had returned");
-                    Err(Error { is_unknown: true, ..Error::from_text(text, place) })
+                    Err(to_unknown(to_error(text, place)))
                 }
             }
         }

@@ -1,44 +1,32 @@
 //! The hosts and the network of one run, as a test describes them. This module runs nothing.
 
 use std::any::{Any, type_name};
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_engine::scenario::names::is_usable_name;
+use rumormill_node::NodeId;
+use rumormill_steps::fault::FaultSet as _;
+use rumormill_steps::names::assert_plain;
+use rumormill_steps::plan::{Plan, RoleKind, RolePlan};
 
-use crate::names::{assert_plain, intern, to_ip};
-use crate::role::{RoleKind, RolePlan};
+use crate::address::to_ip;
+use crate::role::ProgramPlan;
 use crate::script::ScriptState;
 use crate::{Channel, Files, NetworkFault, Promise, Result, Role};
-
-const DEFAULT_WARMUP: Duration = Duration::from_millis(100);
 
 /// The hosts and the network of one run. The closure of [`Test::new`](crate::Test::new) fills it.
 #[non_exhaustive]
 pub struct Sim {
-    pub(crate) roles: Vec<RolePlan>,
-    /// The position of a host is the id of its node.
-    pub(crate) hosts: Vec<HostPlan>,
-    pub(crate) faults: BTreeSet<NetworkFault>,
-    pub(crate) warmup: Duration,
+    pub(crate) plan: Plan,
+    /// One for each role.
+    pub(crate) programs: Vec<ProgramPlan>,
     pub(crate) files: Option<Files>,
     pub(crate) real_paths: Vec<PathBuf>,
-    pub(crate) channels: BTreeMap<&'static str, BTreeSet<Promise>>,
     /// The values for a script, each of another type.
     pub(crate) shared: Vec<Rc<dyn Any>>,
     pub(crate) script: Option<Rc<ScriptState>>,
-}
-
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) struct HostPlan {
-    pub(crate) name: &'static str,
-    pub(crate) ip: IpAddr,
-    /// The position of its role, and its own within that role.
-    pub(crate) role: usize,
-    pub(crate) index: usize,
 }
 
 impl Sim {
@@ -46,13 +34,10 @@ impl Sim {
         let faults =
             NetworkFault::ALL.into_iter().filter(|fault| *fault != NetworkFault::SilentDrop).collect();
         Sim {
-            roles: Vec::new(),
-            hosts: Vec::new(),
-            faults,
-            warmup: DEFAULT_WARMUP,
+            plan: Plan::new(faults),
+            programs: Vec::new(),
             files: None,
             real_paths: Vec::new(),
-            channels: BTreeMap::new(),
             shared: Vec::new(),
             script: None,
         }
@@ -117,11 +102,7 @@ impl Sim {
     /// If the name is taken, or is not one word.
     #[track_caller]
     pub fn channel(&mut self, name: &str, promises: impl IntoIterator<Item = Promise>) -> Channel {
-        assert_plain(name, "a channel");
-        let name = intern(name);
-        let earlier = self.channels.insert(name, promises.into_iter().collect());
-        assert!(earlier.is_none(), "two channels have the name `{name}`; rename one");
-        Channel { name }
+        self.plan.add_channel(name, promises.into_iter().collect())
     }
 
     /// Returns a handle to plain data, such as a `Cell<u64>`, that a script finds by its type with
@@ -141,21 +122,21 @@ impl Sim {
 
     /// Allows further faults of the network.
     pub fn with_faults(&mut self, faults: impl IntoIterator<Item = NetworkFault>) -> &mut Sim {
-        self.faults.extend(faults);
+        self.plan.faults.extend(faults);
         self
     }
 
     /// Rules out faults of the network that the code does not claim to survive.
     pub fn without_faults(&mut self, faults: impl IntoIterator<Item = NetworkFault>) -> &mut Sim {
         for fault in faults {
-            self.faults.remove(&fault);
+            self.plan.faults.remove(&fault);
         }
         self
     }
 
     /// Sets the time that hosts get to start, before any client, step or fault. The default is 100 ms.
     pub fn warmup(&mut self, time: Duration) -> &mut Sim {
-        self.warmup = time;
+        self.plan.warmup = time;
         self
     }
 
@@ -192,16 +173,19 @@ impl Sim {
         assert_plain(name, "a host");
         let ip = to_ip(name);
         assert!(is_usable_name(name) && !ip.is_loopback(), "the name `{name}` is reserved; choose another");
-        if let Some(other) = self.hosts.iter().find(|other| other.ip == ip) {
+        if let Some(other) = self.plan.hosts.iter().find(|other| to_ip(other.name) == ip) {
             panic!("the hosts `{}` and `{name}` would have the same address; rename one", other.name);
         }
 
-        self.hosts.push(HostPlan { name: intern(name), ip, role: self.roles.len(), index });
+        self.plan.add_host(name, index);
     }
 
-    fn add_role<S>(&mut self, mut plan: RolePlan) -> Role<'_, S> {
-        plan.host_count = self.hosts.iter().filter(|host| host.role == self.roles.len()).count();
-        self.roles.push(plan);
-        Role::new(self.roles.last_mut().expect("a role has been added"))
+    fn add_role<S>(&mut self, role: RolePlan) -> Role<'_, S> {
+        self.programs.push(ProgramPlan::default());
+        Role::new(self.plan.add_role(role), self.programs.last_mut().expect("a role has been added"))
+    }
+
+    pub(crate) fn program_of(&self, host: NodeId) -> &ProgramPlan {
+        &self.programs[self.plan.hosts[host.index()].role]
     }
 }

@@ -3,7 +3,6 @@
 //! ARCHITECTURE.md has the layers of these parts.
 
 mod host;
-mod judge;
 pub(crate) mod os;
 pub(crate) mod search;
 mod session;

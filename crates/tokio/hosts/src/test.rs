@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rumormill_engine::scenario::Date;
+use rumormill_steps::names::assert_plain;
 
-use crate::names::assert_plain;
 use crate::script::{ScriptPlan, ScriptState};
 use crate::{Budget, Promise, Result, Script, Sim};
 
@@ -171,7 +171,7 @@ impl Test {
         let mut sim = Sim::new();
         (self.describe)(&mut sim);
         for (channel, promise) in &self.waived {
-            sim.channels.entry(channel).or_default().remove(promise);
+            sim.plan.channels.entry(channel).or_default().remove(promise);
         }
         if let Some(plan) = &self.script {
             ScriptState::install(plan, &mut sim);

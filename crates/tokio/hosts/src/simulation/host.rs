@@ -1,8 +1,8 @@
 //! A host as a node of the simulator. It runs the closures of the test on its operating system, and tells the
 //! judge what they have done. It does not know which runs a test makes.
 
-mod admission;
-mod ending;
+mod causes;
+mod closings;
 mod exit;
 mod idle_meter;
 pub(crate) mod machine;
@@ -13,4 +13,5 @@ mod remedy_trial;
 pub(crate) mod run;
 mod runtime_hooks;
 pub(crate) mod script_tasks;
+mod silences;
 mod time_meter;

@@ -19,12 +19,14 @@ use rumormill_harness::thread_pool::lock;
 use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::base::text::format_count;
 use rumormill_node::rng::Key;
+use rumormill_steps::fault::FaultSet as _;
+use rumormill_steps::session::ChannelPromise;
+use rumormill_steps::session::lack::{NoVerdict, StepLack};
 
 use crate::simulation::host::machine::Machine;
-use crate::simulation::judge::delivery::find_unchecked_channel;
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
-use crate::simulation::session::{ChannelPromise, Session};
+use crate::simulation::session::Session;
 use crate::{Budget, Fault, NetworkFault, Test};
 
 mod coverage;
@@ -45,7 +47,7 @@ use doubts::warn_of_clock_errors;
 use leftovers::find_leftovers;
 use long_outages::try_outages;
 use own_causes::describe_revision;
-use report::{Lack, NoVerdict, Report, TestError};
+use report::{Lack, Report, TestError};
 use shrinking::examine_failure;
 
 const CALM_RUN_COUNT: u64 = 4;
@@ -83,7 +85,7 @@ fn check_other_promises(
     let mut reports = Vec::new();
     while let Some(promise) = broken.filter(|promise| !test.waived.contains(promise)) {
         test.waived.push(promise);
-        if test.to_sim().channels.values().all(|promises| promises.is_empty()) {
+        if test.to_sim().plan.channels.values().all(|promises| promises.is_empty()) {
             break;
         }
 
@@ -120,7 +122,7 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
             + &session.left_over_threads.describe_for_pass()
             + describe_revision(&session)
     });
-    let broken = lock(&session.deliveries).last_broken.filter(|_| session.stop.get().is_none());
+    let broken = lock(&session.findings.deliveries).last_broken.filter(|_| session.stop.get().is_none());
     (Report::conclude(&session, result), broken)
 }
 
@@ -212,14 +214,14 @@ fn retest_saved_failures(session: &Session, budget: Budget) -> Result<u64, TestE
 
     // A retest also makes runs whose failures it does not count.
     if !session.test.allows_unrepeatable_runs {
-        lock(&session.first_failure).take();
+        lock(&session.findings.first_failure).take();
     }
     Ok(fixed_count)
 }
 
 /// Fails if any run has failed although no stage has reported it, because it did not fail again.
 fn check_no_lost_failure(session: &Session) -> Result<(), TestError> {
-    let has_failed = lock(&session.first_failure).is_some();
+    let has_failed = lock(&session.findings.first_failure).is_some();
     if has_failed { Err(to_lost_failure(session)) } else { Ok(()) }
 }
 
@@ -243,7 +245,7 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
 
     session.planned_syncing_roles.get_or_init(|| lock(&session.syncing_roles).clone());
     search.plan(scenarios::to_plan(session));
-    lock(&session.counts).forget_steps();
+    lock(&session.findings.counts).forget_steps();
     Some(search.run(allowance, cycle))
 }
 
@@ -271,14 +273,7 @@ fn try_calm_runs(
 
 /// Returns why the steps so far prove nothing, if so.
 fn find_lack(session: &Session) -> Option<Lack> {
-    let counts = lock(&session.counts);
-    if let Some(step) = counts.find_rare_step() {
-        return Some(Lack::Successes(step));
-    }
-    if counts.has_unchecked_registers() {
-        return Some(Lack::Reads);
-    }
-    find_unchecked_channel(session).map(Lack::Messages)
+    StepLack::find(session).map(Lack::Steps)
 }
 
 /// Makes one run with faults twice. The error says that it fails, or that its events differ although the test
@@ -310,7 +305,7 @@ fn has_reached_event_limit(problems: &[Problem]) -> bool {
 
 /// Returns the error for a failure that has not happened again when its run was repeated.
 fn to_lost_failure(session: &Session) -> TestError {
-    let problem = lock(&session.first_failure).clone();
+    let problem = lock(&session.findings.first_failure).clone();
     TestError::UnrepeatedFailure(problem.unwrap_or_else(|| "A run has not ended".to_owned()))
 }
 
@@ -320,13 +315,13 @@ fn examine_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) 
     if has_reached_event_limit(&problems) {
         return TestError::Lack(Lack::Events);
     }
-    let cause = if problems.is_empty() { NoVerdict::NoSuccess } else { NoVerdict::UndecidedRegisters };
+    let cause = NoVerdict::of(&problems);
     TestError::TooFewVerdicts { cause, tried: describe_runs(session, search) }
 }
 
 /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
 fn describe_runs(session: &Session, search: &HostSearch) -> String {
-    format_count(search.count_runs(), "run") + &lock(&session.counts).describe()
+    format_count(search.count_runs(), "run") + &lock(&session.findings.counts).describe()
 }
 
 /// Says in one line what a test that has passed has tried and left out.

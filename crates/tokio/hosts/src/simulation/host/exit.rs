@@ -6,9 +6,9 @@
 use std::ops::Range;
 
 use rumormill_node::time::{Span, Time};
+use rumormill_steps::judge::workload::{Failure, FailureKind};
 
 use crate::Error;
-use crate::simulation::judge::workload::{Failure, FailureKind};
 
 /// Time between the failure of a `main` and its next start.
 pub(super) const RESTART_DELAY: Span = Span::from_secs(1);

@@ -17,28 +17,28 @@ use rumormill_node::node::streams::{
 };
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
+use rumormill_steps::channel::Record;
+use rumormill_steps::error::{text_of, to_error};
+use rumormill_steps::judge::causes::{FLOOD_STEPS, FLOOD_TIME};
+use rumormill_steps::judge::delivery::to_event;
+use rumormill_steps::judge::workload::{Request, Response, Steps, Success};
+use rumormill_steps::plan::END_OF_RUN;
+use rumormill_steps::process::ending::{REPORT_DELAY, end_run};
+use rumormill_steps::process::{Process as _, StepEffect, admit, find_obstacle, serve};
 use rumormill_tokio::host_runtime::HostRuntime;
 
-use super::ending::end_run;
 use super::exit::{Exit, RESTART_DELAY};
 use super::packet::Packet;
 use super::process::{Effect, Process};
 use super::program::Program;
-use super::run::{Config, Duty, Run};
-use crate::channel::{Record, Stage};
-use crate::role::END_OF_RUN;
-use crate::simulation::judge::causes::{FLOOD_STEPS, FLOOD_TIME};
-use crate::simulation::judge::delivery::to_event;
-use crate::simulation::judge::workload::{Request, Response, Steps, Success};
+use super::run::{Config, Run};
 use crate::simulation::os::identity::Identity;
 use crate::simulation::os::kernel::Inheritance;
 use crate::simulation::os::variables::Variables;
 use crate::simulation::session::Session;
 use crate::simulation::session::limit::{Limit, MAX_FILE_SIZE, MAX_INSTANT_PACKETS};
-use crate::{Error, Fault, NetworkFault, Promise};
+use crate::{Error, Fault, NetworkFault};
 
-/// Time after which a host answers the final request although it has not ended its run.
-const REPORT_DELAY: Span = Span::from_secs(2);
 /// Even the smallest send buffer of Linux takes so many bytes at once, and libraries rely on that for their
 /// handshakes.
 const WHOLE_WRITE_BYTES: usize = 2_048;
@@ -69,21 +69,21 @@ pub(crate) struct Machine {
 
 impl Machine {
     fn to_inheritance(&self, me: NodeId) -> Inheritance {
-        let host = self.run.sim.hosts[me.index()];
+        let host = self.run.sim.plan.hosts[me.index()];
         let mut variables = Variables::default();
-        for variable in &self.run.sim.roles[host.role].variables {
+        for variable in &self.run.sim.programs[host.role].variables {
             variables.set(variable.name.as_bytes(), Some(&variable.values[host.index]));
         }
 
         let file_attributes = Arc::clone(&self.run.file_attributes[me.index()]);
-        let identity = Identity::new(host.ip, self.run.process_count.get());
+        let identity = Identity::new(self.run.session.machines.ips[me.index()], self.run.process_count.get());
         Inheritance { identity, stack: self.stack.clone(), file_attributes, variables }
     }
 
     fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
         assert!(self.run.session.stop.get().is_none(), "the test was refused");
-        if self.run.causes.borrow_mut().impaired_hosts.remove(&ctx.me()) {
-            self.run.causes.borrow_mut().note_fault(ctx.host_time());
+        if self.run.system_causes.borrow_mut().impaired_hosts.remove(&ctx.me()) {
+            self.run.progress.causes.borrow_mut().note_fault(ctx.host_time());
         }
 
         self.program = Some(Program::boot(&self.run, self.to_inheritance(ctx.me()), ctx));
@@ -94,10 +94,10 @@ impl Machine {
 
     fn run_tasks(&mut self, ctx: &mut Context<'_, Self>, spawn: impl FnOnce(Rc<Process>)) {
         let Some(program) = &mut self.program else { return };
-        if self.run.has_failed.get() {
+        if self.run.progress.has_failed.get() {
             return;
         }
-        if self.run.sim.faults.contains(&NetworkFault::Split) {
+        if self.run.sim.plan.faults.contains(&NetworkFault::Split) {
             let mut disturbance = Disturbance::new(ctx);
             disturbance.whole_write_bytes = WHOLE_WRITE_BYTES;
             disturbance.short_reads =
@@ -108,15 +108,15 @@ impl Machine {
         // The stack holds back the bytes that follow a call on files, so its segments precede all calls.
         offer_sync_timer(ctx, Timer::Files);
         pin_calls(ctx, Some(0));
-        self.run.now.set(ctx.host_time());
+        self.run.progress.now.set(ctx.host_time());
         program.run(ctx, spawn);
         program.process.report_use_of_disk();
         if self.stack.lock().disturbance.take().is_some_and(|disturbance| disturbance.has_filled_buffer) {
-            self.run.causes.borrow_mut().note_fault(ctx.host_time());
+            self.run.progress.causes.borrow_mut().note_fault(ctx.host_time());
         }
         self.flush(ctx);
 
-        if self.has_ended(ctx.me()) {
+        if self.run.progress.has_ended(ctx.me()) {
             self.answer_final_calls(ctx);
         }
     }
@@ -124,18 +124,18 @@ impl Machine {
     /// Spawns the task of a step. The step is skipped if the run has failed, if this host has no process, or
     /// if that does not admit it.
     fn begin_or_skip_step(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
-        let is_admitted = !self.run.has_failed.get()
-            && self.program.as_ref().is_some_and(|program| program.process.admit(request));
+        let is_admitted = !self.run.progress.has_failed.get()
+            && self.program.as_ref().is_some_and(|program| admit(&*program.process, request));
         if !is_admitted {
             ctx.reply(call, Response::Skipped);
             return;
         }
 
-        let begins_flood = self.run.causes.borrow_mut().note_step(ctx.host_time());
+        let begins_flood = self.run.progress.causes.borrow_mut().note_step(ctx.host_time());
         if begins_flood {
             ctx.note(format_args!("a flood begins: over {FLOOD_STEPS} steps within {FLOOD_TIME}"));
         }
-        self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
+        self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, serve(process, request, call)));
     }
 
     /// Passes on the datagrams and the effects of the tasks, each after the calls on files that precede it.
@@ -145,7 +145,7 @@ impl Machine {
         let mut kernel = lock(&program.kernel);
         for (call_count, record) in kernel.records.drain(..) {
             if self.admit_record(record, ctx.me()) {
-                effects.push((call_count, Effect::Emit(to_event(record))));
+                effects.push((call_count, Effect::OfStep(StepEffect::Emit(to_event(record)))));
             }
         }
         for (call_count, (to, segment)) in kernel.take_outbox() {
@@ -159,49 +159,38 @@ impl Machine {
             pin_calls(ctx, Some(call_count));
             match effect {
                 Effect::Send(to, packet) => ctx.send(to, packet),
-                Effect::Reply(call, response) => ctx.reply(call, response),
-                Effect::Emit(event) => ctx.emit(event),
-                Effect::Retry(name) => ctx.note(format_args!("tries `{name}` after the faults")),
+                Effect::OfStep(effect) => effect.apply(ctx),
                 Effect::Exit(error) => self.exit(&error, ctx),
             }
         }
         pin_calls(ctx, None);
     }
 
-    /// Notes what the end of the run must wait for, and returns whether the judge gets a record.
-    /// A task may send forever, so later acknowledgements oblige ever less: once the end has begun they do
-    /// not delay the last steps, and after those steps they do not count.
+    /// Keeps a record for a script, and returns whether the judge gets it.
     fn admit_record(&self, record: Record, me: NodeId) -> bool {
         let run = &self.run;
         if run.sim.script.is_some() {
-            run.script_records.borrow_mut().push((run.now.get(), me, to_event(record)));
+            run.script_records.borrow_mut().push((run.progress.now.get(), me, to_event(record)));
         }
-        if record.stage == Stage::Acknowledged && run.is_ending.get() {
-            return run.duties.iter().any(|duty| duty.get() != Duty::Nothing);
-        }
-
-        if run.sim.channels.get(record.channel).is_some_and(|it| it.contains(&Promise::AtLeastOnce)) {
-            run.awaited.borrow_mut().add(record, me);
-        }
-        true
+        run.progress.admit_record(&run.sim.plan, record, me)
     }
 
     /// Ends the process after its `main` has failed, or a task has panicked at an error of the disk.
     /// Its connections close as after a kill.
     fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
         // Its row must follow those of the calls on files that have led to it.
-        let text = printable(&format!("exits: {}", error.text));
+        let text = printable(&format!("exits: {}", text_of(error)));
         if log_queue(ctx).is_some() && !note_after_calls(&text) {
-            ctx.note(format_args!("exits: {}", error.text));
+            ctx.note(format_args!("exits: {}", text_of(error)));
         }
         let Some(program) = self.program.take() else { return };
         let exit = Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref());
-        self.run.early_exit_count.update(|count| count + u64::from(exit.is_early));
+        self.run.progress.early_exit_count.update(|count| count + u64::from(exit.is_early));
         self.last_exit = Some(exit);
-        self.run.causes.borrow_mut().note_fault(ctx.host_time());
+        self.run.progress.causes.borrow_mut().note_fault(ctx.host_time());
 
         if program.process.may_exit() {
-            self.run.counts.borrow_mut().restart_count += 1;
+            self.run.progress.counts.borrow_mut().restart_count += 1;
             ctx.set_timer(Timer::Restart, RESTART_DELAY);
         }
 
@@ -212,7 +201,7 @@ impl Machine {
     }
 
     fn has_events(&self) -> bool {
-        !self.run.has_failed.get()
+        !self.run.progress.has_failed.get()
             && self.program.as_ref().is_some_and(|program| lock(&program.kernel).has_events())
     }
 
@@ -239,7 +228,7 @@ impl Machine {
     }
 
     fn note_sent(&self, from: NodeId, to: NodeId, segment: &Segment, now: Time) {
-        self.run.causes.borrow_mut().closings.note_sent(from, to, segment.as_packet(), now);
+        self.run.system_causes.borrow_mut().closings.note_sent(from, to, segment.as_packet(), now);
     }
 
     fn find_kernel(&self) -> Option<StreamKernel<Packet, Timer>> {
@@ -256,16 +245,12 @@ impl Machine {
         deadline.is_some_and(|deadline| deadline.since(now) <= Span::from_millis(2))
     }
 
-    fn has_ended(&self, me: NodeId) -> bool {
-        self.run.has_failed.get() || self.run.duties[me.index()].get() == Duty::Nothing
-    }
-
     /// Lets the process do its part in the end of the run, if that is due.
     fn begin_ending(&mut self, ctx: &mut Context<'_, Self>) {
-        if self.run.is_ending.get()
-            && !self.has_ended(ctx.me())
+        if self.run.progress.is_ending.get()
+            && !self.run.progress.has_ended(ctx.me())
             && let Some(program) = &self.program
-            && !program.process.is_ending.replace(true)
+            && !program.process.activity().is_ending.replace(true)
         {
             self.run_tasks(ctx, |process| HostRuntime::spawn(END_OF_RUN, end_run(process)));
         }
@@ -279,7 +264,7 @@ impl Machine {
 
         self.restart_if_impaired(ctx);
         self.begin_ending(ctx);
-        if self.has_ended(ctx.me()) {
+        if self.run.progress.has_ended(ctx.me()) {
             self.answer_final_calls(ctx);
         }
     }
@@ -288,11 +273,11 @@ impl Machine {
     /// otherwise. A store may turn read-only until then.
     fn restart_if_impaired(&mut self, ctx: &mut Context<'_, Self>) {
         if self.run.needs_restarts.get()
-            && self.run.causes.borrow().impaired_hosts.contains(&ctx.me())
+            && self.run.system_causes.borrow().impaired_hosts.contains(&ctx.me())
             && let Some(program) = &self.program
         {
             let text = "it is restarted, because requests keep failing after an error of its disk";
-            self.exit(&Error::from_text(text.to_owned(), program.process.role().place), ctx);
+            self.exit(&to_error(text.to_owned(), program.process.role().place), ctx);
             ctx.set_timer(Timer::Restart, RESTART_DELAY);
         }
     }
@@ -306,16 +291,16 @@ impl Machine {
 
     fn to_final_response(&self, me: NodeId, now: Time) -> Response {
         if let Some(exit) = &self.last_exit
-            && !self.run.has_failed.get()
+            && !self.run.progress.has_failed.get()
             && !exit.has_recovered(now)
         {
             return Response::NotYet(exit.failure.clone());
         }
-        if self.has_ended(me) {
+        if self.run.progress.has_ended(me) {
             return Response::Ok(Success::default());
         }
 
-        let obstacle = self.program.as_ref().and_then(|program| program.process.find_obstacle());
+        let obstacle = self.program.as_ref().and_then(|program| find_obstacle(&*program.process));
         obstacle.map_or(Response::Waiting, Response::NotYet)
     }
 
@@ -331,7 +316,7 @@ impl Machine {
 }
 
 fn list_roles(config: &Config) -> RoleLayout {
-    let Session { test, outline, .. } = &*Session::find(&config.test);
+    let Session { test, outline, machines, .. } = &*Session::find(&config.test);
     let is_script = test.script.is_some();
     // A script has one seed, so a random loss could spare an unsynced write for good.
     let loss = if is_script { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
@@ -345,7 +330,7 @@ fn list_roles(config: &Config) -> RoleLayout {
             pause: allows(Fault::Pause),
             kill: allows(Fault::Kill),
             crash: allows(Fault::Crash).then_some(loss),
-            files: outline.files.unwrap_or(usual_files).max_size(MAX_FILE_SIZE),
+            files: machines.files.unwrap_or(usual_files).max_size(MAX_FILE_SIZE),
             wipe: allows(Fault::Wipe),
             further_wipe: is_script,
             skew: allows(Fault::ClockSkew),
@@ -383,11 +368,11 @@ impl Node for Machine {
             own_packets: (Time::ZERO, 0),
         };
         machine.run.begin_handler(ctx.me());
-        if !machine.run.sim.faults.contains(&NetworkFault::LostReset) {
+        if !machine.run.sim.plan.faults.contains(&NetworkFault::LostReset) {
             machine.stack.lock().repeat_resets();
         }
-        machine.run.has_late_power_loss.set(machine.run.is_ending.get());
-        machine.run.awaited.borrow_mut().forget_host(ctx.me());
+        machine.run.progress.has_late_power_loss.set(machine.run.progress.is_ending.get());
+        machine.run.progress.awaited.borrow_mut().forget_host(ctx.me());
         machine.start_program(ctx);
         machine
     }
@@ -410,7 +395,12 @@ impl Node for Machine {
         if from == ctx.me() {
             self.count_own_packet(ctx.host_time());
         }
-        self.run.causes.borrow_mut().note_received(from, ctx.me(), segment.as_packet(), ctx.host_time());
+        self.run.system_causes.borrow_mut().note_received(
+            from,
+            ctx.me(),
+            segment.as_packet(),
+            ctx.host_time(),
+        );
         self.stack.note_dead_stream(from, &segment, ctx);
         if let Some(program) = &self.program
             && !segment.as_packet().data.is_empty()

@@ -1,10 +1,9 @@
 //! What hosts send to each other: the segments of byte streams, and datagrams in the same form.
 
 use rumormill_node::node::streams::{Segment, SegmentBody};
+use rumormill_steps::judge::variant::read_variant;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use crate::simulation::judge::variant::read_variant;
 
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct Packet(pub(super) Box<Segment>);

@@ -20,13 +20,14 @@ use super::machine::{Machine, Timer};
 use super::process::{Effect, Process};
 use super::run::Run;
 use super::runtime_hooks::to_hooks;
-use crate::Error;
 use crate::simulation::os::current::{HostScope, SharedKernel};
 use crate::simulation::os::kernel::{Inheritance, Kernel};
 use crate::simulation::os::output::Output;
 use crate::simulation::os::threads::ended::CleanupTime;
 use crate::simulation::os::threads::lifecycle::describe_threads;
 use crate::simulation::session::refusal::Hint;
+use rumormill_steps::error::to_error;
+use rumormill_steps::process::{Process as _, abandon_steps};
 
 /// Minimum delay of a timer. On a clock that drifts, a shorter one may be rounded to nothing.
 const MIN_DELAY: Span = Span::from_nanos(1_000);
@@ -52,7 +53,7 @@ impl Program {
         let process = Rc::new(Process::new(Rc::clone(run), ctx.me()));
 
         let scope = HostScope::enter(&kernel);
-        let runtime = HostRuntime::start(hooks, process.role().allowed_panics, ctx);
+        let runtime = HostRuntime::start(hooks, process.program().allowed_panics, ctx);
         drop(scope);
 
         lock(&kernel).threads.start_hook = Some(runtime.to_thread_hook());
@@ -128,7 +129,7 @@ impl Program {
             ctx.note(format_args!("a task blocks for {}", format_span(blocked_time)));
         }
         let lag = task_lag.max(kernel.threads.begun_lag()).max(blocked_time);
-        run.causes.borrow_mut().note_lag(lag, ctx.host_time());
+        run.note_lag(lag, ctx.host_time());
         self.process.note_failed_read(kernel.files.read_faults.failed_at);
         drop(kernel);
 
@@ -149,7 +150,7 @@ impl Program {
             run.note_failure(format!("{me} panicked: {text}"));
             resume_unwind(panic);
         }
-        self.process.push(Effect::Exit(Error::from_text(text.to_owned(), self.process.role().place)));
+        self.process.push(Effect::Exit(to_error(text.to_owned(), self.process.role().place)));
     }
 
     /// Sets [`Timer::Wake`] to the delay of the tasks, or to an earlier timeout of a thread.
@@ -172,14 +173,15 @@ impl Program {
     }
 
     pub(super) fn kill(self) {
-        self.process.abandon_steps();
+        self.process.open_calls.take();
+        abandon_steps(&*self.process);
 
         let run = &self.process.run;
         if lock(&self.kernel).files.has_open_files() {
             run.hosts_with_left_files.borrow_mut().insert(self.process.me);
         }
 
-        let is_at_once = run.drops_at_kill || self.process.role().drops_at_kill;
+        let is_at_once = run.drops_at_kill || self.process.program().drops_at_kill;
         let time = if is_at_once { CleanupTime::AtOnce } else { CleanupTime::AfterRun };
         let ended = Arc::clone(&run.ended_processes);
         ended.add(self.kernel, self.runtime.into_cleanup_steps(self.process), time);

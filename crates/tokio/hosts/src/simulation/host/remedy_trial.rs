@@ -13,6 +13,7 @@ use rumormill_tokio::host_runtime::MAX_LAG;
 
 use crate::simulation::os::current::with_kernel;
 use crate::{Error, Result};
+use rumormill_steps::error::{is_unknown, to_error, to_unknown};
 
 /// The time after which a trial of `.timeout(time)` cancels a closure.
 const TRIED_TIMEOUT: Duration = Duration::from_secs(20);
@@ -26,11 +27,7 @@ pub(super) enum Tried<T> {
 
 impl<T> Tried<T> {
     fn excuse_if(is_excused: bool, error: Error) -> Tried<T> {
-        if is_excused {
-            Tried::Excused(Error { is_unknown: true, ..error })
-        } else {
-            Tried::Unchanged(Err(error))
-        }
+        if is_excused { Tried::Excused(to_unknown(error)) } else { Tried::Unchanged(Err(error)) }
     }
 }
 
@@ -41,7 +38,7 @@ pub(super) async fn try_or_unknown<T>(
     find_silence: impl FnOnce() -> Span,
 ) -> Tried<T> {
     let (error, has_used_socket) = match watch_sockets(work).await {
-        (Err(error), has_used_socket) if !error.is_unknown => (error, has_used_socket),
+        (Err(error), has_used_socket) if !is_unknown(&error) => (error, has_used_socket),
         (result, _) => return Tried::Unchanged(result),
     };
 
@@ -63,7 +60,7 @@ pub(super) async fn try_timeout<T>(
     match watch_sockets(tokio::time::timeout(TRIED_TIMEOUT, work)).await {
         (Ok(result), _) => Tried::Unchanged(result),
         (Err(_), has_used_socket) => {
-            Tried::excuse_if(has_used_socket, Error::from_text("cancelled".to_owned(), place))
+            Tried::excuse_if(has_used_socket, to_error("cancelled".to_owned(), place))
         }
     }
 }

@@ -1,30 +1,28 @@
 //! What the hosts of one run share: the closures of the test, and how far the run has got.
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
-use std::fmt;
-use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
 use rumormill_ambient::scope::clock_loops::report_clock_loops_with;
 use rumormill_ambient::scope::libc_functions::route_system_calls_with;
-use rumormill_engine::workload::HistoryIndex;
 use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::node::file_support::count_calls;
 use rumormill_node::time::{Span, Time};
+use rumormill_steps::judge::workload::Event;
+use rumormill_steps::outline::Outline;
+use rumormill_steps::plan::RoleKind;
+use rumormill_steps::process::progress::{Duty, Progress, RunSlot};
+use rumormill_steps::session::remedy::Remedy;
 use serde::{Deserialize, Serialize};
 
-use super::admission::StepCosts;
+use super::causes::SystemCauses;
 use super::idle_meter::IdleMeter;
 use super::time_meter::TimeMeter;
 use crate::Sim;
-use crate::role::RoleKind;
-use crate::simulation::judge::causes::{Causes, MAX_BRIEF_LAG};
-use crate::simulation::judge::delivery::Awaited;
-use crate::simulation::judge::workload::Event;
 use crate::simulation::os::clocks::end_clock_loop;
 use crate::simulation::os::current::OutsideHost;
 use crate::simulation::os::file_system::Attributes;
@@ -33,10 +31,11 @@ use crate::simulation::os::libc_functions::system_calls::route_system_call;
 use crate::simulation::os::output::Muted;
 use crate::simulation::os::threads::ended::EndedProcesses;
 use crate::simulation::session::refusal::Hint;
-use crate::simulation::session::remedy::Remedy;
-use crate::simulation::session::step_counts::StepCounts;
 use crate::simulation::session::stop::Stop;
-use crate::simulation::session::{Outline, Session};
+use crate::simulation::session::{Machines, Session};
+
+/// Maximum time for which ready tasks wait without that being a fault.
+pub(super) const MAX_BRIEF_LAG: Span = Span::from_millis(1);
 
 /// The settings of the protocol in a scenario.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -71,7 +70,7 @@ pub(crate) struct Config {
     /// The faults that the test allowed. Only a retest reads them.
     pub(crate) network_faults: Vec<String>,
     #[serde(skip)]
-    pub(crate) run: RunSlot,
+    pub(crate) run: RunSlot<Run>,
 }
 
 impl Config {
@@ -81,50 +80,10 @@ impl Config {
     }
 }
 
-/// The place of a run in its settings. Each run has a clone of those, and a clone of this is empty.
-#[derive(Default)]
-pub(crate) struct RunSlot(OnceCell<Rc<Run>>);
-
-impl Clone for RunSlot {
-    fn clone(&self) -> RunSlot {
-        RunSlot::default()
-    }
-}
-
-impl Hash for RunSlot {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
-}
-
-impl fmt::Debug for RunSlot {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("RunSlot")
-    }
-}
-
-/// What a host still has to do at the [end](super::ending) of its run.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Duty {
-    Checks,
-    Steps,
-    Nothing,
-}
-
-impl Duty {
-    fn list_whole(sim: &Sim) -> impl Iterator<Item = Duty> {
-        let roles = sim.hosts.iter().map(|host| &sim.roles[host.role]);
-        roles.map(|role| match (&role.checks[..], &role.steps[..]) {
-            ([], []) => Duty::Nothing,
-            ([], _) => Duty::Steps,
-            (_, _) => Duty::Checks,
-        })
-    }
-}
-
 pub(crate) struct Run {
     pub(crate) session: Arc<Session>,
     pub(crate) sim: Sim,
-    pub(crate) is_calm: bool,
-    pub(crate) is_crowded: bool,
+    pub(crate) progress: Progress,
     pub(crate) remedy: Option<Remedy>,
     pub(crate) max_lag: Span,
     pub(crate) has_whole_reads: bool,
@@ -138,30 +97,13 @@ pub(crate) struct Run {
     pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
     /// The processes that all hosts have started.
     pub(super) process_count: Cell<u32>,
-    pub(crate) awaited: RefCell<Awaited>,
     /// What hosts have recorded on channels, if this is the run of a script.
     pub(crate) script_records: RefCell<Vec<(Time, NodeId, Event)>>,
-    pub(crate) counts: RefCell<StepCounts>,
-    pub(crate) causes: RefCell<Causes>,
-    pub(crate) used_ids: RefCell<BTreeSet<u64>>,
-    /// The steps of all hosts that have not returned.
-    pub(crate) open_step_count: Cell<usize>,
-    /// The failures of a `main` that may belong to a crash loop.
-    pub(crate) early_exit_count: Cell<u64>,
-    pub(crate) is_ending: Cell<bool>,
+    pub(super) system_causes: RefCell<SystemCauses>,
     /// Whether a last step or a check keeps getting errors, which a restart after a disk error may cure.
     pub(crate) needs_restarts: Cell<bool>,
-    /// Whether a host has lost power since the last final request.
-    pub(crate) has_late_power_loss: Cell<bool>,
-    /// Whether a closure has certainly failed the run. No task runs after that.
-    pub(crate) has_failed: Cell<bool>,
-    pub(crate) duties: Vec<Cell<Duty>>,
     /// When a fault has last stopped a read of a file, on any host.
     pub(crate) read_failed_at: Cell<Option<Time>>,
-    /// The time of the current handler.
-    pub(crate) now: Cell<Time>,
-    pub(super) step_costs: StepCosts,
-    position_count: Cell<u64>,
     idle_meter: Cell<IdleMeter>,
     pub(super) time_meter: RefCell<TimeMeter>,
 }
@@ -175,7 +117,7 @@ impl Run {
         let session = Session::find(&config.test);
         let _muted = Muted::begin();
         let mut sim = session.test.to_sim();
-        if Outline::of(&sim) != session.outline {
+        if Outline::of(&sim.plan) != session.outline || Machines::of(&sim) != session.machines {
             panic!("{}", session.stop.get_or_init(|| Stop::ChangingTest));
         }
 
@@ -183,14 +125,15 @@ impl Run {
             apply_remedy(&mut sim, remedy);
         }
 
-        let duties = Duty::list_whole(&sim).map(Cell::new).collect();
+        let mut progress = Progress::new(Duty::list_whole(&sim.plan));
+        progress.is_calm = config.is_calm;
+        progress.is_crowded = config.is_crowded;
         Run {
-            file_attributes: sim.hosts.iter().map(|_| Arc::default()).collect(),
+            file_attributes: sim.plan.hosts.iter().map(|_| Arc::default()).collect(),
             process_count: Cell::new(0),
             session,
             sim,
-            is_calm: config.is_calm,
-            is_crowded: config.is_crowded,
+            progress,
             remedy: config.remedy,
             max_lag: config.max_lag.unwrap_or(MAX_BRIEF_LAG),
             has_whole_reads: config.has_whole_reads,
@@ -199,22 +142,10 @@ impl Run {
             drops_at_kill: config.drops_at_kill,
             ended_processes: Arc::default(),
             hosts_with_left_files: RefCell::default(),
-            awaited: RefCell::default(),
             script_records: RefCell::default(),
-            counts: RefCell::default(),
-            causes: RefCell::default(),
-            used_ids: RefCell::default(),
-            open_step_count: Cell::new(0),
-            early_exit_count: Cell::new(0),
-            is_ending: Cell::new(false),
+            system_causes: RefCell::default(),
             needs_restarts: Cell::new(false),
-            has_late_power_loss: Cell::new(false),
-            has_failed: Cell::new(false),
-            duties,
             read_failed_at: Cell::new(None),
-            now: Cell::new(Time::ZERO),
-            step_costs: StepCosts::default(),
-            position_count: Cell::new(0),
             idle_meter: Cell::default(),
             time_meter: RefCell::default(),
         }
@@ -226,22 +157,21 @@ impl Run {
 
     pub(crate) fn count_event(&self, now: Time) {
         self.idle_meter.update(|meter| meter.count(now));
-        self.step_costs.count_event();
+        self.progress.step_costs.count_event();
     }
 
-    /// Begins the [end](super::ending) of the run, unless it has begun.
-    /// After a late power loss, the hosts that had finished begin again, to show what it has destroyed.
+    /// Begins the end of the run, unless it has begun.
     pub(crate) fn begin_ending(&self, now: Time) {
-        if !self.is_ending.replace(true) && self.is_calm {
+        if !self.progress.is_ending.get() && self.progress.is_calm {
             *lock(&self.session.measured_idle_cost) = Some(self.idle_meter.get().count(now).to_cost());
         }
+        self.progress.begin_ending();
+    }
 
-        if self.has_late_power_loss.take() {
-            for (duty, whole) in self.duties.iter().zip(Duty::list_whole(&self.sim)) {
-                if duty.get() == Duty::Nothing {
-                    duty.set(whole);
-                }
-            }
+    /// Notes that ready tasks are made to wait.
+    pub(super) fn note_lag(&self, length: Span, now: Time) {
+        if length > MAX_BRIEF_LAG {
+            self.progress.causes.borrow_mut().note_fault(now);
         }
     }
 
@@ -250,51 +180,37 @@ impl Run {
     /// A script stops at its first failure, so no crash follows.
     pub(crate) fn note_failure(&self, text: String) {
         if (count_calls() == 0 || self.sim.script.is_some())
-            && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs)
+            && (!self.progress.is_ending.get() || self.session.test.allows_unrepeatable_runs)
             && !has_abandoned_run()
         {
             // Parallel runs share these locks.
             let _outside = OutsideHost::begin();
             spare_work();
-            lock(&self.session.first_failure).get_or_insert(text);
-            self.has_failed.set(true);
-            if self.is_calm && self.sim.hosts.iter().any(|host| host.index > 0) {
+            lock(&self.session.findings.first_failure).get_or_insert(text);
+            self.progress.has_failed.set(true);
+            if self.progress.is_calm && self.sim.plan.hosts.iter().any(|host| host.index > 0) {
                 self.session.add_hint(Hint::SharedState);
             }
         }
-    }
-
-    /// Returns the next position among the beginnings and ends of the steps of all hosts.
-    pub(crate) fn take_position(&self) -> HistoryIndex {
-        self.position_count.update(|count| count + 1);
-        HistoryIndex { index: self.position_count.get(), at: self.now.get() }
-    }
-
-    /// Returns an id for a step that the scenario does not list.
-    pub(crate) fn take_new_id(&self) -> u64 {
-        let mut used = self.used_ids.borrow_mut();
-        let id = used.last().map_or(1, |last| last + 1);
-        used.insert(id);
-        id
     }
 }
 
 /// Changes all roles as the call would. The other calls are tried on each closure, or by the scenario.
 fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
-    for role in &mut sim.roles {
+    for (role, program) in sim.plan.roles.iter_mut().zip(&mut sim.programs) {
         match remedy {
             Remedy::Reconnect => role.reconnects |= role.kind == RoleKind::Clients,
-            Remedy::Restart => role.restarts |= role.kind == RoleKind::Hosts,
+            Remedy::Restart => program.restarts |= role.kind == RoleKind::Hosts,
             Remedy::OrUnknown | Remedy::Timeout | Remedy::RecoversWithin | Remedy::WithoutCrashes => {}
         }
     }
 }
 
 /// The run itself may never be dropped, because a process whose destructors cannot run is leaked.
-impl Drop for RunSlot {
+impl Drop for Config {
     fn drop(&mut self) {
-        if let Some(run) = self.0.get() {
-            lock(&run.session.counts).add_run(&run.counts.borrow());
+        if let Some(run) = self.run.0.get() {
+            lock(&run.session.findings.counts).add_run(&run.progress.counts.borrow());
             run.time_meter.borrow_mut().report(&run.session);
         }
     }

@@ -9,12 +9,14 @@ use std::task::Poll;
 use rumormill_node::base::rounded::{format_span, format_time};
 use rumormill_node::node::Call;
 use rumormill_node::time::Time;
+use rumormill_steps::error::text_of;
+use rumormill_steps::judge::workload::{Failure, FailureKind, Request, Response, Success};
+use rumormill_steps::process::{Process as _, StepEffect, fail, perform};
 use rumormill_tokio::host_runtime::HostRuntime;
 use tokio::time::{Instant, sleep};
 
-use super::process::{Effect, Process};
+use super::process::Process;
 use crate::script::{CallEnd, HostCall, SCRIPT, Script, ScriptState};
-use crate::simulation::judge::workload::{Failure, FailureKind, Request, Response, Success};
 use crate::{Error, Result};
 
 /// The request that starts the script.
@@ -43,7 +45,7 @@ pub(super) fn to_handler(
             return HostRuntime::spawn(CALL, run_call(process, call, reply_to));
         }
 
-        process.push(Effect::Reply(reply_to, Response::Ok(Success::default())));
+        process.push_effect(StepEffect::Reply(reply_to, Response::Ok(Success::default())));
         match (request.step, call) {
             (CANCEL, Some(call)) => call.cancellation.notify_one(),
             (RETURN, Some(call)) => _ = call.end.set(CallEnd::Returned),
@@ -68,7 +70,7 @@ impl Drop for AbandonOnDrop {
 /// Runs a call on its host. The reply waits for the disk, so the script goes on only after the call's syncs.
 async fn run_call(process: Rc<Process>, call: Rc<HostCall>, reply_to: Call) {
     let mut cancellation = pin!(call.cancellation.notified());
-    let mut work = pin!(process.perform(&call.action, call.id));
+    let mut work = pin!(perform(&process, &call.action, call.id));
     let result = poll_fn(|cx| {
         if cancellation.as_mut().poll(cx).is_ready() {
             return Poll::Ready(Err(Error::from("cancelled")));
@@ -82,10 +84,10 @@ async fn run_call(process: Rc<Process>, call: Rc<HostCall>, reply_to: Call) {
     }
     let response = match &result {
         Ok(_) => Response::Ok(Success::default()),
-        Err(error) => Response::Failed { error: error.text.clone(), unknown: None },
+        Err(error) => Response::Failed { error: text_of(error).to_owned(), unknown: None },
     };
     call.error.set(result.err());
-    process.push(Effect::Reply(reply_to, response));
+    process.push_effect(StepEffect::Reply(reply_to, response));
 }
 
 async fn run_script(process: Rc<Process>, state: Rc<ScriptState>) {
@@ -100,7 +102,7 @@ async fn run_script(process: Rc<Process>, state: Rc<ScriptState>) {
             return Poll::Ready(None);
         }
 
-        polled_at = process.run.now.get();
+        polled_at = process.run.progress.now.get();
         let poll = script.as_mut().poll(cx);
         if limit != state.time_limit.get() {
             limit = state.time_limit.get();
@@ -113,11 +115,11 @@ async fn run_script(process: Rc<Process>, state: Rc<ScriptState>) {
 
     match result {
         Some(Ok(())) => state.has_returned.set(true),
-        Some(Err(error)) => process.fail(Failure::new(FailureKind::Script, SCRIPT, &error)),
+        Some(Err(error)) => fail(&*process, Failure::new(FailureKind::Script, SCRIPT, &error)),
         None => {
             state.has_timed_out.set(true);
             let failure = Failure::without_error(FailureKind::ScriptHang, SCRIPT, state.plan.place);
-            process.fail(Failure { error: describe_hang(&state, polled_at), ..failure });
+            fail(&*process, Failure { error: describe_hang(&state, polled_at), ..failure });
         }
     }
 }

@@ -7,11 +7,11 @@ use std::cell::Cell;
 use std::sync::{Arc, Mutex};
 
 use rumormill_harness::thread_pool::lock;
+use rumormill_steps::error::Details;
+use rumormill_steps::hooks::{HOST_HOOKS, HostHooks};
 
 use super::kernel::Kernel;
 use super::threads::activity::Activity;
-use crate::channel::Record;
-use crate::error::Details;
 use crate::simulation::session::limit::Limit;
 
 pub(crate) type SharedKernel = Arc<Mutex<Kernel>>;
@@ -97,19 +97,20 @@ pub(crate) fn with_kernel<T>(call: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
     result
 }
 
-/// Passes what a task has recorded on a channel to its host.
-#[track_caller]
-pub(crate) fn push_record(record: Record) {
-    let is_recorded = with_kernel(|kernel| kernel.push_record(record)).is_some();
-    assert!(
-        is_recorded,
-        "the channel `{}` is used outside a host; use it in a step or a task",
-        record.channel
-    );
+/// Lets errors and channels reach the present host.
+pub(crate) fn install_hooks() {
+    HOST_HOOKS.get_or_init(|| HostHooks {
+        push_record: |record| with_kernel(|kernel| kernel.push_record(record)).is_some(),
+        note_error,
+        run_outside: |work| {
+            let _outside = OutsideHost::begin();
+            work()
+        },
+    });
 }
 
 /// Shows the session an error that the code of the present host has returned.
-pub(crate) fn note_error(text: &str, details: &Details) {
+fn note_error(text: &str, details: &Details) {
     with_kernel(|kernel| {
         kernel.session.note_host_text(text);
         if let Details::Cause(cause) = details {

@@ -21,6 +21,8 @@ use rumormill_node::node::file_support::count_calls;
 use rumormill_node::node::streams::{HeldSegment, Segment, SharedStack};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
+use rumormill_steps::channel::Record;
+use rumormill_steps::plan::HostPlan;
 
 use super::file_system::{Attributes, FileError, FileResult, FileSystem};
 use super::identity::Identity;
@@ -28,8 +30,6 @@ use super::output::Output;
 use super::outside_threads::count_sleeps;
 use super::threads::table::ThreadTable;
 use super::variables::Variables;
-use crate::channel::Record;
-use crate::sim::HostPlan;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::{Hint, Refusal, list_callers};
 use crate::simulation::session::stop::Stop;

@@ -22,7 +22,7 @@ pub(super) fn warn_of_low_coverage(session: &Session, search: &HostSearch, allow
     if fault_count < ENOUGH_FAULTS && to_plan(session).usual.nemesis.is_some() {
         lacks.push(describe_lack(fault_count, ENOUGH_FAULTS, "faults"));
     }
-    let step_count = lock(&session.counts).count_steps();
+    let step_count = lock(&session.findings.counts).count_steps();
     if step_count < ENOUGH_STEPS && session.outline.has_steps() {
         lacks.push(describe_lack(step_count, ENOUGH_STEPS, "steps"));
     }

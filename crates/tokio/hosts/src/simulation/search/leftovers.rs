@@ -26,7 +26,8 @@ type Records = BTreeMap<PathBuf, Record>;
 pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
     let top = &session.sharing.real_paths.top;
     let records = session.sharing.real_paths.list_records();
-    let kept: Vec<_> = session.outline.real_paths.iter().flat_map(|it| top.join(it).canonicalize()).collect();
+    let kept: Vec<_> =
+        session.machines.real_paths.iter().flat_map(|it| top.join(it).canonicalize()).collect();
     let list_paths = |entry| {
         let seen = records.iter().filter(move |(_, record)| record.view == View::Real(entry));
         seen.map(|(path, _)| path).filter(|path| !kept.iter().any(|kept| path.starts_with(kept)))

@@ -25,12 +25,12 @@ const REOPENING_NOTE: &str = "\nnote: a host could open its files again only aft
 
 /// Returns the error that replaces the failure of a run, if the code under test is not its cause.
 pub(super) fn find_own_cause(session: &Session, scenario: &Scenario) -> Option<TestError> {
-    let first_failure = lock(&session.first_failure).clone();
+    let first_failure = lock(&session.findings.first_failure).clone();
     let error = match session.stop.get().or_else(|| find_wait_for_outside_thread(session, scenario)) {
         Some(stop) => Some(TestError::Stop(stop)),
         None => try_destructors_at_kill(session, scenario),
     };
-    *lock(&session.first_failure) = first_failure;
+    *lock(&session.findings.first_failure) = first_failure;
     error
 }
 

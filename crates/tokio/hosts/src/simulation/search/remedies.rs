@@ -8,22 +8,22 @@ use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_harness::thread_pool::lock;
+use rumormill_steps::session::remedy::Remedy;
 
 use super::scenarios::{has_syncing_roles, with_remedy};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
-use crate::simulation::session::remedy::Remedy;
 
 /// Adds a hint for each remedy that cures the failure of a run.
 pub(super) fn advise(session: &Session, scenario: &Scenario) {
-    lock(&session.last_remedy).take();
+    lock(&session.findings.last_remedy).take();
     if of::<Machine>().run_for(scenario, &[]).verdict != Verdict::Fail {
         return;
     }
 
     // If nothing that a closure waits for can have been lost, a timeout would only hide a deadlock.
-    let of_failure = lock(&session.last_remedy).take();
+    let of_failure = lock(&session.findings.last_remedy).take();
     let of_failure = of_failure.filter(|remedy| *remedy != Remedy::Timeout || may_lose_packets(scenario));
     let of_syncs = has_syncing_roles(scenario).then_some(Remedy::WithoutCrashes);
 

@@ -12,8 +12,8 @@ use super::coverage::describe_slowness;
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
-use crate::simulation::session::step_counts::RareStep;
 use crate::simulation::session::stop::Stop;
+use rumormill_steps::session::lack::{NoVerdict, StepLack};
 
 const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
     with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), the name of a temporary file, or a \
@@ -58,10 +58,7 @@ pub(super) enum TestError {
 pub(super) enum Lack {
     Budget,
     Checks,
-    Successes(RareStep),
-    Reads,
-    /// Nothing was checked on the channel with this name.
-    Messages(&'static str),
+    Steps(StepLack),
     /// A saved failure cannot be run any more, for this reason.
     Retest {
         path: PathBuf,
@@ -71,13 +68,6 @@ pub(super) enum Lack {
     Events,
     /// The budget was used up before the first run had ended.
     Time,
-}
-
-/// Why a run has no verdict.
-#[derive(Clone, Copy)]
-pub(super) enum NoVerdict {
-    NoSuccess,
-    UndecidedRegisters,
 }
 
 impl TestError {
@@ -150,20 +140,7 @@ impl fmt::Display for Lack {
         match self {
             Lack::Budget => f.write_str("it has no budget. Write one such as `Budget::Seconds(10)`"),
             Lack::Checks => f.write_str("it checks nothing. Give some hosts a `step` or an `eventually`"),
-            Lack::Successes(RareStep { role, step, runs, runs_with_success }) => write!(
-                f,
-                "the step `{step}` of `{role}` succeeded in only {runs_with_success} of the {runs} runs with \
-                 faults that tried it. Make it shorter, let it retry, or allow fewer faults"
-            ),
-            Lack::Reads => f.write_str(
-                "no read of a register has found a value. Let one step call `begin_write`, and another \
-                 `record_read` with the same key",
-            ),
-            Lack::Messages(channel) => write!(
-                f,
-                "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, \
-                 `record_ack` and `record_receipt`"
-            ),
+            Lack::Steps(lack) => lack.fmt(f),
             Lack::Retest { path, reason } => write!(
                 f,
                 "its saved failure {} cannot be run, because {}. Adapt that file to the test, or remove it",
@@ -179,17 +156,6 @@ impl fmt::Display for Lack {
                  choose longer timers, or rule out `NetworkFault::LongOutage`",
             ),
         }
-    }
-}
-
-impl fmt::Display for NoVerdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            NoVerdict::NoSuccess => "no step has succeeded. Make the steps shorter, or allow fewer faults",
-            NoVerdict::UndecidedRegisters => {
-                "the judge of registers has given up. Use fewer clients, or more keys"
-            }
-        })
     }
 }
 

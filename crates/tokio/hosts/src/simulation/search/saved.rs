@@ -11,6 +11,9 @@ use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_node::time::Span;
+use rumormill_steps::fault::FaultSet as _;
+use rumormill_steps::outline::Outline;
+use rumormill_steps::plan::END_OF_RUN;
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
@@ -18,9 +21,8 @@ use super::remedies::advise;
 use super::report::{Lack, TestError};
 use super::scenarios::PROTOCOL;
 use super::shrinking::report_unfinished;
-use crate::role::END_OF_RUN;
 use crate::simulation::host::machine::Machine;
-use crate::simulation::session::{Outline, Session};
+use crate::simulation::session::Session;
 use crate::{Budget, Fault, NetworkFault};
 
 /// The runs with other timing that each file gets at least, and for each case of the test's budget.
@@ -201,6 +203,7 @@ fn needs_fault(file: &Value, kind: NetworkFault, outline: &Outline) -> bool {
         NetworkFault::SilentDrop => has_fault(file, &["/silent_drop"]),
         // Other faults cause it, and the retest shows what they do without it.
         NetworkFault::LostReset => false,
+        _ => unreachable!("both packages have the same version"),
     }
 }
 

@@ -13,15 +13,17 @@ use rumormill_engine::scenario::hosts::HOST_WORKLOAD;
 use rumormill_engine::scenario::variation::with_random_rare_paths;
 use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::time::Span;
+use rumormill_steps::fault::FaultSet as _;
+use rumormill_steps::judge::workload::REQUEST_TIMEOUT;
+use rumormill_steps::process::progress::RunSlot;
+use rumormill_steps::session::remedy::Remedy;
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
 use crate::script::MAX_TIME_LIMIT;
 use crate::simulation::host::machine::Machine;
-use crate::simulation::host::run::{Config, RunSlot};
-use crate::simulation::judge::workload::REQUEST_TIMEOUT;
+use crate::simulation::host::run::Config;
 use crate::simulation::session::Session;
-use crate::simulation::session::remedy::Remedy;
 use crate::{Fault, NetworkFault};
 
 pub(super) const PROTOCOL: &str = rumormill_engine::scenario::hosts::HOST_PROTOCOL;

@@ -18,18 +18,18 @@ use rumormill_node::base::rounded::{format_span, format_time};
 use rumormill_node::base::text::printable;
 use rumormill_node::node::Node as _;
 use rumormill_node::time::Span;
+use rumormill_steps::judge::delivery::find_broken_promise;
+use rumormill_steps::judge::workload::Request;
+use rumormill_steps::plan::RoleKind;
 
 use super::own_causes::{describe_revision, find_own_cause};
 use super::report::{Report, TestError};
 use super::scenarios::{MAX_EVENTS, to_script};
 use super::{PROGRESS_INTERVAL, revise_test};
-use crate::role::RoleKind;
 use crate::script::{Command, HostCall, ScriptPlan, ScriptState};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::Run;
 use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, START};
-use crate::simulation::judge::delivery::find_broken_promise;
-use crate::simulation::judge::workload::Request;
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::Session;
@@ -91,8 +91,8 @@ fn check_plan(test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
 /// Returns the notes that are known before a script runs: what it leaves unchecked, and a warning of clocks.
 fn describe_setup(test: &Test) -> Vec<String> {
     let sim = test.to_sim();
-    let has_checks = sim.roles.iter().any(|role| !role.checks.is_empty());
-    let has_promises = sim.channels.values().any(|promises| promises.contains(&Promise::AtLeastOnce));
+    let has_checks = sim.plan.roles.iter().any(|role| !role.checks.is_empty());
+    let has_promises = sim.plan.channels.values().any(|promises| promises.contains(&Promise::AtLeastOnce));
 
     let mut notes = Vec::new();
     if has_checks || has_promises {
@@ -142,7 +142,7 @@ fn report_failure(
     panic_text: Option<String>,
     started_at: Instant,
 ) -> TestError {
-    let first_failure = lock(&session.first_failure).take();
+    let first_failure = lock(&session.findings.first_failure).take();
     let text = first_failure.clone().or(panic_text).unwrap_or_default();
     let waiting_rows = driver.as_ref().map(Driver::describe_hang).unwrap_or_default();
     if started_at.elapsed() >= MAX_DRAWN_RUN {
@@ -159,7 +159,7 @@ fn report_failure(
     }
 
     let summary = of::<Machine>().run_for(&scenario, &[]);
-    if summary.verdict == Verdict::Fail && *lock(&session.first_failure) == first_failure {
+    if summary.verdict == Verdict::Fail && *lock(&session.findings.first_failure) == first_failure {
         TestError::Failure(explain(of::<Machine>(), &scenario, &summary) + &waiting_rows)
     } else {
         TestError::UnrepeatedScript(text)
@@ -196,8 +196,8 @@ impl Driver {
     }
 
     fn run_script(&mut self) -> End {
-        self.cluster.run_for(self.run.sim.warmup.into());
-        if self.run.sim.roles.iter().any(|role| role.kind == RoleKind::Clients) {
+        self.cluster.run_for(self.run.sim.plan.warmup.into());
+        if self.run.sim.plan.roles.iter().any(|role| role.kind == RoleKind::Clients) {
             self.cluster.run_for(CONNECT_TIME);
         }
         self.cluster.send(self.state.own_host(), START);
@@ -208,7 +208,7 @@ impl Driver {
                 noted_at = Instant::now();
                 self.report_progress();
             }
-            if self.run.has_failed.get() {
+            if self.run.progress.has_failed.get() {
                 return End::Failure;
             }
             if self.end_a_call() {

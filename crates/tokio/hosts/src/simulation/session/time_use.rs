@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rumormill_node::NodeId;
-
-use super::Outline;
+use rumormill_steps::outline::Outline;
 
 /// All connections from one host to one port of a server.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

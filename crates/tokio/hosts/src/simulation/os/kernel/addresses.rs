@@ -13,7 +13,7 @@ use rumormill_node::NodeId;
 
 use super::ports::PortUse;
 use super::{Errno, Kernel, NetlinkAddress, Socket, SocketKey, State};
-use crate::names::to_ip;
+use crate::address::to_ip;
 use crate::simulation::session::refusal::{Hint, Refusal};
 
 /// The ports that a socket gets if it asks for none, as on Linux.
@@ -143,17 +143,17 @@ impl Kernel {
         if ip.is_loopback() || ip.is_unspecified() {
             return Some(self.me);
         }
-        let position = self.session.outline.hosts.iter().position(|host| host.ip == ip)?;
+        let position = self.session.machines.ips.iter().position(|other| *other == ip)?;
         Some(NodeId(position as u32))
     }
 
     pub(super) fn to_address(&self, node: NodeId, port: u16) -> SocketAddr {
-        SocketAddr::new(self.session.outline.hosts[node.index()].ip, port)
+        SocketAddr::new(self.session.machines.ips[node.index()], port)
     }
 
     /// Returns whether an address is that of a host, with a port of loopback that this host owns.
     fn is_owned(&self, address: SocketAddr) -> bool {
-        let owner = self.session.outline.port_owners.get(&address.port());
+        let owner = self.session.machines.port_owners.get(&address.port());
         owner.is_some_and(|owner| self.to_address(*owner, address.port()) == address)
     }
 
@@ -191,7 +191,7 @@ impl Kernel {
 
     /// Notes that the host has used a port of its own loopback on which nothing listens.
     pub(super) fn note_closed_port(&self, target: SocketAddr) {
-        if target.ip().is_loopback() && !self.session.outline.port_owners.contains_key(&target.port()) {
+        if target.ip().is_loopback() && !self.session.machines.port_owners.contains_key(&target.port()) {
             self.session.add_hint(Hint::ClosedLocalPort(self.host().name, target.port()));
         }
     }
@@ -240,13 +240,13 @@ impl Kernel {
         }
 
         // A port that another host owns leads to that host, both on loopback and at the owner's address.
-        if let Some(&owner) = self.session.outline.port_owners.get(&target.port())
+        if let Some(&owner) = self.session.machines.port_owners.get(&target.port())
             && owner != self.me
             && (target.ip().is_loopback() || owner == node)
         {
             self.socket_mut(key).aliases.insert(target.port(), target.ip());
             let target = self.to_address(owner, target.port());
-            return Ok(Route { node: owner, source: self.host().ip, target });
+            return Ok(Route { node: owner, source: self.identity.ip.into(), target });
         }
 
         let source = self.choose_source(key, node, target.ip())?;
@@ -259,11 +259,11 @@ impl Kernel {
         let is_remote = node != self.me;
         let bound = self.sockets[&key].local.filter(|local| !local.ip().is_unspecified());
         let Some(local) = bound else {
-            return Ok(if is_remote { self.host().ip } else { to_local_source(target) });
+            return Ok(if is_remote { self.identity.ip.into() } else { to_local_source(target) });
         };
 
         if is_remote && self.is_owned(self.to_address(self.me, local.port())) {
-            return Ok(self.host().ip);
+            return Ok(self.identity.ip.into());
         }
         if is_remote && local.ip().is_loopback() {
             self.session.add_hint(Hint::LocalListener(self.host().name, local));
@@ -340,7 +340,7 @@ impl Kernel {
         let Range { start, end } = EPHEMERAL_PORTS;
         let first = self.next_port.unwrap_or_else(|| start + self.rng.below(u64::from(end - start)) as u16);
         let mut ports = (first..end).chain(start..first);
-        let owners = &self.session.outline.port_owners;
+        let owners = &self.session.machines.port_owners;
         let is_free = |port: &u16| self.ports.list_all(*port).next().is_none() && !owners.contains_key(port);
         let port = ports.find(is_free).ok_or(EADDRINUSE)?;
         self.next_port = Some(port + 1);

@@ -65,7 +65,7 @@ impl Kernel {
 
         // Programs connect to an arbitrary address to learn their own. Only a datagram for it fails.
         let (source, target) = if self.is_routed_nowhere(key, peer) {
-            (self.host().ip, SocketAddr::new(peer.ip().to_canonical(), peer.port()))
+            (self.identity.ip.into(), SocketAddr::new(peer.ip().to_canonical(), peer.port()))
         } else {
             self.find_route(key, peer).map(|route| (route.source, route.target))?
         };

@@ -1,0 +1,147 @@
+//! What the hosts of one run share about their steps, and where they find it.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::rc::Rc;
+
+use rumormill_engine::workload::HistoryIndex;
+use rumormill_node::NodeId;
+use rumormill_node::time::Time;
+
+use super::admission::StepCosts;
+use crate::Promise;
+use crate::channel::{Record, Stage};
+use crate::judge::causes::Causes;
+use crate::judge::delivery::Awaited;
+use crate::plan::Plan;
+use crate::session::step_counts::StepCounts;
+
+/// The place of a run in its settings. Each run has a clone of those, and a clone of this is empty.
+pub struct RunSlot<T: ?Sized>(pub OnceCell<Rc<T>>);
+
+impl<T: ?Sized> Default for RunSlot<T> {
+    fn default() -> RunSlot<T> {
+        RunSlot(OnceCell::new())
+    }
+}
+
+impl<T: ?Sized> Clone for RunSlot<T> {
+    fn clone(&self) -> RunSlot<T> {
+        RunSlot::default()
+    }
+}
+
+impl<T: ?Sized> Hash for RunSlot<T> {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl<T: ?Sized> fmt::Debug for RunSlot<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RunSlot")
+    }
+}
+
+/// What a host still has to do at the [end](super::ending) of its run.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Duty {
+    Checks,
+    Steps,
+    Nothing,
+}
+
+impl Duty {
+    /// Returns the whole duty of each host.
+    pub fn list_whole(plan: &Plan) -> Vec<Duty> {
+        let roles = plan.hosts.iter().map(|host| &plan.roles[host.role]);
+        let duties = roles.map(|role| match (&role.checks[..], &role.steps[..]) {
+            ([], []) => Duty::Nothing,
+            ([], _) => Duty::Steps,
+            (_, _) => Duty::Checks,
+        });
+        duties.collect()
+    }
+}
+
+/// How far a run has got.
+#[derive(Default)]
+pub struct Progress {
+    /// Whether it is one of the first runs, which have no faults.
+    pub is_calm: bool,
+    /// Whether hundreds of steps may be open on a host.
+    pub is_crowded: bool,
+    pub awaited: RefCell<Awaited>,
+    pub counts: RefCell<StepCounts>,
+    pub causes: RefCell<Causes>,
+    pub(super) used_ids: RefCell<BTreeSet<u64>>,
+    /// The steps of all hosts that have not returned.
+    pub(crate) open_step_count: Cell<usize>,
+    /// The failures of a `main` that may belong to a crash loop.
+    pub early_exit_count: Cell<u64>,
+    pub is_ending: Cell<bool>,
+    /// Whether a host has lost power since the last final request.
+    pub has_late_power_loss: Cell<bool>,
+    /// Whether a closure has certainly failed the run. No task runs after that.
+    pub has_failed: Cell<bool>,
+    pub(crate) duties: Vec<Cell<Duty>>,
+    whole_duties: Vec<Duty>,
+    /// The time of the current handler.
+    pub now: Cell<Time>,
+    pub step_costs: StepCosts,
+    position_count: Cell<u64>,
+}
+
+impl Progress {
+    /// Returns the beginning of a run whose hosts have these duties.
+    pub fn new(whole_duties: Vec<Duty>) -> Progress {
+        let duties = whole_duties.iter().copied().map(Cell::new).collect();
+        Progress { duties, whole_duties, ..Progress::default() }
+    }
+
+    /// Begins the [end](super::ending) of the run, unless it has begun.
+    /// After a late power loss, the hosts that had finished begin again, to show what it has destroyed.
+    pub fn begin_ending(&self) {
+        self.is_ending.set(true);
+        if self.has_late_power_loss.take() {
+            for (duty, whole) in self.duties.iter().zip(&self.whole_duties) {
+                if duty.get() == Duty::Nothing {
+                    duty.set(*whole);
+                }
+            }
+        }
+    }
+
+    /// Returns whether a host has nothing left to do.
+    pub fn has_ended(&self, host: NodeId) -> bool {
+        self.has_failed.get() || self.duties[host.index()].get() == Duty::Nothing
+    }
+
+    /// Notes what the end of the run must wait for, and returns whether the judge gets a record.
+    /// A task may send forever, so later acknowledgements oblige ever less: once the end has begun they do
+    /// not delay the last steps, and after those steps they do not count.
+    pub fn admit_record(&self, plan: &Plan, record: Record, host: NodeId) -> bool {
+        if record.stage == Stage::Acknowledged && self.is_ending.get() {
+            return self.duties.iter().any(|duty| duty.get() != Duty::Nothing);
+        }
+
+        if plan.channels.get(record.channel).is_some_and(|it| it.contains(&Promise::AtLeastOnce)) {
+            self.awaited.borrow_mut().add(record, host);
+        }
+        true
+    }
+
+    /// Returns the next position among the beginnings and ends of the steps and calls of all hosts.
+    pub(super) fn take_position(&self) -> HistoryIndex {
+        self.position_count.update(|count| count + 1);
+        HistoryIndex { index: self.position_count.get(), at: self.now.get() }
+    }
+
+    /// Returns an id for a step that the scenario does not list.
+    pub(super) fn take_new_id(&self) -> u64 {
+        let mut used = self.used_ids.borrow_mut();
+        let id = used.last().map_or(1, |last| last + 1);
+        used.insert(id);
+        id
+    }
+}
