@@ -7,6 +7,7 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::marker::PhantomData;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -29,6 +30,7 @@ pub mod file_support;
 #[cfg(feature = "fs")]
 pub mod fs;
 mod host;
+pub mod hosted;
 mod input;
 pub mod invariants;
 pub mod kernel;
@@ -50,6 +52,7 @@ pub mod solo;
 pub mod stdio;
 pub mod streams;
 pub mod tcp;
+pub mod upgrade;
 #[cfg(feature = "fs")]
 pub mod volume;
 pub mod wall_clock;
@@ -86,6 +89,19 @@ pub trait Interface: 'static {
     type Response: Data;
     /// An event that a node reports to observers of the run.
     type Event: Data;
+}
+
+/// The requests and responses of a node that has no built-in workload:
+/// `type Workload = Api<Request, Response>;`.
+///
+/// Both are enums that follow the rules for a [`Message`](Node::Message). The clients of a test send them.
+#[derive(Debug)]
+pub struct Api<Request, Response>(PhantomData<fn(Request) -> Response>);
+
+impl<Request: Data, Response: Data> Interface for Api<Request, Response> {
+    type Request = Request;
+    type Response = Response;
+    type Event = ();
 }
 
 /// A member of a cluster: a state machine that handles inputs and does no I/O.

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::hooks::HOST_HOOKS;
+use crate::nodes::executor::push_record;
 
 /// What a [`Channel`] promises. Each promise is checked by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,7 +26,7 @@ pub enum Promise {
 /// [`Promise`] is broken.
 ///
 /// # Panics
-/// Each method does if it is called outside a host.
+/// Each method does if it is called outside a host or a client.
 #[derive(Clone, Copy)]
 #[non_exhaustive]
 pub struct Channel {
@@ -70,7 +71,8 @@ impl Channel {
     #[track_caller]
     fn record(self, stage: Stage, message: u64) {
         let record = Record { stage, channel: self.name, message };
-        let is_recorded = HOST_HOOKS.get().is_some_and(|hooks| (hooks.push_record)(record));
+        let is_recorded =
+            HOST_HOOKS.get().is_some_and(|hooks| (hooks.push_record)(record)) || push_record(record);
         assert!(
             is_recorded,
             "the channel `{}` is used outside a host; use it in a step or a task",

@@ -22,7 +22,6 @@ mod crowds;
 pub mod delivery;
 mod registers;
 mod unknowns;
-pub mod variant;
 pub mod workload;
 
 use crowds::to_crowd_seconds;
@@ -178,7 +177,9 @@ fn find_unfinished_host(
         finals.filter(|entry| matches!(entry.outcome, Outcome::Ok(Response::NotYet(_) | Response::Waiting)));
     let entry = unfinished.min_by_key(|entry| {
         let waits_for_others = matches!(entry.outcome, Outcome::Ok(Response::Waiting));
-        (waits_for_others, entry.node)
+        let blames_another = matches!(&entry.outcome,
+            Outcome::Ok(Response::NotYet(Failure { culprit: Some(culprit), .. })) if *culprit != entry.node);
+        (waits_for_others, blames_another, entry.node)
     })?;
 
     let (problem, step) = match &entry.outcome {
@@ -228,6 +229,7 @@ pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
             format!("{subject} keeps failing at {place}: {error}")
         }
         FailureKind::NoEnd => "The run does not end, because a `main` keeps failing".to_owned(),
+        FailureKind::Divergence => format!("the nodes do not converge ({place}): {error}"),
         FailureKind::Script => format!("the script failed at {place}: {error}"),
         FailureKind::ScriptHang => {
             format!("the script ({place}) {error}. If it needs more time, call `set_time_limit`")

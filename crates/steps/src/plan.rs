@@ -9,6 +9,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
+pub use rumormill_engine::scenario::hosts::END_OF_RUN;
 use rumormill_node::NodeId;
 use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
 use rumormill_node::ratio::Rate;
@@ -18,8 +19,6 @@ use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
 
 /// The name of the checks.
 pub const EVENTUALLY: &str = "eventually";
-/// The name of the final request.
-pub const END_OF_RUN: &str = "end-of-run";
 
 /// Time after the faults for which steps may still fail. TCP retransmits far sooner.
 pub const DEFAULT_RECOVERY_TIME: Duration = Duration::from_secs(10);

@@ -3,8 +3,13 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::rc::Rc;
 
+use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::rng::{Key, Stream};
+
+use crate::Result;
+use crate::judge::workload::{Event, Execution, Reading, TimedCall};
 
 /// The logarithm of the largest random size, 256 KiB. That is four times the buffer of a connection and the
 /// first window of HTTP/2.
@@ -15,6 +20,17 @@ const MAX_SIZE_BITS: u64 = 18;
 const MIN_SIZE_BITS: [u64; 3] = [0, 0, 15];
 const IDS_PER_RANGE: u64 = 1_024;
 
+/// The distance between the values that one step writes to one key. It exceeds the ids of a run.
+const VALUE_STRIDE: u64 = 1_000_000;
+
+/// What a step needs of its host to tell the judge of a call.
+pub(crate) trait Recorder {
+    /// Returns the next position among the beginnings and ends of all steps and calls.
+    fn take_position(&self) -> HistoryIndex;
+
+    fn emit(&self, event: Event);
+}
+
 /// One execution of a step.
 #[non_exhaustive]
 pub struct Step {
@@ -22,10 +38,13 @@ pub struct Step {
     host_index: usize,
     rng: RefCell<Stream>,
     calls: RefCell<BTreeMap<String, RegisterCall>>,
-    /// Tells the judge of a write at once, because the step may never return.
-    announce_write: Box<dyn Fn(&str)>,
+    /// The keys with calls that have times of their own, each with the number of its writes.
+    timed_writes: RefCell<BTreeMap<String, u64>>,
+    began: HistoryIndex,
+    recorder: Rc<dyn Recorder>,
 }
 
+/// A call that lasts as long as its step.
 #[derive(Clone, Copy, PartialEq)]
 enum RegisterCall {
     Write,
@@ -33,9 +52,17 @@ enum RegisterCall {
 }
 
 impl Step {
-    pub(crate) fn new(id: u64, host_index: usize, announce_write: Box<dyn Fn(&str)>) -> Step {
+    pub(crate) fn new(id: u64, host_index: usize, began: HistoryIndex, recorder: Rc<dyn Recorder>) -> Step {
         let rng = RefCell::new(Key::new(id, "step").stream());
-        Step { id, host_index, rng, calls: RefCell::default(), announce_write }
+        Step {
+            id,
+            host_index,
+            rng,
+            calls: RefCell::default(),
+            timed_writes: RefCell::default(),
+            began,
+            recorder,
+        }
     }
 
     /// Returns a number above 0 that no other step of the run has. Later steps may have lower numbers.
@@ -43,7 +70,7 @@ impl Step {
         self.id
     }
 
-    /// Returns the number at the end of the host's name, or 0 for a single host.
+    /// Returns the number at the end of the name of its host or client, or 0 for a single host.
     pub fn host_index(&self) -> usize {
         self.host_index
     }
@@ -77,7 +104,7 @@ impl Step {
         size as usize
     }
 
-    /// Returns the record of this step's call on the register with this key.
+    /// Returns the register with this key, for one call.
     pub fn register(&self, key: impl Display) -> Register<'_> {
         Register { step: self, key: key.to_string() }
     }
@@ -98,11 +125,16 @@ impl Step {
     }
 }
 
-/// The record of one read or write. The test fails unless those of each key are linearizable: each call takes
-/// effect at one instant within its step.
+/// One call on a register. The test fails unless the calls on each key are linearizable: each takes effect at
+/// one instant. A register is empty at first, and each write has a new value.
 ///
-/// A register is empty at first. A step may make one call on each key.
-#[must_use = "call `begin_write` or `record_read`"]
+/// For [`read`](Register::read), [`write`](Register::write), [`update`](Register::update) and
+/// [`compare_and_set`](Register::compare_and_set), that instant lies within their closure, and a step may make
+/// any number of them. They return the error of their closure. A write may then take effect at any later time.
+///
+/// For [`begin_write`](Register::begin_write) and [`record_read`](Register::record_read), it lies within the
+/// step, which may make no other call on that key.
+#[must_use = "call one of its methods"]
 #[non_exhaustive]
 pub struct Register<'a> {
     step: &'a Step,
@@ -110,6 +142,74 @@ pub struct Register<'a> {
 }
 
 impl Register<'_> {
+    /// Runs a closure that reads the register, and returns its value, or `None` if it is empty.
+    pub async fn read(self, read: impl AsyncFnOnce() -> Result<Option<u64>>) -> Result<Option<u64>> {
+        let call = self.begin_call();
+        let value = read().await?;
+        self.end_call(Event::Completes, TimedCall { finds: Some(value.into()), ..call });
+        Ok(value)
+    }
+
+    /// Runs a closure that writes the value which it gets, and returns that value.
+    pub async fn write(self, write: impl AsyncFnOnce(u64) -> Result) -> Result<u64> {
+        let (value, call) = self.begin_change(None);
+        write(value).await?;
+        self.end_call(Event::Completes, call);
+        Ok(value)
+    }
+
+    /// Runs a closure that reads, modifies and writes as one atomic operation, as under a lock or in a
+    /// transaction. It writes the value which it gets, and returns the one that it has replaced, as this does.
+    pub async fn update(self, update: impl AsyncFnOnce(u64) -> Result<Option<u64>>) -> Result<Option<u64>> {
+        let (value, call) = self.begin_change(None);
+        let replaced = update(value).await?;
+        self.end_call(Event::Completes, TimedCall { finds: Some(replaced.into()), ..call });
+        Ok(replaced)
+    }
+
+    /// Runs a closure that writes the value which it gets only if the register has the `expected` one.
+    /// It returns whether it has written, as this does. A refusal must have no effect, but needs no reason.
+    pub async fn compare_and_set(
+        self,
+        expected: Option<u64>,
+        write: impl AsyncFnOnce(u64) -> Result<bool>,
+    ) -> Result<bool> {
+        let (value, call) = self.begin_change(Some(expected.into()));
+        let has_written = write(value).await?;
+        self.end_call(if has_written { Event::Completes } else { Event::IsRefused }, call);
+        Ok(has_written)
+    }
+
+    fn begin_call(&self) -> TimedCall {
+        let Step { id, calls, timed_writes, recorder, .. } = self.step;
+        assert!(!calls.borrow().contains_key(&self.key), "{}", self.describe_second_call());
+        timed_writes.borrow_mut().entry(self.key.clone()).or_default();
+
+        let began = recorder.take_position();
+        let execution = Some(Execution { id: *id, began, ended: began });
+        TimedCall { key: self.key.clone(), finds: None, writes: None, execution }
+    }
+
+    /// Returns a new value, and the call that writes it. The judge hears of that at once, because it may
+    /// never return.
+    fn begin_change(&self, expected: Option<Reading>) -> (u64, TimedCall) {
+        let call = self.begin_call();
+        let mut timed_writes = self.step.timed_writes.borrow_mut();
+        let write_count = timed_writes.entry(self.key.clone()).or_default();
+        let value = self.step.id + VALUE_STRIDE * *write_count;
+        *write_count += 1;
+
+        let call = TimedCall { finds: expected, writes: Some(value), ..call };
+        self.step.recorder.emit(Event::Begins(call.clone()));
+        (value, call)
+    }
+
+    fn end_call(&self, to_event: fn(TimedCall) -> Event, call: TimedCall) {
+        let ended = self.step.recorder.take_position();
+        let execution = call.execution.map(|execution| Execution { ended, ..execution });
+        self.step.recorder.emit(to_event(TimedCall { execution, ..call }));
+    }
+
     /// Records that the step is about to write, and returns the value that it must write.
     /// If the step succeeds, the write must have taken effect. Otherwise it may do so at any later time.
     ///
@@ -119,8 +219,11 @@ impl Register<'_> {
     #[track_caller]
     pub fn begin_write(self) -> u64 {
         self.record(RegisterCall::Write);
-        (self.step.announce_write)(&self.key);
-        self.step.id
+
+        // The judge hears of it at once, because the step may never return.
+        let Step { id, began, recorder, .. } = self.step;
+        recorder.emit(Event::Writes { key: self.key, value: *id, began: Some(*began) });
+        *id
     }
 
     /// Records the value that the step has read, or `None` for an empty register.
@@ -137,9 +240,17 @@ impl Register<'_> {
     fn record(&self, call: RegisterCall) {
         let earlier = self.step.calls.borrow_mut().insert(self.key.clone(), call);
         assert!(
-            earlier.is_none(),
-            "a step has two calls on the register `{}`, whose order the judge cannot see; make them two steps",
-            self.key
+            earlier.is_none() && !self.step.timed_writes.borrow().contains_key(&self.key),
+            "{}",
+            self.describe_second_call()
         );
+    }
+
+    fn describe_second_call(&self) -> String {
+        format!(
+            "a step has two calls on the register `{}`, whose order the judge cannot see; use only `read`, \
+             `write`, `update` and `compare_and_set`, or make them two steps",
+            self.key
+        )
     }
 }

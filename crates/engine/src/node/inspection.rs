@@ -7,6 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use rumormill_node::node::ambient::AmbientScope;
+use rumormill_node::node::roles::layout::is_disk_of_roles;
 use serde_json::Value as Json;
 
 use super::wire::Payload;
@@ -91,7 +92,7 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
         }))
         .unwrap_or(None)?;
 
-        if N::LIST_ROLES.is_some() {
+        if is_disk_of_roles::<N::Durable>() {
             unwrap_role_states(&mut json);
         }
         Some((hash, json))

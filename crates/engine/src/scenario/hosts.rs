@@ -1,19 +1,44 @@
-//! The scenarios that `rumormill-hosts` writes. Their users see neither keys nor commands, so reports must
-//! name none.
+//! The scenarios that `rumormill-hosts` and the `Test` of nodes write. Their users see neither keys nor
+//! commands, so reports must name none.
 
 use rumormill_harness::failure_file::FailureFile;
 
 use super::Scenario;
 
-/// The name of their protocol.
+/// The name of the protocol in a test of hosts.
 pub const HOST_PROTOCOL: &str = "hosts";
 
-/// The name of their workload.
+/// The name of the protocol in a `Test` of nodes.
+pub const NODE_TEST_PROTOCOL: &str = "tested-nodes";
+
+/// The name of the workload whose requests are steps.
 pub const HOST_WORKLOAD: &str = "host-steps";
 
+/// The name of its final request.
+pub const END_OF_RUN: &str = "end-of-run";
+
 impl Scenario {
-    pub(crate) fn is_of_hosts(&self) -> bool {
+    /// Returns whether its clients are code, which runs on nodes of the cluster.
+    pub(crate) fn has_steps(&self) -> bool {
         self.workload.name == HOST_WORKLOAD
+    }
+
+    pub(crate) fn is_of_hosts(&self) -> bool {
+        self.has_steps() && !self.is_of_node_test()
+    }
+
+    pub(crate) fn is_of_node_test(&self) -> bool {
+        self.protocol.name == NODE_TEST_PROTOCOL
+    }
+
+    /// Returns whether a `Test` has written it, of hosts or of nodes.
+    pub(crate) fn is_of_test(&self) -> bool {
+        self.has_steps() || self.is_of_node_test()
+    }
+
+    /// Returns the folder for the failures of its `Test`.
+    pub(crate) fn to_own_folder(&self) -> String {
+        if self.is_of_node_test() { to_node_test_folder(&self.name) } else { to_host_folder(&self.name) }
     }
 }
 
@@ -23,8 +48,13 @@ pub fn to_host_folder(test_name: &str) -> String {
     format!("host-failures/{test_name}")
 }
 
-/// Writes a file to the folder of a test of hosts, and returns rows that say so.
-pub(crate) fn save_for_hosts(file: &FailureFile, test_name: &str) -> String {
-    let rows = file.save_in(&to_host_folder(test_name), &[]);
+/// Returns the same for a `Test` of nodes.
+pub fn to_node_test_folder(test_name: &str) -> String {
+    format!("node-failures/{test_name}")
+}
+
+/// Writes a file to the folder of the `Test` of a scenario, and returns rows that say so.
+pub(crate) fn save_for_test(file: &FailureFile, scenario: &Scenario) -> String {
+    let rows = file.save_in(&scenario.to_own_folder(), &[]);
     rows + "  rerun   run this test again: it begins with its saved failures\n"
 }

@@ -113,7 +113,7 @@ fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
         FaultKind::ClockStep(_) => allowed.clock_step,
         FaultKind::Disk(_) => allowed.disk,
         FaultKind::FullDisk(_) => allowed.full_disk,
-        _ => false,
+        _ => allowed.others,
     })
 }
 

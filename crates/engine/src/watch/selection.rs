@@ -74,6 +74,8 @@ pub struct Focus {
     absence: Option<Absence>,
     /// The text of the problem. A check that cites nothing may name an id or a key in it.
     pub sentence: String,
+    /// The type of the requests that are shown only if they are cited.
+    pub(crate) routine_request: Option<&'static str>,
 }
 
 impl Focus {

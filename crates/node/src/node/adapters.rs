@@ -31,8 +31,11 @@ pub(crate) const SMALL_BUFFERS: &str = "small buffers";
 /// The rare path on which a write is sent as two segments.
 pub(crate) const SPLIT_SEGMENTS: &str = "split segments";
 
+/// The rare path on which the client of a test stalls between two calls of a step.
+pub const SLOW_CLIENTS: &str = "slow clients";
+
 /// The rare paths that the simulator asks for, and not a node.
-pub const OWN_PATHS: [&str; 3] = [SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS];
+pub const OWN_PATHS: [&str; 4] = [SLOW_CLIENTS, SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS];
 
 /// Returns whether a log line is the note about a rare path of the simulator, and not about one of a node.
 pub fn is_note_of_own_path(line: &str) -> bool {
@@ -120,7 +123,7 @@ impl DetachedContext {
     }
 
     /// Does the same without a note, for a path that often has no effect.
-    pub(crate) fn decide_rare_path(&self, name: &'static str) -> bool {
+    pub fn decide_rare_path(&self, name: &'static str) -> bool {
         let Some(switch) = &self.rare_paths.0 else { return false };
         switch.decide(name, self.host_time, &mut || self.handler)
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::hosted::Surroundings;
 use super::{
     Call, Effect, ErrorCode, EventOf, HandlerEnv, Node, Outbox, QueuedEffect, Rejection, ResponseOf, Source,
 };
@@ -31,13 +32,14 @@ impl<'a, N: Node> Context<'a, N> {
         Context { config, env, stream: None, outbox }
     }
 
-    /// Returns the context of the same input for the handler of a role, which has an outbox of its own.
-    pub(super) fn for_role<'r, R: Node<Config = N::Config>>(
+    /// Returns the context of the same input for the handler of an inner node, which has its own outbox.
+    pub(super) fn for_inner<'r, R: Node>(
         &'r mut self,
+        Surroundings { config, members, adjacency }: Surroundings<'r, R>,
         outbox: &'r mut Outbox<R>,
     ) -> Context<'r, R> {
         outbox.inherit_from(self.outbox);
-        Context::new(self.config, self.env.reborrow(), outbox)
+        Context::new(config, HandlerEnv { members, adjacency, ..self.env.reborrow() }, outbox)
     }
 
     /// Returns the protocol's settings. A node need not store them.

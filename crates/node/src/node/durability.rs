@@ -79,19 +79,9 @@ pub fn read_back<D: Data>(state: D) -> D {
         return state;
     }
 
-    // A `Value` that is the key of a map comes back as a string, and then cannot be written again.
-    if let Ok(restored) = convert_through_json(&state)
-        && serde_json::to_writer(std::io::sink(), &restored).is_ok()
-    {
-        return restored;
-    }
-    if has_opaque_parts(&state) {
-        return state;
-    }
-
-    // Such keys are strings or numbers, so the node is not to blame for them.
-    match with_quoted_values(|| convert_through_json(&state)) {
+    match convert_stored(&state) {
         Ok(restored) => restored,
+        Err(_) if has_opaque_parts(&state) => state,
         Err(error) => panic!(
             "the durable state `{}` does not survive a restart, because it cannot be stored as JSON and read \
              back: {error}. If a map has other keys than strings or numbers, use a list of pairs. If the node \
@@ -101,7 +91,20 @@ pub fn read_back<D: Data>(state: D) -> D {
     }
 }
 
-fn convert_through_json<D: Data>(state: &D) -> serde_json::Result<D> {
+/// Writes a durable state as JSON, and reads it as the type `D`.
+pub(super) fn convert_stored<D: Data>(state: &impl Data) -> serde_json::Result<D> {
+    // A `Value` that is the key of a map comes back as a string, and then cannot be written again.
+    let plain = convert_through_json(state)
+        .and_then(|restored| serde_json::to_writer(std::io::sink(), &restored).map(|()| restored));
+    if plain.is_ok() || has_opaque_parts(state) {
+        return plain;
+    }
+
+    // Such keys are strings or numbers, so the node is not to blame for them.
+    with_quoted_values(|| convert_through_json(state))
+}
+
+pub(super) fn convert_through_json<D: Data>(state: &impl Data) -> serde_json::Result<D> {
     serde_json::from_str(&serde_json::to_string(state)?)
 }
 

@@ -9,18 +9,17 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::hosted::{Hosted, Surroundings};
 use super::service::Answer;
 use super::streams::{KernelFinder, find_kernel, to_kernel_finder};
 use super::{Ambient, Call, Context, Durability, Files, Invariants, Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
 
 mod disk;
-mod hosted;
 pub mod layout;
 mod list;
 
 use disk::RoleDisks;
-use hosted::Hosted;
 use layout::ListRoles;
 use list::RoleList;
 
@@ -98,8 +97,14 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
 macro_rules! forward {
     ($roles:ident.$handler:ident($($argument:ident),*), $ctx:ident) => {
         match &mut $roles.0 {
-            Either::First(first) => first.call($ctx, &Self::FIRST, |node, ctx| node.$handler($($argument,)* ctx)),
-            Either::Rest(rest) => rest.call($ctx, &Self::REST, |node, ctx| node.$handler($($argument,)* ctx)),
+            Either::First(first) => {
+                let surroundings = Surroundings::with_config($ctx.config(), $ctx);
+                first.call(surroundings, $ctx, &Self::FIRST, |node, ctx| node.$handler($($argument,)* ctx))
+            }
+            Either::Rest(rest) => {
+                let surroundings = Surroundings::with_config($ctx.config(), $ctx);
+                rest.call(surroundings, $ctx, &Self::REST, |node, ctx| node.$handler($($argument,)* ctx))
+            }
         }
     };
 }
@@ -146,10 +151,14 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     fn on_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self>) {
         match (&mut self.0, timer) {
             (Either::First(first), Either::First(timer)) => {
-                first.call(ctx, &Self::FIRST, |node, ctx| node.on_timer(timer, ctx))
+                first.call(Surroundings::with_config(ctx.config(), ctx), ctx, &Self::FIRST, |node, ctx| {
+                    node.on_timer(timer, ctx)
+                })
             }
             (Either::Rest(rest), Either::Rest(timer)) => {
-                rest.call(ctx, &Self::REST, |node, ctx| node.on_timer(timer, ctx))
+                rest.call(Surroundings::with_config(ctx.config(), ctx), ctx, &Self::REST, |node, ctx| {
+                    node.on_timer(timer, ctx)
+                })
             }
             (Either::First(_), Either::Rest(_)) | (Either::Rest(_), Either::First(_)) => {
                 unreachable!("a node sets only the timers of its role")

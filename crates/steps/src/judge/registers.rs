@@ -1,7 +1,7 @@
 //! Gives the reads and writes that steps have recorded to the judge of `lin-kv`.
 //!
-//! A call lasts as long as the closure of its step. With the times of the requests instead, steps that wait
-//! for their turn would count as concurrent, and those after the faults would be missing.
+//! A call has times of its own, or else lasts as long as the closure of its step. With the times of the requests
+//! instead, steps that wait for their turn would count as concurrent, and those after the faults would be missing.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,11 @@ use rumormill_node::node::ErrorCode;
 use rumormill_node::node::Rejection;
 use rumormill_node::{NodeId, Value};
 
-use super::workload::{Event, Events, Execution, History, Reading, Success, find_success};
+use super::workload::{Event, Events, Execution, History, Reading, Success, TimedCall, find_success};
 
 pub(super) fn judge_registers(history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
     let mut calls = list_calls(history, events);
+    calls.extend(list_timed_calls(events));
     calls.sort_by_key(|(_, call)| call.invoked);
     let (ids, calls): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
 
@@ -46,6 +47,7 @@ fn list_successes<'a>(
         Event::Succeeds(success) => Some((*node, success)),
         Event::Writes { .. } | Event::Fails(_) | Event::GivesUp(_) => None,
         Event::Sends(_) | Event::Acknowledged(_) | Event::Receives(_) => None,
+        Event::Begins(_) | Event::Completes(_) | Event::IsRefused(_) => None,
     });
 
     let mut successes = BTreeMap::new();
@@ -55,7 +57,7 @@ fn list_successes<'a>(
     successes
 }
 
-/// Returns each call with the id of its step.
+/// Returns each call that lasts as long as its step, with the id of its step.
 fn list_calls(history: &History, events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
     let successes = list_successes(history, events);
     let mut calls = Vec::new();
@@ -72,15 +74,52 @@ fn list_calls(history: &History, events: &Events) -> Vec<(u64, EntryOf<LinKv>)> 
 
     for (node, Execution { id, began, ended }, success) in successes.into_values() {
         for (key, value) in &success.read {
-            let missing = Rejection { code: ErrorCode::KeyDoesNotExist, text: String::new() };
-            let outcome = match value {
-                Reading::Value(value) => Outcome::Ok(Response::ReadOk { value: to_value(value) }),
-                Reading::Nothing => Outcome::Fail(Reason::Rejected(missing)),
-            };
+            let outcome = to_read_outcome(*value);
             calls.push((id, to_entry(node, (began, ended), Request::Read { key: to_value(key) }, outcome)));
         }
     }
     calls
+}
+
+/// Returns each call that has times of its own, with the id of its step.
+fn list_timed_calls(events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
+    // By their beginnings, so that the end of a call replaces what was known before.
+    let mut calls = BTreeMap::new();
+    for (_, node, event) in events {
+        let (Event::Begins(call) | Event::Completes(call) | Event::IsRefused(call)) = event else { continue };
+        let TimedCall { key, finds, writes, execution: Some(Execution { id, began, ended }) } = call else {
+            continue;
+        };
+
+        let key = to_value(key);
+        let (request, success) = match (*finds, writes.as_ref().map(to_value)) {
+            (Some(reading), None) => (Request::Read { key }, to_read_outcome(reading)),
+            (None, Some(value)) => (Request::Write { key, value }, Outcome::Ok(Response::WriteOk)),
+            (Some(reading), Some(to)) => {
+                let from = if let Reading::Value(value) = reading { to_value(&value) } else { to_value(&()) };
+                (Request::Cas { key, from, to }, Outcome::Ok(Response::CasOk))
+            }
+            (None, None) => unreachable!("a call finds or writes a value"),
+        };
+        let outcome = match event {
+            Event::Completes(_) => success,
+            Event::IsRefused(_) => to_rejection(ErrorCode::Abort),
+            _ => Outcome::Info(Reason::TimedOut),
+        };
+        calls.insert(*began, (*id, to_entry(*node, (*began, *ended), request, outcome)));
+    }
+    calls.into_values().collect()
+}
+
+fn to_read_outcome(reading: Reading) -> Outcome<Response> {
+    match reading {
+        Reading::Value(value) => Outcome::Ok(Response::ReadOk { value: to_value(&value) }),
+        Reading::Nothing => to_rejection(ErrorCode::KeyDoesNotExist),
+    }
+}
+
+fn to_rejection(code: ErrorCode) -> Outcome<Response> {
+    Outcome::Fail(Reason::Rejected(Rejection { code, text: String::new() }))
 }
 
 fn to_entry(
@@ -93,5 +132,5 @@ fn to_entry(
 }
 
 fn to_value(data: &impl serde::Serialize) -> Value {
-    Value::from_serialize(data).expect("a string or a number is a value")
+    Value::from_serialize(data).expect("a string, a number or null is a value")
 }

@@ -12,6 +12,7 @@ use rumormill_engine::workload::load::Load;
 use rumormill_engine::workload::recovery::RecoveryPlan;
 use rumormill_engine::workload::{EntryOf, Judged, Operation, Outcome, ReadOrWrite, RunContext, Workload};
 use rumormill_node::node::Interface;
+use rumormill_node::node::wire::variant::read_variant;
 use rumormill_node::rng::Key;
 use rumormill_node::rng::Stream;
 use rumormill_node::time::{Span, Time};
@@ -21,7 +22,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::causes::SeenCauses;
 use super::crowds::{aim_crowd, insert_crowd};
 use super::delivery::Message;
-use super::variant::read_variant;
 use crate::error::{Details, Error};
 use crate::names::intern;
 use crate::outline::Outline;
@@ -126,6 +126,31 @@ pub enum Event {
     Sends(Message),
     Acknowledged(Message),
     Receives(Message),
+    /// A call that may change a register begins.
+    Begins(TimedCall),
+    Completes(TimedCall),
+    /// Such a call has ended without an effect.
+    IsRefused(TimedCall),
+}
+
+/// A call on a register that has times of its own. It writes a value, finds one, or does both at one instant.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct TimedCall {
+    pub(crate) key: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) finds: Option<Reading>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) writes: Option<u64>,
+    /// It has the id of the step, and ends where it begins until the call has returned.
+    #[serde(skip)]
+    pub(crate) execution: Option<Execution>,
+}
+
+/// As for [`Success`], the hash has only what is written as JSON.
+impl Hash for TimedCall {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.key, self.finds, self.writes).hash(hasher);
+    }
 }
 
 /// An unknown outcome of a step, with what its host knows about its [causes](super::causes).
@@ -164,6 +189,12 @@ pub enum Reading {
     Value(u64),
 }
 
+impl From<Option<u64>> for Reading {
+    fn from(value: Option<u64>) -> Reading {
+        value.map_or(Reading::Nothing, Reading::Value)
+    }
+}
+
 /// The simulator requires that a response has the same hash after it was written as JSON and read again.
 impl Hash for Success {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
@@ -200,6 +231,9 @@ pub struct Failure {
     /// The id of its request, if it has one.
     #[serde(skip)]
     pub id: Option<u64>,
+    /// The node that is to blame, if several report the same failure.
+    #[serde(skip)]
+    pub culprit: Option<NodeId>,
 }
 
 /// As for [`Success`], the hash has only what is written as JSON.
@@ -233,6 +267,8 @@ pub enum FailureKind {
     ScriptHang,
     /// All hosts that have not ended their run wait for others.
     NoEnd,
+    /// The nodes do not converge.
+    Divergence,
 }
 
 impl Failure {
@@ -254,7 +290,7 @@ impl Failure {
             Hang => Some(Remedy::Timeout),
             BrokenClient => Some(Remedy::Reconnect),
             Late => Some(Remedy::RecoversWithin),
-            Uncaused | WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd => None,
+            Uncaused | WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd | Divergence => None,
         }
     }
 
@@ -266,6 +302,7 @@ impl Failure {
             details: Details::None,
             place: place.to_string(),
             id: None,
+            culprit: None,
         }
     }
 }

@@ -60,11 +60,17 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
 }
 
 async fn take_each_step<P: Process>(process: &Rc<P>) {
-    for step in &process.role().steps {
-        wait_until::<P>(|| process.progress().duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
-        repeat_until_ok(process, step).await;
-        // Within one instant, a diagram would draw the beginning of the next step before the end of this one.
-        P::sleep(MIN_PAUSE).await;
+    let duties = &process.progress().duties;
+    let mut round = 0;
+    while process.begin_last_round(round) {
+        for step in &process.role().steps {
+            wait_until::<P>(|| duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
+            repeat_until_ok(process, step).await;
+            // Within one instant, a diagram would draw the beginning of the next step before the end of this
+            // one.
+            P::sleep(MIN_PAUSE).await;
+        }
+        round += 1;
     }
 }
 

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use rumormill_node::base::text::format_count;
 
+use crate::judge::workload::{Event, Reading, TimedCall};
+
 /// A step must succeed in one of this many runs that try it. Runs count instead of steps, because a single
 /// outage may fail hundreds of those.
 const RUNS_PER_SUCCESS: u64 = 10;
@@ -21,6 +23,8 @@ pub struct StepCounts {
     pub hit_count: u64,
     /// How often a `main` has failed, and was started again.
     pub restart_count: u64,
+    /// How often a host has started as the new version of an upgrade.
+    pub upgrade_count: u64,
     /// The largest number of steps that have overlapped on one host.
     max_open_count: usize,
 }
@@ -46,6 +50,17 @@ impl StepCounts {
         self.steps.entry((role, step)).or_default()
     }
 
+    /// Counts the call on a register that an event stands for.
+    pub(crate) fn count_calls(&mut self, event: &Event) {
+        if let Event::Writes { .. } | Event::Begins(_) = event {
+            self.write_count += 1;
+        }
+        if let Event::Completes(TimedCall { finds: Some(reading), .. }) = event {
+            self.read_count += 1;
+            self.hit_count += u64::from(*reading != Reading::Nothing);
+        }
+    }
+
     pub fn note_open_steps(&mut self, count: usize) {
         self.max_open_count = self.max_open_count.max(count);
     }
@@ -55,6 +70,7 @@ impl StepCounts {
         self.read_count += run.read_count;
         self.hit_count += run.hit_count;
         self.restart_count += run.restart_count;
+        self.upgrade_count += run.upgrade_count;
         self.note_open_steps(run.max_open_count);
 
         for (&(role, step), counts) in &run.steps {
@@ -89,6 +105,7 @@ impl StepCounts {
     /// Forgets the runs so far, except for their calls on registers and their open steps.
     pub fn forget_steps(&mut self) {
         self.restart_count = 0;
+        self.upgrade_count = 0;
         self.steps.clear();
     }
 
@@ -101,6 +118,9 @@ impl StepCounts {
         if self.max_open_count > 0 {
             text +=
                 &format!("; a host had at most {}", format_count(self.max_open_count as u64, "open step"));
+        }
+        if self.upgrade_count > 0 {
+            text += &format!("; a new version started {}", format_count(self.upgrade_count, "time"));
         }
         if self.restart_count > 0 {
             let times = format_count(self.restart_count, "time");

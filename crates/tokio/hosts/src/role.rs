@@ -4,7 +4,8 @@ use std::ffi::CString;
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use rumormill_steps::plan::{RoleKind, RolePlan};
+use rumormill_node::node::upgrade::Rollout;
+use rumormill_steps::plan::{RoleKind, RolePlan, Start, to_start};
 
 use crate::{Fault, Result, Step};
 
@@ -17,6 +18,9 @@ pub(crate) struct ProgramPlan {
     pub(crate) variables: Vec<Variable>,
     /// Each has one port for each host.
     pub(crate) local_ports: Vec<Vec<u16>>,
+    /// The `main` of the new version.
+    pub(crate) upgrade: Option<Start>,
+    pub(crate) rollout: Rollout,
 }
 
 /// An environment variable, with one value for each host.
@@ -138,6 +142,30 @@ impl<S: 'static> Role<'_, S> {
     pub fn restart(self) -> Self {
         assert!(self.plan.kind == RoleKind::Hosts, "clients have no `main` to restart; use `reconnect`");
         self.program.restarts = true;
+        self
+    }
+
+    /// Tests a rolling upgrade: after a kill or a crash, a host runs this `main` instead, with the same files.
+    /// It gets the number of the host, or 0 for a single one. This also allows [`Fault::Kill`].
+    ///
+    /// # Panics
+    /// If these are [clients](crate::Sim::clients).
+    #[track_caller]
+    pub fn upgrade(self, main: impl AsyncFn(usize) -> Result<S> + 'static) -> Self {
+        assert!(self.plan.kind == RoleKind::Hosts, "clients have no `main` to upgrade");
+        self.program.upgrade = Some(to_start(main));
+        self.with_faults([Fault::Kill])
+    }
+
+    /// Lets each kill or crash change the version of a host, so that the old one also starts from the files of
+    /// the new one.
+    ///
+    /// # Panics
+    /// Unless [`upgrade`](Role::upgrade) was called before.
+    #[track_caller]
+    pub fn with_rollbacks(self) -> Self {
+        assert!(self.program.upgrade.is_some(), "call `upgrade` before `with_rollbacks`");
+        self.program.rollout = Rollout::WithRollbacks;
         self
     }
 

@@ -31,8 +31,8 @@ const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 
 /// Returns the time to settle if the user has chosen it, which makes it a deadline.
 ///
-/// A hunt of programs lengthens the default by itself, so a longer time is no deadline for them. A test of
-/// hosts has no such setting.
+/// A hunt of programs lengthens the default by itself, so a longer time is no deadline for them. A `Test`
+/// has no such setting.
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
     let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
     let is_chosen = match scenario.settle.cmp(&DEFAULT_SETTLE) {
@@ -40,7 +40,7 @@ pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
         Ordering::Equal => scenario.has_written_default_settle,
         Ordering::Greater => !is_of_programs,
     };
-    if is_chosen && !scenario.is_of_hosts() { Some(scenario.settle) } else { None }
+    if is_chosen && !scenario.is_of_test() { Some(scenario.settle) } else { None }
 }
 
 /// Returns whether more time may remove the failure of a run. That is so if all its problems are eventual.
@@ -111,10 +111,11 @@ pub(crate) enum Limit {
 
 impl Limit {
     fn describe(self, scenario: &Scenario) -> String {
-        if scenario.is_of_hosts()
+        if scenario.is_of_test()
             && let Limit::Quiet(more) | Limit::Changing(more) | Limit::Events(more) = self
         {
-            return format!("The hosts had {} without faults", format_span(scenario.settle + more));
+            let subject = if scenario.is_of_hosts() { "hosts" } else { "nodes" };
+            return format!("The {subject} had {} without faults", format_span(scenario.settle + more));
         }
 
         let settle = format!("`settle` ({})", format_span(scenario.settle));

@@ -16,6 +16,9 @@ use crate::workload::{Problem, Verdict};
 pub(crate) const OUTAGE_OPT_OUT: &str =
     "If the nodes need not survive that, write \"tolerates\": 0 in the scenario, and no search tries it";
 
+/// The same for a `Test` of nodes.
+const TEST_OPT_OUT: &str = "If the nodes need not survive that, call `.tolerates(0)` on them";
+
 /// The nodes of a run that are gone forever, and what follows for the others.
 pub(crate) struct Progress {
     gone: BTreeMap<NodeId, Time>,
@@ -121,7 +124,8 @@ pub(super) fn name_unclaimed_outage(summary: &mut Summary, scenario: &Scenario) 
 
     let gone: Vec<NodeId> = scenario.list_gone_nodes().into_keys().collect();
     if let [node] = gone[..] {
-        summary.extend_first_problem(&format!("{node} is gone forever. {OUTAGE_OPT_OUT}"));
+        let opt_out = if scenario.is_of_node_test() { TEST_OPT_OUT } else { OUTAGE_OPT_OUT };
+        summary.extend_first_problem(&format!("{node} is gone forever. {opt_out}"));
     }
 }
 

@@ -40,9 +40,9 @@ pub fn describe_untried_paths(names: impl IntoIterator<Item = &'static str>) -> 
 }
 
 /// Returns a warning for each listed path about which no node has asked, because its name may be misspelt.
-/// No user writes the paths of hosts.
+/// No user writes the paths of a `Test`.
 pub(crate) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<String> {
-    if scenario.is_of_hosts() {
+    if scenario.is_of_test() {
         return Vec::new();
     }
 

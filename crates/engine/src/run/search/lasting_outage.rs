@@ -192,7 +192,12 @@ impl Candidates {
 
         let members = scenario.members();
         let whole_roles = match protocol.role_layout(&scenario.protocol) {
-            Some(layout) => layout.split_members(&members),
+            Some(layout) => {
+                // The end of a run waits for the steps of each client.
+                let mut roles = layout.split_members(&members);
+                roles.retain(|role| !layout.is_client(role[0]));
+                roles
+            }
             None => vec![members.iter().collect()],
         };
 

@@ -101,7 +101,8 @@ fn check_seeds(
     }
 
     let mut note = format!("`{}` passed {}", printable(&scenario.name), format_count(tally.runs, "seed"));
-    note += &totals.describe_requests_and_faults();
+    note += &totals.describe_requests();
+    note += &totals.describe_faults();
     note += &totals.describe_unseen();
     note += &describe_caveats(&tally, "seed", &warnings);
     print_note(&note);

@@ -25,6 +25,7 @@ use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::scenario::Scenario;
 use crate::scenario::file::{FoundRun, ScenarioFile};
+use crate::scenario::hosts::END_OF_RUN;
 use crate::scenario::test_source::to_regression_test;
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
@@ -132,7 +133,9 @@ pub fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) 
 /// Returns the verdict, the diagram, and the rows below it that need no file.
 fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     let _names = show_role_names(protocol, scenario);
-    let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
+    let mut focus = Focus::new(summary.evidence(), &summary.problems);
+    focus.routine_request = scenario.is_of_node_test().then_some(END_OF_RUN);
+    let (diagram, timeline) = draw(protocol, scenario, &focus);
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
 
     let views = summary.rows.iter().filter(|(label, _)| *label == VIEW_LABEL).cloned().collect();

@@ -63,24 +63,24 @@ impl RunTotals {
         }
     }
 
-    /// Returns a line with the share of successful requests, and one with the faults that took effect.
-    /// Each begins with a line break.
-    pub(super) fn describe_requests_and_faults(&self) -> String {
+    /// Returns a line with the share of successful requests. It begins with a line break.
+    pub(super) fn describe_requests(&self) -> String {
         let mut requests = Vec::new();
         for (name, [ok_count, count]) in &self.requests {
             let share = format_share(*ok_count, *count);
             requests.push(format!("{} {share} of {}", printable(name), format_thousands(*count)));
         }
+        to_line("successful requests", &requests)
+    }
 
+    /// Returns the same for the faults that took effect.
+    pub(super) fn describe_faults(&self) -> String {
         let mut faults = Vec::new();
         for (group, count) in &self.faults {
             let [one, several] = group.map_or(MESSAGE_FAULT_NAMES, FaultGroup::names);
             faults.push(format!("{} {}", format_thousands(*count), if *count == 1 { one } else { several }));
         }
-
-        let [requests, faults] = [requests, faults]
-            .map(|parts| if parts.is_empty() { "none".to_owned() } else { parts.join(" · ") });
-        format!("\nsuccessful requests: {requests}\nfaults that took effect: {faults}")
+        to_line("faults that took effect", &faults)
     }
 
     /// Returns a line with the conditions that have never held, if there are any. It begins with a line
@@ -90,6 +90,10 @@ impl RunTotals {
         let names: Vec<_> = unseen.map(|(name, _)| printable(name)).collect();
         if names.is_empty() { String::new() } else { format!("\nnever seen: {}", names.join(" · ")) }
     }
+}
+
+fn to_line(label: &str, parts: &[String]) -> String {
+    if parts.is_empty() { format!("\n{label}: none") } else { format!("\n{label}: {}", parts.join(" · ")) }
 }
 
 /// Returns a share in whole percent. Only none is "0 %", and only all are "100 %".

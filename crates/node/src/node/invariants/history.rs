@@ -219,7 +219,7 @@ where
 }
 
 /// Formats two values. If one is long, both are cut to the part around their first difference.
-fn format_difference(old: &dyn Debug, new: &dyn Debug) -> [String; 2] {
+pub fn format_difference(old: &dyn Debug, new: &dyn Debug) -> [String; 2] {
     let texts = [format!("{old:?}"), format!("{new:?}")];
     if texts.iter().all(|text| text.chars().count() <= MAX_VALUE_CHARS) {
         return texts;

@@ -26,11 +26,24 @@ pub(super) struct RoleIds {
     /// The range of the last role has no end.
     ids: Range<u32>,
     disk: DiskPath,
-    /// `Some` for a host of `rumormill-hosts`. It is the only node of its role, and has the role's name.
-    host: Option<HostFaults>,
+    kind: RoleKind,
+    /// `None` if any fault may hit its nodes.
+    faults: Option<HostFaults>,
 }
 
-/// The faults that may hit a host of `rumormill-hosts`. Any other fault that stops nodes leaves it out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum RoleKind {
+    /// A [`Role`].
+    Named,
+    /// The nodes of a test, if they are all alike. Their names are their ids.
+    Plain,
+    /// A host of `rumormill-hosts`. It is the only node of its role, and has the role's name.
+    Host,
+    /// The clients of a test of nodes.
+    Clients,
+}
+
+/// The faults that may hit a host of `rumormill-hosts`, or a node or a client of a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HostFaults {
     /// Whether it may be paused.
@@ -58,6 +71,8 @@ pub struct HostFaults {
     pub disk: bool,
     /// Whether its disk may be full.
     pub full_disk: bool,
+    /// Whether any other fault that stops nodes may hit it.
+    pub others: bool,
 }
 
 /// Returns a layout with one role for each host, so that the shrinker removes none of them.
@@ -72,15 +87,42 @@ pub fn to_host_layout(hosts: impl Iterator<Item = (&'static str, HostFaults)>) -
             files: faults.files,
             ids: id..id + 1,
             disk,
-            host: Some(faults),
+            kind: RoleKind::Host,
+            faults: Some(faults),
         });
     }
     RoleLayout(roles)
 }
 
+/// Returns the layout of so many nodes of a test, with their own roles if they have any.
+pub fn to_test_layout<N: Node>(config: &N::Config, count: u32, faults: HostFaults) -> RoleLayout {
+    let plain = RoleIds {
+        name: "n",
+        has_clients: true,
+        has_disk: size_of::<N::Durable>() > 0 || N::FILES != Files::NONE,
+        files: N::FILES,
+        ids: 0..u32::MAX,
+        disk: DiskPath { role: TypeId::of::<N>(), steps: Vec::new() },
+        kind: RoleKind::Plain,
+        faults: None,
+    };
+
+    let mut layout = RoleLayout::of::<N>(config).unwrap_or(RoleLayout(vec![plain]));
+    for role in &mut layout.0 {
+        role.ids.end = role.ids.end.min(count);
+        role.faults = Some(faults);
+    }
+    layout
+}
+
+/// Returns whether a type is the durable state of [`Roles`](super::Roles).
+pub fn is_disk_of_roles<D>() -> bool {
+    std::any::type_name::<D>().starts_with("rumormill_node::node::roles::disk::RoleDisks<")
+}
+
 /// Returns the faults that may hit a node, or `None` if all may.
 pub fn find_host_faults(layout: &RoleLayout, node: NodeId) -> Option<HostFaults> {
-    layout.0.get(node.index())?.host
+    layout.0.iter().find(|role| role.ids.contains(&node.0))?.faults
 }
 
 /// A function from the durable state of a list of roles to that of its first role, or of the others.
@@ -114,7 +156,8 @@ impl RoleIds {
             files: R::FILES,
             ids,
             disk,
-            host: None,
+            kind: RoleKind::Named,
+            faults: None,
         }
     }
 
@@ -128,7 +171,7 @@ impl RoleIds {
     }
 
     fn to_node_name(&self, index: usize) -> String {
-        if self.host.is_some() { self.name.to_owned() } else { format!("{}{index}", self.name) }
+        if self.kind == RoleKind::Host { self.name.to_owned() } else { format!("{}{index}", self.name) }
     }
 
     /// Returns whether the name of this role is a word in that of a node, as in "eu-worker-2".
@@ -187,6 +230,33 @@ impl RoleLayout {
     /// Returns the roles of a protocol, or `None` if all its nodes are alike.
     pub fn of<N: Node>(config: &N::Config) -> Option<RoleLayout> {
         N::LIST_ROLES.map(|list| list(config))
+    }
+
+    /// Lets the roles without clients get requests, too. A test with steps sends each node its final request.
+    pub fn send_requests_to_all(&mut self) {
+        for role in &mut self.0 {
+            role.has_clients = true;
+        }
+    }
+
+    /// Adds a role of so many clients of a test, after the last one.
+    pub fn add_clients(&mut self, name: &'static str, count: u32, faults: HostFaults) {
+        let first_id = self.0.last().map_or(0, |role| role.ids.end);
+        self.0.push(RoleIds {
+            name,
+            has_clients: true,
+            has_disk: false,
+            files: Files::NONE,
+            ids: first_id..first_id + count,
+            disk: DiskPath { role: TypeId::of::<()>(), steps: Vec::new() },
+            kind: RoleKind::Clients,
+            faults: Some(faults),
+        });
+    }
+
+    /// Returns whether a node is a client of a test of nodes.
+    pub fn is_client(&self, node: NodeId) -> bool {
+        self.0.iter().any(|role| role.kind == RoleKind::Clients && role.ids.contains(&node.0))
     }
 
     /// Returns the name of each node, such as "replica2".
@@ -256,7 +326,9 @@ impl RoleLayout {
             // The roles "n" and "c" would give names such as "n0" and "c0", the ids of nodes and clients.
             let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
                 && name.ends_with(|c: char| c.is_ascii_alphabetic());
-            if role.host.is_none() && (!is_word || ["n", "c"].contains(&name)) {
+            if matches!(role.kind, RoleKind::Named | RoleKind::Clients)
+                && (!is_word || ["n", "c"].contains(&name))
+            {
                 return Some(format!(
                     "{name:?} cannot be the `NAME` of a role; use a word such as \"replica\""
                 ));

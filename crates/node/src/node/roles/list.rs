@@ -5,10 +5,10 @@ use std::any::TypeId;
 use std::ops::Range;
 
 use super::disk::{self, Files, RoleDisks};
-use super::hosted::{Embedding, Hosted};
 use super::layout::{RoleIds, RoleLayout};
 use super::{Either, Role, Roles};
 use crate::base::hash::hash_of;
+use crate::node::hosted::{Embedding, Hosted, Surroundings};
 use crate::node::library::wrappers::has_opaque_parts;
 use crate::node::{Context, Node};
 
@@ -50,10 +50,8 @@ impl<R: Role> RoleList for R {
 }
 
 impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = A::Message>> Roles<A, B> {
-    pub(super) const FIRST: Embedding<A, Self> =
-        Embedding { timer: Either::First, durable: RoleDisks::of_first };
-    pub(super) const REST: Embedding<B, Self> =
-        Embedding { timer: Either::Rest, durable: RoleDisks::of_rest };
+    pub(super) const FIRST: Embedding<A, Self> = Embedding::new(Either::First, RoleDisks::of_first);
+    pub(super) const REST: Embedding<B, Self> = Embedding::new(Either::Rest, RoleDisks::of_rest);
 }
 
 impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = A::Message>> RoleList
@@ -81,10 +79,10 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
         let end = first_id.saturating_add(A::count(ctx.config()));
         if ctx.me().0 < end {
             assert_unused::<B>(&disks.rest);
-            Roles(Either::First(Hosted::start(first_id, disks.first, ctx, &Self::FIRST)))
+            Roles(Either::First(start_hosted(first_id, disks.first, ctx, &Self::FIRST)))
         } else {
             assert_unused::<A>(&disks.first);
-            Roles(Either::Rest(Hosted::start(end, disks.rest, ctx, &Self::REST)))
+            Roles(Either::Rest(start_hosted(end, disks.rest, ctx, &Self::REST)))
         }
     }
 
@@ -95,6 +93,17 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     fn take_files(files: &mut Files) -> serde_json::Result<RoleDisks<A, B>> {
         RoleDisks::take(files)
     }
+}
+
+/// Starts a node with one of the roles of `R`.
+fn start_hosted<R: RoleList, N: Node<Config = R::Config>>(
+    first_id: u32,
+    durable: R::Durable,
+    ctx: &mut Context<'_, N>,
+    embedding: &Embedding<R, N>,
+) -> Hosted<R> {
+    let surroundings = Surroundings::with_config(ctx.config(), ctx);
+    Hosted::start(durable, surroundings, ctx, embedding, |durable, ctx| R::start_role(first_id, durable, ctx))
 }
 
 /// Panics if `durable`, the stored state of a role that this node does not have, differs from its default.

@@ -7,6 +7,8 @@ use std::io;
 use serde::ser::{Impossible, SerializeStruct, SerializeStructVariant};
 use serde::{Serialize, Serializer};
 
+use super::marks::MARK_PREFIX;
+
 /// Serializes a payload as a message body, such as `{"type": "Tell", "value": 1}`.
 ///
 /// # Errors
@@ -200,12 +202,22 @@ impl<'a> Serializer for FlatSerializer<'a> {
     fn serialize_unit(self) -> serde_json::Result<()> {
         self.unsupported("nothing")
     }
+    /// Writes a [marked](super::marks) payload: its body, with the mark as a further key.
     fn serialize_newtype_struct<T: ?Sized + Serialize>(
         self,
-        _: &'static str,
-        _: &T,
+        name: &'static str,
+        payload: &T,
     ) -> serde_json::Result<()> {
-        self.unsupported("a struct")
+        if !name.starts_with(MARK_PREFIX) || self.tag.is_some() {
+            return self.unsupported("a struct");
+        }
+
+        payload.serialize(FlatSerializer { text: self.text, tag: None })?;
+        // The mark goes before the closing brace.
+        self.text.pop();
+        let mut fields = FlatFields(self.text);
+        SerializeStruct::serialize_field(&mut fields, name, &())?;
+        SerializeStruct::end(fields)
     }
     fn serialize_seq(self, _: Option<usize>) -> serde_json::Result<Self::SerializeSeq> {
         self.unsupported("a list")

@@ -15,7 +15,7 @@ use super::Recipe;
 use super::input::{Prelude, repeat_until};
 use crate::base::rounded::format_time;
 use crate::scenario::Scenario;
-use crate::scenario::hosts::save_for_hosts;
+use crate::scenario::hosts::save_for_test;
 use crate::watch::selection::Focus;
 use crate::workload::Evidence;
 
@@ -159,8 +159,8 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
 /// Saves a scenario where its test keeps failures, and returns the rows that say so.
 fn save(scenario: &Scenario, stuck: &StuckHandler) -> String {
     let file = FailureFile::new(scenario.to_concise_json());
-    if scenario.is_of_hosts() {
-        return save_for_hosts(&file, &scenario.name);
+    if scenario.is_of_test() {
+        return save_for_test(&file, scenario);
     }
     file.with_title(stuck.title).save_in(&to_test_folder(stuck.node_type, &scenario.name), &[RUN])
 }

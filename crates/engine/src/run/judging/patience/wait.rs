@@ -109,8 +109,8 @@ impl Wait<'_> {
             WaitEnd::Decided(late, wrong_at) => {
                 // The digest and Maelstrom's verdict stay those of the run without the wait.
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
-                // A test of hosts has no `settle`, and promises its hosts the whole wait.
-                if !self.scenario.is_of_hosts() {
+                // A `Test` has no `settle`, and promises the whole wait.
+                if !self.scenario.is_of_test() {
                     warn_of_delay(summary, wrong_at, backlog);
                 }
             }

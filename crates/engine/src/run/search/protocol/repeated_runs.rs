@@ -114,8 +114,8 @@ enum DiskLoss {
 
 /// Repeats a run, and returns how many of its problems follow from disks that faults have destroyed.
 fn find_disk_loss(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> DiskLoss {
-    // A run of hosts wipes only one of them, and its test claims to survive that.
-    if scenario.is_of_hosts() {
+    // A run with steps wipes only one node, and its test claims to survive that.
+    if scenario.has_steps() {
         return DiskLoss::Harmless;
     }
 

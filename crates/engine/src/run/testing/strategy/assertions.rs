@@ -174,7 +174,8 @@ impl Storms {
         if let Some(omissions) = self.describe_omissions() {
             text += &format!("; it does not try {omissions}");
         }
-        text += &cases.totals.describe_requests_and_faults();
+        text += &cases.totals.describe_requests();
+        text += &cases.totals.describe_faults();
         text += &cases.totals.describe_unseen();
         text + &cases.describe_caveats(&[])
     }

@@ -30,8 +30,7 @@ use crate::run::testing::whole_run::to_run_path;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::scenario::file::{FoundRun, ScenarioFile};
-use crate::scenario::hosts::save_for_hosts;
-use crate::scenario::hosts::to_host_folder;
+use crate::scenario::hosts::save_for_test;
 use crate::sim::active_faults::is_ruled_out;
 use crate::sim::network::Latency;
 use crate::watch::selection::Focus;
@@ -65,23 +64,28 @@ impl<'a> ShrunkRun<'a> {
     ) -> Option<ShrunkRun<'a>> {
         let mut run = ShrunkRun::repeat(protocol, &failing.scenario)?;
         run.shorten_walk(failing, keep_going);
-        run.remove_latency_of_livelock();
-        run.shrink(keep_going);
-        run.remove_needless_paths();
+        run.shrink_nodes(keep_going);
         Some(run)
+    }
+
+    /// Takes a run of nodes through the stages that follow the shortening of its walk.
+    pub fn shrink_nodes(&mut self, keep_going: &dyn Fn() -> bool) {
+        self.remove_latency_of_livelock();
+        self.shrink(keep_going);
+        self.remove_needless_paths();
     }
 
     /// Saves a run of hosts, so that the next start of its test shrinks it if this one is stopped.
     /// Returns `None`, and removes the file, if the run does not fail again.
     pub fn save_and_repeat(protocol: &'a dyn Protocol, scenario: &Scenario) -> Option<ShrunkRun<'a>> {
         let json = scenario.to_concise_json();
-        let path = FailureFile::new(json.clone()).to_path(&to_host_folder(&scenario.name));
+        let path = FailureFile::new(json.clone()).to_path(&scenario.to_own_folder());
         let first_file = write_at_once(&path, json.as_bytes()).is_ok().then_some(path.clone());
         // A note without a position and a fingerprint makes the next start shrink from the beginning.
         _ = write_at_once(&to_note_path(&scenario.name, &path), b"\n");
 
         let Some(run) = ShrunkRun::repeat(protocol, scenario) else {
-            remove_saved(&scenario.name, &path);
+            remove_saved(scenario, &path);
             return None;
         };
 
@@ -154,7 +158,7 @@ impl<'a> ShrunkRun<'a> {
     /// Removes the file of a run that is not reported.
     pub fn discard(self) {
         if let Some(path) = &self.first_file {
-            remove_saved(&self.original.name, path);
+            remove_saved(&self.original, path);
         }
     }
 
@@ -265,9 +269,9 @@ impl<'a> ShrunkRun<'a> {
         let ShrunkRun { protocol, original, smallest, summary, .. } = self;
         let found = self.earlier.as_ref().map(|(_, found)| found.clone()).unwrap_or_default();
         let text = to_text(&Finding::new(*protocol, original, smallest, summary, &found).file);
-        let mut report = explain(*protocol, smallest, summary) + &save_for_hosts(&text, &smallest.name);
+        let mut report = explain(*protocol, smallest, summary) + &save_for_test(&text, smallest);
 
-        let path = text.to_path(&to_host_folder(&smallest.name));
+        let path = text.to_path(&smallest.to_own_folder());
         report += self.remove_replaced_files(&path);
         report += &self.save_position(&path);
         report
@@ -280,13 +284,13 @@ impl<'a> ShrunkRun<'a> {
         if let Some(old) = &self.first_file
             && is_replaced(old)
         {
-            remove_saved(&self.smallest.name, old);
+            remove_saved(&self.smallest, old);
         }
 
         if let Some((old, _)) = &self.earlier
             && is_replaced(old)
         {
-            remove_saved(&self.smallest.name, old);
+            remove_saved(&self.smallest, old);
             return "  note    this run was shrunk further, and has replaced its earlier file\n";
         }
         ""
@@ -310,10 +314,10 @@ impl<'a> ShrunkRun<'a> {
 }
 
 /// Removes a saved failure with its note, and its folder if that is then empty.
-fn remove_saved(test_name: &str, saved: &Path) {
-    _ = std::fs::remove_file(to_note_path(test_name, saved));
+fn remove_saved(scenario: &Scenario, saved: &Path) {
+    _ = std::fs::remove_file(to_note_path(&scenario.name, saved));
     _ = std::fs::remove_file(saved);
-    _ = std::fs::remove_dir(to_host_folder(test_name));
+    _ = std::fs::remove_dir(scenario.to_own_folder());
 }
 
 /// Returns the path of the note that says where the shrinking of a saved failure has stopped.
@@ -327,7 +331,7 @@ fn keep_unreported(scenario: &Scenario, problem: &str) -> UnreportedFailure {
     let heading = format!("`{}`: {}.", printable(&scenario.name), printable(problem.trim_end_matches('.')));
     let scenario = scenario.clone();
     UnreportedFailure::keep(move || {
-        let rows = save_for_hosts(&FailureFile::new(scenario.to_concise_json()), &scenario.name);
+        let rows = save_for_test(&FailureFile::new(scenario.to_concise_json()), &scenario);
         format!(
             "\nFAIL  {heading}\n      This other failure was still being shrunk, so it is saved as it was found.\n\n{rows}"
         )

@@ -1,5 +1,5 @@
-//! The search and the retest of a property test as separate steps, for `rumormill-hosts`.
-//! That package words its own messages, so nothing here names a command or panics with a failure.
+//! The search and the retest of a property test as separate steps, for the `Test` of hosts and that of
+//! nodes. They word their own messages, so nothing here names a command or panics with a failure.
 
 pub use rumormill_harness::allowance::Allowance;
 use rumormill_harness::output;
@@ -17,7 +17,7 @@ use crate::run::testing::saved_failures::{Outcome, SavedFailure};
 use crate::run::testing::secret_variables::mask_text;
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
-use crate::scenario::hosts::save_for_hosts;
+use crate::scenario::hosts::save_for_test;
 use crate::sim::active_faults::is_ruled_out;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::forgiven::Forgivable;
@@ -76,6 +76,34 @@ impl HostSearch {
     /// Prepares a search whose cases also make the runs of `draw_further_runs`.
     pub fn new(storms: Storms, draw_further_runs: DrawFurtherRuns) -> HostSearch {
         HostSearch(Storms { draw_further_runs: Some(draw_further_runs), ..storms.once() })
+    }
+
+    /// Prepares a search that panics if the nodes are not deterministic.
+    pub fn of_nodes(storms: Storms) -> HostSearch {
+        HostSearch(storms)
+    }
+
+    /// Measures the nodes to make a plan, as a property test does. Returns a run that fails meanwhile.
+    pub fn measure_nodes(&self, allowance: Allowance) -> Option<FailingRun> {
+        self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.plan()));
+        let case = self.0.count_calibration_runs().filter(|case| case.verdict == StormVerdict::Fails)?;
+        Some(FailingRun { scenario: case.scenario, walk: None })
+    }
+
+    /// Runs a scenario twice, and panics if the events differ.
+    pub fn assert_deterministic(&self, scenario: &Scenario) {
+        self.0.assert_deterministic(scenario);
+    }
+
+    /// Returns the line with the share of successful requests. It begins with a line break.
+    pub fn describe_requests(&self) -> String {
+        lock(&self.0.cases).totals.describe_requests()
+    }
+
+    /// Returns the lines with the faults that took effect, and with the conditions that have never held.
+    pub fn describe_faults(&self) -> String {
+        let cases = lock(&self.0.cases);
+        cases.totals.describe_faults() + &cases.totals.describe_unseen()
     }
 
     /// Sets what the cases draw from. Call it once, before they run.
@@ -161,7 +189,7 @@ pub fn retest(
         Outcome::Outdated(reason) => Retest::Outdated(reason),
         Outcome::Fails(text) => Retest::Fails(text),
         Outcome::FailsNearby(text, file) => {
-            Retest::Fails(text + &save_for_hosts(&to_text(&file), &file.scenario.name))
+            Retest::Fails(text + &save_for_test(&to_text(&file), &file.scenario))
         }
     })
 }

@@ -99,7 +99,12 @@ impl JudgedCase {
         let mut case = JudgedCase::new(protocol, scenario, &summary, addition);
         case.forgive_loss_to_wipes(protocol, given, &summary);
         if let Some(standstill) = drawn.standstill.filter(|_| case.verdict == StormVerdict::Passes) {
-            case.warnings.push(standstill.to_warning("write \"tolerates\": 1 in the scenario"));
+            let remedy = if given.is_of_node_test() {
+                "call `.tolerates(1)` on the nodes"
+            } else {
+                "write \"tolerates\": 1 in the scenario"
+            };
+            case.warnings.push(standstill.to_warning(remedy));
         }
         case.add_warnings(earlier_warnings);
 

@@ -85,6 +85,11 @@ fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let mut bursts: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     let mut loads: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     for (index, request) in RequestId::enumerate(requests) {
+        let is_routine = events.focus.routine_request == Some(&texts.at(request.invoke).label.head);
+        if is_routine && request.role < Role::Cited {
+            continue;
+        }
+
         if events.must_show(request) {
             singles.push(index);
         } else if let Some(burst) = request.arrival.and_then(|arrival| ranking.bursts.get(&arrival)) {

@@ -365,7 +365,7 @@ impl<'a> Rules<'a> {
         let mut reads: Vec<&Request> =
             requests.iter().rev().filter(|request| !request.is_write()).take(MAX_SEARCHED).collect();
         reads.sort_by_cached_key(|read| read.end.is_none_or(|end| self.events.lacked_values(end).is_empty()));
-        let reads = reads.iter().take(FEW).map(|read| self.by_position[&read.invoke]).collect();
+        let reads = self.at_positions(reads.iter().take(FEW).map(|read| &read.invoke));
         in_turns([writes, reads])
     }
 

@@ -339,6 +339,7 @@ fn list_roles(config: &Config) -> RoleLayout {
             clock_step: allows(Fault::ClockStep),
             disk: allows(Fault::FailingDisk),
             full_disk: allows(Fault::FullDisk),
+            others: false,
         };
         (host.name, faults)
     });
@@ -373,6 +374,9 @@ impl Node for Machine {
         }
         machine.run.progress.has_late_power_loss.set(machine.run.progress.is_ending.get());
         machine.run.progress.awaited.borrow_mut().forget_host(ctx.me());
+        if let Some(version) = machine.run.count_boot(ctx.me()) {
+            ctx.note(format_args!("starts as {version}"));
+        }
         machine.start_program(ctx);
         machine
     }

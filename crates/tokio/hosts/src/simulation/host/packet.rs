@@ -1,7 +1,7 @@
 //! What hosts send to each other: the segments of byte streams, and datagrams in the same form.
 
 use rumormill_node::node::streams::{Segment, SegmentBody};
-use rumormill_steps::judge::variant::read_variant;
+use rumormill_node::node::wire::variant::read_variant;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

@@ -156,7 +156,7 @@ impl Process {
     }
 
     async fn run_main(self: Rc<Self>) {
-        match (self.role().start)(self.host_index()).await {
+        match self.run.find_main(self.me)(self.host_index()).await {
             Ok(state) => {
                 *self.state.lock().await = Some(state);
                 _ = self.has_main_returned.set(());

@@ -11,10 +11,11 @@ use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::node::file_support::count_calls;
+use rumormill_node::node::upgrade::Version;
 use rumormill_node::time::{Span, Time};
 use rumormill_steps::judge::workload::Event;
 use rumormill_steps::outline::Outline;
-use rumormill_steps::plan::RoleKind;
+use rumormill_steps::plan::{RoleKind, Start};
 use rumormill_steps::process::progress::{Duty, Progress, RunSlot};
 use rumormill_steps::session::remedy::Remedy;
 use serde::{Deserialize, Serialize};
@@ -95,6 +96,8 @@ pub(crate) struct Run {
     pub(super) hosts_with_left_files: RefCell<BTreeSet<NodeId>>,
     /// One for each host.
     pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
+    /// How often each host has booted. A `main` that fails and is started again does not count.
+    boot_counts: Vec<Cell<u32>>,
     /// The processes that all hosts have started.
     pub(super) process_count: Cell<u32>,
     /// What hosts have recorded on channels, if this is the run of a script.
@@ -130,6 +133,7 @@ impl Run {
         progress.is_crowded = config.is_crowded;
         Run {
             file_attributes: sim.plan.hosts.iter().map(|_| Arc::default()).collect(),
+            boot_counts: vec![Cell::new(0); sim.plan.hosts.len()],
             process_count: Cell::new(0),
             session,
             sim,
@@ -148,6 +152,31 @@ impl Run {
             read_failed_at: Cell::new(None),
             idle_meter: Cell::default(),
             time_meter: RefCell::default(),
+        }
+    }
+
+    /// Counts a boot of a host. Returns its version if it has been restarted, and takes part in an upgrade.
+    pub(super) fn count_boot(&self, host: NodeId) -> Option<Version> {
+        let boot_count = &self.boot_counts[host.index()];
+        boot_count.update(|count| count + 1);
+        if boot_count.get() == 1 || self.sim.program_of(host).upgrade.is_none() {
+            return None;
+        }
+
+        let version = self.find_version(host);
+        self.progress.counts.borrow_mut().upgrade_count += u64::from(version == Version::New);
+        Some(version)
+    }
+
+    fn find_version(&self, host: NodeId) -> Version {
+        self.sim.program_of(host).rollout.find_version(self.boot_counts[host.index()].get() - 1)
+    }
+
+    /// Returns the `main` of the version that a host has now.
+    pub(super) fn find_main(&self, host: NodeId) -> &Start {
+        match (&self.sim.program_of(host).upgrade, self.find_version(host)) {
+            (Some(main), Version::New) => main,
+            (Some(_), Version::Old) | (None, _) => &self.sim.plan.role_of(host).start,
         }
     }
 

@@ -1,75 +1,103 @@
-//! Runs the handlers of a role `R` inside those of an outer node `N`, and passes their effects on.
+//! Runs the handlers of a node `R` inside those of an outer node `N`, and passes their effects on.
+//! The inner node is a role, one version of an upgrade, or the node of a test.
 
-use super::list::RoleList;
 use crate::base::hash::hash_of;
+use crate::base::id::Members;
+use crate::base::topology::Adjacency;
 use crate::node::file_support::has_files;
 use crate::node::library::wrappers::has_inexact_hash;
-use crate::node::{Context, Effect, EffectOf, Node, Outbox, QueuedEffect, SyncRequest};
+use crate::node::{
+    Call, Context, Effect, EffectOf, EventOf, Node, Outbox, QueuedEffect, Rejection, ResponseOf, SyncRequest,
+};
 
-/// The conversions from the types of a role to those of the outer node.
-pub(super) struct Embedding<R: Node, N: Node> {
-    pub(super) timer: fn(R::Timer) -> N::Timer,
-    pub(super) durable: fn(R::Durable) -> N::Durable,
+/// The conversions from the types of an inner node to those of the outer one.
+pub struct Embedding<R: Node, N: Node> {
+    pub message: fn(R::Message) -> N::Message,
+    pub timer: fn(R::Timer) -> N::Timer,
+    pub durable: fn(R::Durable) -> N::Durable,
+    pub reply: fn(Call, ResponseOf<R>) -> EffectOf<N>,
+    pub reject: fn(Call, Rejection) -> EffectOf<N>,
+    /// `None` drops the event.
+    pub event: fn(EventOf<R>) -> Option<EventOf<N>>,
 }
 
 impl<R: Node, N: Node<Workload = R::Workload, Message = R::Message>> Embedding<R, N> {
-    /// Returns an effect of the role as one of the outer node.
+    /// Returns the conversions for an outer node with the same workload and the same messages.
+    pub const fn new(timer: fn(R::Timer) -> N::Timer, durable: fn(R::Durable) -> N::Durable) -> Self {
+        let message = std::convert::identity;
+        Embedding { message, timer, durable, reply: Effect::Reply, reject: Effect::Reject, event: Some }
+    }
+}
+
+impl<R: Node, N: Node> Embedding<R, N> {
+    /// Returns an effect of the inner node as one of the outer node.
     fn convert(&self, effect: EffectOf<R>) -> EffectOf<N> {
         match effect {
-            Effect::Send(to, message) => Effect::Send(to, message),
-            Effect::Reply(call, response) => Effect::Reply(call, response),
-            Effect::Reject(call, rejection) => Effect::Reject(call, rejection),
+            Effect::Send(to, message) => Effect::Send(to, (self.message)(message)),
+            Effect::Reply(call, response) => (self.reply)(call, response),
+            Effect::Reject(call, rejection) => (self.reject)(call, rejection),
             Effect::SetTimer(timer, delay) => Effect::SetTimer((self.timer)(timer), delay),
             Effect::CancelTimer(timer) => Effect::CancelTimer((self.timer)(timer)),
-            Effect::Emit(event) => Effect::Emit(event),
+            Effect::Emit(_) => unreachable!("an outbox stores events as `QueuedEffect::Emit`"),
             Effect::Ask(service, question, ask) => Effect::Ask(service, question, ask),
         }
     }
 }
 
-/// A running node of a role.
-pub(super) struct Hosted<R: Node> {
-    pub(super) node: R,
+/// The settings and the cluster that an inner node sees.
+pub struct Surroundings<'a, R: Node> {
+    pub config: &'a R::Config,
+    pub members: &'a Members,
+    pub adjacency: &'a Adjacency,
+}
+
+impl<'a, R: Node> Surroundings<'a, R> {
+    /// Returns the cluster of the outer node, with these settings.
+    pub fn with_config<N: Node>(config: &'a R::Config, ctx: &Context<'a, N>) -> Self {
+        Surroundings { config, members: ctx.env.members, adjacency: ctx.env.adjacency }
+    }
+}
+
+/// A running inner node.
+pub struct Hosted<R: Node> {
+    pub node: R,
     /// Empty between handlers. It is kept so that they do not allocate.
     outbox: Outbox<R>,
     /// The hash of the state that was synced last, for a role that never syncs in a cluster that does.
     synced_hash: Option<u64>,
 }
 
-impl<R: RoleList> Hosted<R> {
-    /// Starts a node with the role `R`, and passes its effects on to `ctx`.
-    /// If `R` is a list of roles, `first_id`, the id of the list's first node, tells which of them applies.
-    pub(super) fn start<N>(
-        first_id: u32,
+impl<R: Node> Hosted<R> {
+    /// Starts a node by calling `start`, and passes its effects on to `ctx`, which must have none yet.
+    pub fn start<N: Node>(
         durable: R::Durable,
+        surroundings: Surroundings<'_, R>,
         ctx: &mut Context<'_, N>,
         embedding: &Embedding<R, N>,
-    ) -> Self
-    where
-        N: Node<Workload = R::Workload, Config = R::Config, Message = R::Message>,
-    {
+        start: impl FnOnce(R::Durable, &mut Context<'_, R>) -> R,
+    ) -> Self {
         // If another role syncs, the host stores state only at syncs. So `pass_effects` must request them for
         // a role that never does.
         let needs_implicit_syncs = N::DURABILITY.needs_sync() && !R::DURABILITY.needs_sync();
         let synced_hash = if needs_implicit_syncs { Some(hash_of(&durable)) } else { None };
 
         let mut outbox = Outbox::new();
-        let node = R::start_role(first_id, durable, &mut ctx.for_role(&mut outbox));
+        let node = start(durable, &mut ctx.for_inner(surroundings, &mut outbox));
         let mut hosted = Hosted { node, outbox, synced_hash };
         hosted.pass_effects(ctx.outbox, embedding);
         hosted
     }
 
-    /// Runs a handler of the role with the role's own outbox, and passes its effects on to `ctx`.
-    pub(super) fn call<N>(
+    /// Runs a handler with the inner node's own outbox, and passes its effects on to `ctx`, which must have
+    /// none yet.
+    pub fn call<N: Node>(
         &mut self,
+        surroundings: Surroundings<'_, R>,
         ctx: &mut Context<'_, N>,
         embedding: &Embedding<R, N>,
         handler: impl FnOnce(&mut R, &mut Context<'_, R>),
-    ) where
-        N: Node<Workload = R::Workload, Config = R::Config, Message = R::Message>,
-    {
-        handler(&mut self.node, &mut ctx.for_role(&mut self.outbox));
+    ) {
+        handler(&mut self.node, &mut ctx.for_inner(surroundings, &mut self.outbox));
         self.pass_effects(ctx.outbox, embedding);
     }
 
@@ -80,10 +108,7 @@ impl<R: RoleList> Hosted<R> {
     /// Moves the effects and syncs of the role to the empty outbox of the outer node.
     /// For a role that never syncs in a cluster that does, it first adds a blocking sync if the state may
     /// have changed.
-    fn pass_effects<N>(&mut self, outer: &mut Outbox<N>, embedding: &Embedding<R, N>)
-    where
-        N: Node<Workload = R::Workload, Message = R::Message>,
-    {
+    fn pass_effects<N: Node>(&mut self, outer: &mut Outbox<N>, embedding: &Embedding<R, N>) {
         // The role relies on its state being on disk before its effects are applied.
         if let Some(synced_hash) = &mut self.synced_hash {
             let state = self.node.to_durable();
@@ -111,8 +136,13 @@ impl<R: RoleList> Hosted<R> {
 
         outer.receivers.append(&mut self.outbox.receivers);
         outer.effects.extend(self.outbox.effects.drain(..).map(|effect| match effect {
-            QueuedEffect::SendToMany(count, message) => QueuedEffect::SendToMany(count, message),
-            QueuedEffect::Emit(event) => QueuedEffect::Emit(event),
+            QueuedEffect::SendToMany(count, message) => {
+                QueuedEffect::SendToMany(count, (embedding.message)(message))
+            }
+            // Syncs and calls on files refer to positions, so a dropped event leaves an empty effect.
+            QueuedEffect::Emit(event) => {
+                (embedding.event)(event).map_or(QueuedEffect::Effect(None), QueuedEffect::Emit)
+            }
             QueuedEffect::Effect(effect) => {
                 QueuedEffect::Effect(effect.map(|effect| embedding.convert(effect)))
             }

@@ -1,0 +1,94 @@
+//! The test of sans-IO nodes. Its clients are further nodes of the cluster, which run steps on a small executor.
+//!
+//! `sim` describes a run, `machine` and `observed` are the nodes that the simulator sees, and `search` takes a
+//! test through its stages. The search, the shrinker, the diagram and the retest are those of the engine.
+
+use std::fmt;
+use std::sync::Arc;
+
+use rumormill_harness::allowance::Budget;
+use rumormill_harness::output::print_note;
+use rumormill_harness::thread_pool::run_on_worker;
+use rumormill_harness::variables::choose_test_seed;
+use rumormill_node::Node;
+
+use crate::names::assert_plain;
+
+mod client;
+mod convergence;
+pub(crate) mod executor;
+mod machine;
+mod observed;
+mod packet;
+mod saved;
+mod scenarios;
+mod search;
+mod session;
+mod sim;
+
+pub use client::Client;
+pub use executor::sleep;
+use session::NodeSession;
+pub use sim::{Clients, Nodes, Sim};
+
+/// The closure of a test.
+type Describe<N> = Arc<dyn Fn(&mut Sim<N>) + Send + Sync>;
+
+/// A cluster of nodes with its clients, to be tested by a search for a run in which they fail.
+///
+/// `docs/guides/node-tests.md` has whole examples.
+#[must_use = "call `assert_pass_within`"]
+pub struct Test<N: Node> {
+    name: String,
+    describe: Describe<N>,
+    seed: Option<u64>,
+}
+
+impl<N: Node> Test<N> {
+    /// Creates a test, which keeps its failures in the folder `node-failures/NAME`.
+    ///
+    /// `describe` adds the nodes and the clients. It is called for each run, so state that it creates for
+    /// clients to share, such as an `Rc<Cell<u64>>`, is new in each run.
+    ///
+    /// # Panics
+    /// If the name is not one word.
+    #[track_caller]
+    pub fn new(name: &str, describe: impl Fn(&mut Sim<N>) + Send + Sync + 'static) -> Test<N> {
+        assert_plain(name, "a test");
+        Test { name: name.to_owned(), describe: Arc::new(describe), seed: None }
+    }
+
+    /// Makes the search try the same runs each time. By default it tries new ones, unless the variable
+    /// `PROPTEST_RNG_SEED` has a seed.
+    pub fn seed(self, seed: u64) -> Test<N> {
+        Test { seed: Some(seed), ..self }
+    }
+
+    /// Retests the saved failures, and then searches on all cores until the budget is used up.
+    /// A pass prints what was tried and left out, and the warnings of its runs.
+    ///
+    /// # Panics
+    /// - If a run fails. It is shrunk and saved, and the message has its diagram.
+    /// - If the test proves nothing, because it checks nothing, too few steps have succeeded, or the budget
+    ///   is 0.
+    /// - If a saved failure cannot be run any more.
+    /// - If two runs with one seed differ.
+    #[track_caller]
+    pub fn assert_pass_within(self, budget: Budget) {
+        budget.assert_positive();
+        let seed = self.seed.unwrap_or_else(choose_test_seed);
+        let session = NodeSession::open(&self.name, self.describe);
+        let search = search::prepare(&session);
+
+        match run_on_worker(|| search::check(&session, &search, budget, seed)) {
+            Ok(note) => print_note(&note),
+            Err(report) => panic!("{report}"),
+        }
+    }
+}
+
+impl<N: Node> fmt::Debug for Test<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Test").field(&self.name).finish()
+    }
+}

@@ -1,0 +1,321 @@
+//! The node of a test with clients: either the user's node, or a client.
+//! To the simulator, the requests and responses between the two are messages, and the steps are requests.
+
+use std::any::Any;
+use std::convert::identity;
+use std::fmt;
+use std::rc::Rc;
+use std::time::Duration;
+
+use rumormill_node::node::hosted::{Embedding, Hosted};
+use rumormill_node::node::invariants::projection::Projection;
+use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::node::wire::round_trip::number_variant;
+use rumormill_node::node::{
+    Ambient, Call, Durability, Effect, Files, Invariants, Rejection, RequestOf, ResponseOf,
+};
+use rumormill_node::service::Answer;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::{Context, Node, NodeId};
+use serde::Serialize;
+
+use super::client::CallId;
+use super::executor::sleep;
+use super::packet::Packet;
+use super::session::Config;
+use crate::judge::workload::{Request, Response, Steps, Success};
+use crate::plan::END_OF_RUN;
+use crate::process::ending::{REPORT_DELAY, end_run};
+use crate::process::{Process as _, admit, connect_first, find_obstacle, serve};
+
+mod client_process;
+mod run;
+
+use client_process::RunningClient;
+use run::Run;
+
+/// The time after a final request in which all other nodes get theirs, even if they wait for a sync.
+const ARRIVAL_TIME: Duration = Duration::from_millis(16);
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Timer<T> {
+    Node(T),
+    /// A sleep or a timeout of a client is due.
+    Wake,
+    /// It is time to look at the final requests.
+    Report,
+}
+
+impl<T: fmt::Debug> fmt::Debug for Timer<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Timer::Node(timer) => timer.fmt(f),
+            Timer::Wake => f.write_str("Wake"),
+            Timer::Report => f.write_str("Report"),
+        }
+    }
+}
+
+enum Kind<N: Node> {
+    Node(Hosted<N>),
+    Client(RunningClient<N>),
+}
+
+pub(super) struct Machine<N: Node> {
+    kind: Kind<N>,
+    run: Rc<Run<N>>,
+    /// The final requests that have no answer yet.
+    final_calls: Vec<Call>,
+    /// The time between the latest two looks at them. It doubles.
+    report_pause: Span,
+}
+
+/// Returns the token with which a node answers a request. Its number has the request's id and its client.
+fn to_call(id: CallId, client: NodeId) -> Call {
+    Call::new(u64::from(id.0) << 32 | u64::from(client.0))
+}
+
+fn id_of(call: &Call) -> CallId {
+    CallId((call.number() >> 32) as u32)
+}
+
+fn client_of(call: &Call) -> NodeId {
+    NodeId(call.number() as u32)
+}
+
+impl<N: Node> Machine<N> {
+    const EMBEDDING: Embedding<N, Self> = Embedding {
+        message: Packet::Peer,
+        timer: Timer::Node,
+        durable: identity,
+        reply: |call, response| Effect::Send(client_of(&call), Packet::Response(id_of(&call), response)),
+        reject: |call, rejection| Effect::Send(client_of(&call), Packet::Rejection(id_of(&call), rejection)),
+        event: |_| None,
+    };
+    const PROJECTION: Projection<N, Self> = Projection {
+        as_node: Self::as_node,
+        as_disk: |disk| Some(disk),
+        // Clients are never down, so a cluster without a running machine has none.
+        find_members: |view| {
+            Some(view.nodes().next().map_or(view.members(), |(_, machine)| &machine.run.nodes))
+        },
+    };
+
+    fn as_node(&self) -> Option<&N> {
+        match &self.kind {
+            Kind::Node(hosted) => Some(&hosted.node),
+            Kind::Client(_) => None,
+        }
+    }
+
+    fn call_node(&mut self, ctx: &mut Context<'_, Self>, handler: impl FnOnce(&mut N, &mut Context<'_, N>)) {
+        if let Kind::Node(hosted) = &mut self.kind {
+            hosted.call(self.run.surroundings(), ctx, &Self::EMBEDDING, handler);
+            self.run.observe(ctx.me(), &hosted.node);
+        }
+    }
+
+    fn run_client(&mut self, ctx: &mut Context<'_, Self>) {
+        if let Kind::Client(client) = &mut self.kind {
+            client.run_tasks(ctx);
+            self.answer_if_ended(ctx);
+        }
+    }
+
+    /// Spawns the task of a step, unless the run has failed or the client does not admit it.
+    fn begin_or_skip_step(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        match &self.kind {
+            Kind::Client(RunningClient { process, executor, .. })
+                if !self.run.progress.has_failed.get() && admit(&**process, request) =>
+            {
+                self.run.progress.causes.borrow_mut().note_step(ctx.host_time());
+                executor.spawn(serve(Rc::clone(process), request, call));
+                self.run_client(ctx);
+            }
+            Kind::Client(_) | Kind::Node(_) => ctx.reply(call, Response::Skipped),
+        }
+    }
+
+    /// Begins the end of the run. The call gets its answer at once if this machine has ended, and else later.
+    fn accept_final_call(&mut self, call: Call, ctx: &mut Context<'_, Self>) {
+        let Run { progress, sim, .. } = &*self.run;
+        progress.begin_ending();
+        self.final_calls.push(call);
+
+        match &self.kind {
+            Kind::Node(hosted) => {
+                sim.mailbox.remaining.borrow_mut().insert(ctx.me());
+                self.run.observe(ctx.me(), &hosted.node);
+                self.report_pause = ARRIVAL_TIME.into();
+            }
+            Kind::Client(RunningClient { process, executor, .. }) => {
+                if !progress.has_ended(ctx.me()) && !process.activity().is_ending.replace(true) {
+                    let process = Rc::clone(process);
+                    executor.spawn(async move {
+                        sleep(ARRIVAL_TIME).await;
+                        end_run(process).await;
+                    });
+                }
+                self.report_pause = REPORT_DELAY;
+            }
+        }
+
+        ctx.set_timer(Timer::Report, self.report_pause);
+        self.run_client(ctx);
+        self.answer_if_ended(ctx);
+    }
+
+    fn answer_if_ended(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.run.progress.has_ended(ctx.me()) {
+            self.answer_final_calls(&Response::Ok(Success::default()), ctx);
+        }
+    }
+
+    fn answer_final_calls(&mut self, response: &Response, ctx: &mut Context<'_, Self>) {
+        for call in self.final_calls.drain(..) {
+            ctx.reply(call, response.clone());
+            ctx.cancel_timer(Timer::Report);
+        }
+    }
+
+    /// Answers the final requests if this machine has ended, or says why it has not once they have waited.
+    fn report(&mut self, ctx: &mut Context<'_, Self>) {
+        let obstacle = match &self.kind {
+            _ if self.run.progress.has_ended(ctx.me()) => None,
+            Kind::Node(_) => self.run.check_convergence(),
+            Kind::Client(client) => find_obstacle(&*client.process),
+        };
+
+        self.report_pause = self.report_pause + self.report_pause;
+        if self.run.progress.has_ended(ctx.me()) {
+            self.answer_if_ended(ctx);
+        } else if self.report_pause < REPORT_DELAY {
+            ctx.set_timer(Timer::Report, self.report_pause);
+        } else {
+            self.answer_final_calls(&obstacle.map_or(Response::Waiting, Response::NotYet), ctx);
+        }
+    }
+
+    fn accept_answer(
+        &mut self,
+        id: CallId,
+        answer: Result<ResponseOf<N>, Rejection>,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        if self.run.sim.mailbox.accept(id, answer) {
+            self.run_client(ctx);
+        }
+    }
+}
+
+impl<N: Node> Node for Machine<N> {
+    const DURABILITY: Durability = N::DURABILITY;
+    const FILES: Files = N::FILES;
+    const AMBIENT: Ambient = N::AMBIENT;
+    const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(Config::to_layout);
+
+    type Workload = Steps;
+    type Config = Config;
+    type Message = Packet<N::Message, RequestOf<N>, ResponseOf<N>>;
+    type Timer = Timer<N::Timer>;
+    type Durable = N::Durable;
+
+    fn start(config: &Config, durable: N::Durable, ctx: &mut Context<'_, Self>) -> Self {
+        let run = config.find_run(|session| Run::<N>::new(session, ctx.nodes()));
+        run.progress.has_late_power_loss.set(run.progress.is_ending.get());
+
+        let kind = if run.nodes.contains(ctx.me()) {
+            let start = |durable, ctx: &mut Context<'_, N>| N::start(ctx.config(), durable, ctx);
+            Kind::Node(Hosted::start(durable, run.surroundings(), ctx, &Self::EMBEDDING, start))
+        } else {
+            let client = RunningClient::new(Rc::clone(&run), ctx.me());
+            let uptime = ctx.host_time().since(Time::ZERO);
+            client.executor.spawn(connect_first(Rc::clone(&client.process), uptime.into()));
+            Kind::Client(client)
+        };
+
+        let mut machine = Machine { kind, run, final_calls: Vec::new(), report_pause: Span::ZERO };
+        machine.run_client(ctx);
+        machine
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        if request.step == END_OF_RUN {
+            self.accept_final_call(call, ctx);
+        } else {
+            self.begin_or_skip_step(request, call, ctx);
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, packet: Self::Message, ctx: &mut Context<'_, Self>) {
+        match packet {
+            Packet::Peer(message) => self.call_node(ctx, |node, ctx| node.on_message(from, message, ctx)),
+            Packet::Request(id, request) => {
+                if self.run.delivered.borrow_mut().insert(id) {
+                    self.call_node(ctx, |node, ctx| node.on_request(request, to_call(id, from), ctx));
+                }
+            }
+            Packet::Response(id, response) => self.accept_answer(id, Ok(response), ctx),
+            Packet::Rejection(id, rejection) => self.accept_answer(id, Err(rejection), ctx),
+        }
+    }
+
+    fn on_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self>) {
+        match timer {
+            Timer::Node(timer) => self.call_node(ctx, |node, ctx| node.on_timer(timer, ctx)),
+            Timer::Wake => {
+                if let Kind::Client(client) = &mut self.kind {
+                    client.deadline = None;
+                }
+                self.run_client(ctx);
+            }
+            Timer::Report => self.report(ctx),
+        }
+    }
+
+    fn on_topology(&mut self, ctx: &mut Context<'_, Self>) {
+        self.call_node(ctx, N::on_topology);
+    }
+
+    fn on_answer(&mut self, question: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
+        self.call_node(ctx, |node, ctx| node.on_answer(question, answer, ctx));
+    }
+
+    fn to_durable(&self) -> N::Durable {
+        self.as_node().map(N::to_durable).unwrap_or_default()
+    }
+
+    fn inspect_state(&self) -> impl Serialize {
+        self.as_node().map(N::inspect_state)
+    }
+
+    fn explain_silence(&self) -> Vec<String> {
+        self.as_node().map(N::explain_silence).unwrap_or_default()
+    }
+
+    /// Gives messages, requests and answers their own ranges. Variants that share a number get spot checks.
+    fn classify_message(packet: &Self::Message) -> u64 {
+        match packet {
+            Packet::Peer(message) => N::classify_message(message) % 40,
+            Packet::Request(_, request) => 40 + number_variant(request) % 12,
+            Packet::Response(_, response) => 52 + number_variant(response) % 11,
+            Packet::Rejection(..) => 63,
+        }
+    }
+
+    fn invariants() -> Invariants<Self> {
+        Projection::add_invariants(&Self::PROJECTION, Invariants::new())
+    }
+
+    fn is_tick(timer: &Self::Timer) -> bool {
+        match timer {
+            Timer::Node(timer) => N::is_tick(timer),
+            Timer::Wake => false,
+            Timer::Report => true,
+        }
+    }
+
+    fn as_any_role(&self) -> &dyn Any {
+        self.as_node().map_or(self, N::as_any_role)
+    }
+}

@@ -1,0 +1,150 @@
+//! A client as a process that takes steps. It connects the handlers of the simulator to an executor.
+
+use std::cell::RefCell;
+use std::ops::DerefMut;
+use std::rc::Rc;
+use std::time::Duration;
+
+use rumormill_node::node::adapters::DetachedContext;
+use rumormill_node::time::{Span, Time};
+use rumormill_node::{Context, Node, NodeId};
+
+use super::run::Run;
+use super::{Machine, Timer};
+use crate::Fault;
+use crate::judge::causes::SeenCauses;
+use crate::judge::delivery::to_event;
+use crate::nodes::client::Outgoing;
+use crate::nodes::executor::{Executor, Lock, TaskState, sleep, timeout};
+use crate::nodes::packet::Packet;
+use crate::plan::{Plan, State};
+use crate::process::progress::Progress;
+use crate::process::{Activity, Process, StepEffect};
+
+/// A client with its tasks.
+pub(super) struct RunningClient<N: Node> {
+    pub(super) process: Rc<ClientProcess<N>>,
+    /// The tasks own the process, so that must not own them.
+    pub(super) executor: Rc<Executor>,
+    /// When [`Timer::Wake`] fires, on the monotonic clock.
+    pub(super) deadline: Option<Time>,
+}
+
+pub(super) struct ClientProcess<N: Node> {
+    run: Rc<Run<N>>,
+    me: NodeId,
+    activity: Activity,
+    state: Lock<Option<State>>,
+    effects: RefCell<Vec<StepEffect>>,
+}
+
+impl<N: Node> RunningClient<N> {
+    pub(super) fn new(run: Rc<Run<N>>, me: NodeId) -> RunningClient<N> {
+        let activity = Activity::default();
+        let process =
+            ClientProcess { run, me, activity, state: Lock::default(), effects: RefCell::default() };
+        RunningClient { process: Rc::new(process), executor: Rc::default(), deadline: None }
+    }
+
+    /// Runs the tasks until they all wait, and passes on what they have done.
+    pub(super) fn run_tasks(&mut self, ctx: &mut Context<'_, Machine<N>>) {
+        let Run { progress, sim, .. } = &*self.process.run;
+        if progress.has_failed.get() {
+            return;
+        }
+
+        let may_stall = !progress.is_ending.get() && self.process.role().faults.contains(&Fault::Pause);
+        self.executor.handler.replace(may_stall.then(|| DetachedContext::new(ctx)));
+        progress.now.set(ctx.host_time());
+        let deadline = self.executor.run(ctx.monotonic_now());
+        if self.executor.has_stalled.take() {
+            progress.causes.borrow_mut().note_fault(ctx.host_time());
+        }
+
+        if std::mem::replace(&mut self.deadline, deadline) != deadline {
+            ctx.set_timer(Timer::Wake, deadline.map_or(Span::FOREVER, |at| at.since(ctx.monotonic_now())));
+        }
+        for record in self.executor.records.borrow_mut().drain(..) {
+            if progress.admit_record(&sim.plan, record, ctx.me()) {
+                ctx.emit(to_event(record));
+            }
+        }
+        for effect in self.process.effects.borrow_mut().drain(..) {
+            effect.apply(ctx);
+        }
+        for Outgoing { node, id, request } in sim.mailbox.outgoing.borrow_mut().drain(..) {
+            ctx.send(node, Packet::Request(id, request));
+        }
+    }
+}
+
+impl<N: Node> Process for ClientProcess<N> {
+    fn me(&self) -> NodeId {
+        self.me
+    }
+
+    fn plan(&self) -> &Plan {
+        &self.run.sim.plan
+    }
+
+    fn progress(&self) -> &Progress {
+        &self.run.progress
+    }
+
+    fn activity(&self) -> &Activity {
+        &self.activity
+    }
+
+    fn sleep(time: Duration) -> impl Future<Output = ()> {
+        sleep(time)
+    }
+
+    fn timeout<F: Future>(time: Duration, work: F) -> impl Future<Output = Option<F::Output>> {
+        timeout(time, work)
+    }
+
+    fn lock_state(&self) -> impl Future<Output = impl DerefMut<Target = Option<State>>> {
+        self.state.lock()
+    }
+
+    fn push_effect(&self, effect: StepEffect) {
+        self.effects.borrow_mut().push(effect);
+    }
+
+    fn note_failure(&self, _: String) {
+        self.progress().has_failed.set(true);
+    }
+
+    /// The start of the nodes is a cause, as a restart is: they may need their time to recover to elect a
+    /// leader. So is the network of a scenario file, which may lose or delay a message at any time.
+    fn find_causes(&self, began: Time) -> SeenCauses {
+        let Run { session, progress, .. } = &*self.run;
+        let is_starting =
+            began.since(Time::ZERO) < (session.outline.warmup + session.outline.recovery_time).into();
+        let faulted_at = if is_starting || session.file.has_key("network") {
+            Some(progress.now.get())
+        } else {
+            progress.causes.borrow().faulted_at()
+        };
+        SeenCauses { faulted_at, has_closed_connection: false }
+    }
+
+    fn begin_step(&self, id: u64) {
+        Executor::current().task.update(|task| TaskState { step_id: id, call_count: 0, ..task });
+    }
+
+    /// Deals the nodes to the clients of the role, so that one healthy node hides no other.
+    /// Each client has at least one round.
+    fn begin_last_round(&self, round: usize) -> bool {
+        let hosts = &self.plan().hosts;
+        let mut peers = self.run.clients.clone();
+        peers.retain(|id| hosts[id.index()].role == hosts[self.me.index()].role);
+
+        let servers = self.run.sim.mailbox.list_servers();
+        let position = peers.partition_point(|id| *id < self.me) + round * peers.len();
+        let has_round = round == 0 || position < servers.len();
+        let target = servers.get(position).copied();
+        Executor::current().task.update(|task| TaskState { target, ..task });
+        has_round
+    }
+}

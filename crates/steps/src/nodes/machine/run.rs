@@ -1,0 +1,104 @@
+//! What the nodes and the clients of one run share.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::id::NodeSet;
+use rumormill_node::base::topology::{Adjacency, Topology};
+use rumormill_node::node::hosted::Surroundings;
+use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::{Members, Node, NodeId};
+
+use crate::error::to_error;
+use crate::judge::workload::{Failure, FailureKind};
+use crate::nodes::client::CallId;
+use crate::nodes::convergence::{Divergence, NodeValues};
+use crate::nodes::session::NodeSession;
+use crate::nodes::sim::Sim;
+use crate::process::progress::{Duty, Progress};
+
+pub(super) struct Run<N: Node> {
+    pub(super) session: Arc<NodeSession>,
+    pub(super) sim: Sim<N>,
+    pub(super) progress: Progress,
+    /// The cluster that the nodes see, which has no clients.
+    pub(super) nodes: Members,
+    adjacency: Adjacency,
+    /// The clients that shrinking has not removed.
+    pub(super) clients: Vec<NodeId>,
+    /// The network may duplicate a packet, but a node gets each request at most once.
+    pub(super) delivered: RefCell<BTreeSet<CallId>>,
+    values: RefCell<NodeValues>,
+}
+
+impl<N: Node> Run<N> {
+    /// Begins a run with these members, which include the clients.
+    pub(super) fn new(session: Arc<NodeSession>, members: &Members) -> Run<N> {
+        let sim = session.to_sim::<N>();
+        let node_count = sim.node_count().min(members.id_count());
+        let absent = (0..node_count).map(NodeId).filter(|id| !members.contains(*id));
+        let nodes = Members::all(node_count).without(&NodeSet::from_nodes(absent));
+
+        let inner = RoleLayout::of::<N>(sim.config()).map(|layout| layout.nodes_without_clients(node_count));
+        sim.mailbox.servers.replace(nodes.clone().without(&inner.unwrap_or_default()).iter().collect());
+
+        let mut duties = Duty::list_whole(&sim.plan);
+        for (id, duty) in (0..).map(NodeId).zip(&mut duties) {
+            if !members.contains(id) {
+                *duty = Duty::Nothing;
+            } else if nodes.contains(id) && !sim.convergences.is_empty() {
+                *duty = Duty::Checks;
+            }
+        }
+
+        Run {
+            session,
+            sim,
+            progress: Progress::new(duties),
+            adjacency: Adjacency::new(Topology::Total, &nodes),
+            clients: members.iter().filter(|id| !nodes.contains(*id)).collect(),
+            nodes,
+            delivered: RefCell::default(),
+            values: RefCell::default(),
+        }
+    }
+
+    pub(super) fn surroundings(&self) -> Surroundings<'_, N> {
+        Surroundings { config: self.sim.config(), members: &self.nodes, adjacency: &self.adjacency }
+    }
+
+    /// Keeps the values of a node, from its final request until the nodes have converged.
+    pub(super) fn observe(&self, id: NodeId, node: &N) {
+        if self.progress.is_ending.get()
+            && !self.progress.has_ended(id)
+            && self.sim.mailbox.remaining.borrow().contains(&id)
+        {
+            self.values.borrow_mut().update(&self.sim.convergences, id, node);
+        }
+    }
+
+    /// Ends the duty of all nodes if they have converged, and otherwise returns how they differ.
+    /// Nothing is compared while a step is open, because that may still change them.
+    pub(super) fn check_convergence(&self) -> Option<Failure> {
+        if self.progress.open_step_count.get() > 0 {
+            return None;
+        }
+
+        let Some(Divergence { node, text, place }) =
+            self.values.borrow().find_divergence(&self.sim.convergences)
+        else {
+            self.nodes.iter().for_each(|id| self.progress.duties[id.index()].set(Duty::Nothing));
+            return None;
+        };
+        let failure = Failure::new(FailureKind::Divergence, "converges", &to_error(text, place));
+        Some(Failure { culprit: Some(node), ..failure })
+    }
+}
+
+impl<N: Node> Drop for Run<N> {
+    fn drop(&mut self) {
+        lock(&self.session.findings.counts).add_run(&self.progress.counts.borrow());
+    }
+}

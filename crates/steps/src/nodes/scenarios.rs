@@ -1,0 +1,211 @@
+//! The scenarios of a test of nodes. Their keys are no part of its interface.
+//!
+//! A step may ask any node, so its outcomes do not show how long a failover takes. As for hosts, the seeds have
+//! several paces instead. A built-in workload lets the engine measure the nodes.
+
+use rumormill_engine::run::read;
+use rumormill_engine::run::search::plan::Scenarios;
+use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, NODE_TEST_PROTOCOL};
+use rumormill_engine::workload::load::Load;
+use rumormill_node::time::Span;
+use serde_json::{Map, Value, json};
+
+use super::session::NodeSession;
+use crate::fault::FaultSet as _;
+use crate::judge::workload::REQUEST_TIMEOUT;
+use crate::{Fault, NetworkFault};
+
+/// The times between two faults in milliseconds, each as often as it should be drawn. The first is the usual
+/// one.
+const PACES: [u64; 4] = [1_000, 1_000, 300, 3_000];
+/// The length of a load, in such intervals, and the steps in each.
+const INTERVALS_PER_RUN: u64 = 10;
+const STEPS_PER_INTERVAL: f64 = 10.0;
+
+/// The steps of the run without faults, and their highest rate per second, which is no flood.
+const CALM_STEPS: f64 = 200.0;
+const MAX_CALM_RATE: f64 = 10.0;
+
+/// The keys that a test takes from a scenario file: always, and with a built-in workload.
+const TAKEN_KEYS: [&str; 5] = ["network", "disk", "faults", "nemesis", "tolerates"];
+const WORKLOAD_KEYS: [&str; 2] = ["workload", "topology"];
+/// The keys that say nothing about a run.
+const LABEL_KEYS: [&str; 4] = ["$schema", "format", "name", "about"];
+
+/// What a test takes from a scenario file.
+#[derive(Default)]
+pub(super) struct ScenarioKeys {
+    taken: Map<String, Value>,
+    pub(super) ignored: Vec<String>,
+    /// The length of the load, if the file lists faults, whose times need it.
+    time_limit: Option<Span>,
+}
+
+impl ScenarioKeys {
+    /// Reads a file for a test with this built-in workload, if it has one.
+    #[track_caller]
+    pub(super) fn read(text: &str, workload: Option<&str>) -> ScenarioKeys {
+        let document = match Document::parse("the scenario", text) {
+            Ok(document) => document,
+            Err(error) => panic!("{error}"),
+        };
+        let Ok(file) = serde_json::from_str::<Map<String, Value>>(&document.root().json()) else {
+            panic!("a scenario is a JSON object; pass its text, as from `include_str!`")
+        };
+
+        let mut keys = ScenarioKeys::default();
+        if file.get("faults").and_then(Value::as_array).is_some_and(|faults| !faults.is_empty()) {
+            let settings = file.get("workload").and_then(Value::as_object).and_then(|it| it.values().next());
+            let written = settings.and_then(|it| serde_json::from_value(it["time_limit"].clone()).ok());
+            keys.time_limit = Some(written.unwrap_or(Load::default().time_limit));
+        }
+        for (key, value) in file {
+            if TAKEN_KEYS.contains(&&*key) || (workload.is_some() && WORKLOAD_KEYS.contains(&&*key)) {
+                keys.taken.insert(key, value);
+            } else if !LABEL_KEYS.contains(&&*key) {
+                keys.ignored.push(key);
+            }
+        }
+        keys
+    }
+
+    pub(super) fn has_key(&self, key: &str) -> bool {
+        self.taken.contains_key(key)
+    }
+
+    pub(super) fn has_faults(&self) -> bool {
+        self.has_key("faults") || self.has_key("nemesis")
+    }
+
+    /// Returns a time that the file sets for its nemesis.
+    fn find_nemesis_time(&self, key: &str) -> Option<Span> {
+        serde_json::from_value(self.taken.get("nemesis")?[key].clone()).ok()
+    }
+}
+
+/// Returns the kinds of faults that a test allows, for its nemesis.
+fn list_kinds(session: &NodeSession) -> Vec<&'static str> {
+    let NodeSession { outline, syncs, file, .. } = session;
+    let allows = |fault| outline.roles.iter().any(|role| role.faults.contains(&fault));
+
+    let mut network_faults = outline.faults.clone();
+    if file.time_limit.is_some() {
+        network_faults.remove(&NetworkFault::LongOutage);
+    }
+    let mut kinds: Vec<_> = network_faults.iter().map(|fault| fault.as_kind()).collect();
+    kinds.extend(Fault::ALL.into_iter().filter(|fault| allows(*fault)).map(Fault::as_kind));
+
+    if allows(Fault::Crash) {
+        kinds.push("crash-all");
+    }
+    if *syncs && allows(Fault::Crash) {
+        kinds.extend(["crash-in-sync", "slow-sync"]);
+    }
+    if *syncs && allows(Fault::Kill) {
+        kinds.extend(["kill-all", "kill-in-sync"]);
+    }
+    if !kinds.is_empty() {
+        kinds.extend(["reactive", "swarm"]);
+    }
+    kinds
+}
+
+/// Returns the scenario of a test, which leaves its load and its pace open.
+/// Its latency is bounded, so that only a fault makes a message slow.
+fn to_json(session: &NodeSession) -> Value {
+    let NodeSession { name, outline, .. } = session;
+    let kinds = list_kinds(session);
+    let mut json = json!({
+        "name": name,
+        "nodes": outline.hosts.len(),
+        "protocol": { NODE_TEST_PROTOCOL: { "test": name } },
+        "network": { "latency": { "uniform": { "min": "1ms", "max": "20ms" } } },
+        "warmup": Span::from(outline.warmup),
+        "nemesis": if kinds.is_empty() { Value::Null } else { json!({ "kinds": kinds }) },
+    });
+    if session.syncs {
+        json["disk"] = json!({ "sync": "5ms" });
+    }
+
+    if let Some(workload) = session.workload {
+        json["workload"] = json!({ workload: {} });
+    } else {
+        json["workload"] = json!({ HOST_WORKLOAD: { "test": name, "has_bursts": true } });
+        json["topology"] = json!("total");
+        json["timeout"] = json!(REQUEST_TIMEOUT);
+    }
+
+    for (key, value) in &session.file.taken {
+        json[key] = value.clone();
+    }
+    if let Some(count) = session.tolerates {
+        json["tolerates"] = json!(count);
+    }
+    json
+}
+
+fn set_load(json: &mut Value, rate: f64, time_limit: Span) {
+    let settings = &mut json["workload"][HOST_WORKLOAD];
+    settings["rate"] = json!(rate);
+    settings["time_limit"] = json!(time_limit);
+}
+
+/// Returns a scenario with steps whose faults have this interval, unless its file has one.
+fn to_paced(session: &NodeSession, interval_millis: u64) -> Value {
+    let file = &session.file;
+    let interval = file.find_nemesis_time("interval").unwrap_or(Span::from_millis(interval_millis));
+    let delay = file.find_nemesis_time("delay").unwrap_or(Span::from_nanos(interval.as_nanos() / 2));
+    let length = delay + Span::from_nanos(interval.as_nanos().saturating_mul(INTERVALS_PER_RUN));
+
+    let mut json = to_json(session);
+    set_load(&mut json, STEPS_PER_INTERVAL / interval.as_secs_f64(), file.time_limit.unwrap_or(length));
+    if let Some(nemesis) = json["nemesis"].as_object_mut() {
+        nemesis.insert("interval".to_owned(), json!(interval));
+        nemesis.insert("delay".to_owned(), json!(delay));
+    }
+    json
+}
+
+fn to_scenario(session: &NodeSession, json: &Value) -> Scenario {
+    read(session.protocol, "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Returns the text from which the search begins.
+pub(super) fn to_usual_text(session: &NodeSession) -> String {
+    let json = if session.workload.is_some() { to_json(session) } else { to_paced(session, PACES[0]) };
+    format!("{json:#}")
+}
+
+/// Returns what the search of a test with steps draws from.
+pub(super) fn to_plan(session: &NodeSession) -> Scenarios {
+    let file = &session.file;
+    let variants = PACES.map(|pace| to_scenario(session, &to_paced(session, pace)));
+    let open = OpenSettings {
+        rate: true,
+        time_limit: file.time_limit.is_none(),
+        interval: file.find_nemesis_time("interval").is_none(),
+        delay: file.find_nemesis_time("delay").is_none(),
+        size: false,
+    };
+    Scenarios {
+        usual: variants[0].clone(),
+        variants: variants.into(),
+        open,
+        idle_cost: IdleCost::Low,
+        clients: session.outline.list_clients(),
+    }
+}
+
+/// Returns a run with steps and without faults, which lasts three times as long as the nodes may need to start.
+/// Among faults, nearly every unknown outcome has an excuse.
+pub(super) fn to_calm(session: &NodeSession, seed: u64) -> Scenario {
+    let length = Span::from(3 * session.outline.recovery_time);
+    let mut json = to_json(session);
+    set_load(&mut json, MAX_CALM_RATE.min(CALM_STEPS / length.as_secs_f64()), length);
+    json["nemesis"] = Value::Null;
+    json["faults"] = json!([]);
+    Scenario { seed, ..to_scenario(session, &json) }
+}

@@ -1,0 +1,171 @@
+//! The stages of a test of nodes: saved failures, the engine's search, a run without faults, and the rules for
+//! a pass.
+
+use rumormill_engine::run::strategy::host_failures::ShrunkRun;
+use rumormill_engine::run::strategy::hosts::{FailingRun, HostSearch, SearchEnd};
+use rumormill_engine::scenario::Scenario;
+use rumormill_harness::allowance::{Allowance, Budget};
+use rumormill_harness::output::print_note;
+use rumormill_harness::overflow_checks;
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::text::{format_count, printable};
+use rumormill_node::rng::Key;
+
+use super::saved::retest_all;
+use super::scenarios::{to_calm, to_plan, to_usual_text};
+use super::session::NodeSession;
+use super::sim::NETWORK_FAULTS;
+use crate::Fault;
+use crate::fault::FaultSet as _;
+use crate::session::lack::{NoVerdict, StepLack};
+
+/// Returns the search of a test.
+///
+/// # Panics
+/// If its scenario is not valid, or the nodes have no method for their durable state.
+pub(super) fn prepare(session: &NodeSession) -> HostSearch {
+    let search = HostSearch::of_nodes((session.to_storms)(&to_usual_text(session)));
+    if session.workload.is_none() {
+        search.plan(to_plan(session));
+    }
+    search
+}
+
+/// Takes a test through its stages. Returns the note of its pass, or its report.
+pub(super) fn check(
+    session: &NodeSession,
+    search: &HostSearch,
+    budget: Budget,
+    seed: u64,
+) -> Result<String, String> {
+    let fixed_count = retest_all(session, budget)?;
+    lock(&session.findings.counts).forget_steps();
+
+    search_runs(session, search, Allowance::start(budget), seed)
+        .map_err(|report| format!("{report}  search  `.seed({seed})` makes the same runs\n"))?;
+    Ok(describe_pass(session, search, seed, fixed_count))
+}
+
+fn search_runs(
+    session: &NodeSession,
+    search: &HostSearch,
+    allowance: Allowance,
+    seed: u64,
+) -> Result<(), String> {
+    let examine = |failing: &FailingRun| examine_failure(session, search, failing, allowance);
+    if let Some(failing) = search.measure_nodes(allowance) {
+        return Err(examine(&failing));
+    }
+
+    match search.run(allowance, Key::new(seed, "nodes").stream().next_word() as u32) {
+        SearchEnd::Pass => {}
+        SearchEnd::Fail(failing) => return Err(examine(&failing)),
+        SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
+    }
+
+    // This run belongs to each pass, so no budget cuts it short.
+    if session.outline.has_steps()
+        && let Some(failing) =
+            search.try_run(to_calm(session, seed), Allowance::start_exactly(Budget::Cases(1)))
+    {
+        return Err(examine(&failing));
+    }
+
+    match StepLack::find(session) {
+        Some(lack) => Err(format!("UNKNOWN  This test proves nothing: {lack}.\n")),
+        None => Ok(()),
+    }
+}
+
+/// Saves and shrinks a run that has failed, and returns its report.
+fn examine_failure(
+    session: &NodeSession,
+    search: &HostSearch,
+    failing: &FailingRun,
+    allowance: Allowance,
+) -> String {
+    let _quiet = QuietThread::begin();
+    let Some(mut run) = ShrunkRun::save_and_repeat(session.protocol, &failing.scenario) else {
+        search.assert_deterministic(&failing.scenario);
+        return "FAIL  A run has failed, but not when it was repeated. Look for a static that changes, or for \
+                state that was created outside the closure of `Test::new`.\n"
+            .to_owned();
+    };
+
+    // The failure is announced at once, because the test may be stopped before its report.
+    print_note(&format!("`{}` is shrinking a failure: {}", session.name, run.introduce()));
+    let keep_going = allowance.limit_shrinking();
+    run.shorten_walk(failing, &keep_going);
+    run.shrink_nodes(&keep_going);
+
+    let report = run.report();
+    search.assert_deterministic(run.scenario());
+    report
+}
+
+/// Returns the report on a search in which too many runs are like this one, which has no verdict.
+fn examine_unknown(session: &NodeSession, search: &HostSearch, scenario: &Scenario) -> String {
+    let _quiet = QuietThread::begin();
+    let problems = session.protocol.run_for(scenario, &[]).problems;
+    let cause = match (session.workload, problems.first()) {
+        (None, _) => NoVerdict::of(&problems).to_string(),
+        (Some(_), Some(problem)) => printable(&problem.text),
+        (Some(_), None) => "no request was acknowledged".to_owned(),
+    };
+    let tried = describe_runs(session, search);
+    format!("UNKNOWN  This test proves nothing: in too many runs {cause}.\n  tried   {tried}\n")
+}
+
+/// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
+fn describe_runs(session: &NodeSession, search: &HostSearch) -> String {
+    format_count(search.count_runs(), "run") + &lock(&session.findings.counts).describe()
+}
+
+/// Says what a test that has passed has tried and left out.
+fn describe_pass(session: &NodeSession, search: &HostSearch, seed: u64, fixed_count: u64) -> String {
+    let mut text =
+        format!("`{}` with the seed {seed} passed {}", session.name, describe_runs(session, search));
+    if fixed_count > 0 {
+        text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
+    }
+
+    let untried = list_untried(session);
+    if !untried.is_empty() {
+        text += &format!("; it does not try {}", untried.join(", "));
+    }
+    if !session.file.ignored.is_empty() {
+        text += &format!(
+            "; it ignores these keys of its scenario: {}",
+            printable(&session.file.ignored.join(", "))
+        );
+    }
+
+    if session.workload.is_some() {
+        text += &search.describe_requests();
+    }
+    text + &search.describe_faults() + &search.describe_caveats(&[])
+}
+
+/// Returns the names of the faults that the test leaves out, unless its scenario file chooses them.
+fn list_untried(session: &NodeSession) -> Vec<String> {
+    let NodeSession { outline, protocol, .. } = session;
+    let mut untried = Vec::new();
+    if !session.file.has_key("nemesis") {
+        let applies = |fault: &Fault| match fault {
+            Fault::FailingDisk => session.syncs,
+            Fault::FullDisk => protocol.has_files(),
+            _ => true,
+        };
+        let spared =
+            Fault::ALL.into_iter().filter(|fault| applies(fault) && !outline.roles[0].faults.contains(fault));
+        untried.extend(spared.map(|fault| format!("Fault::{fault:?}")));
+
+        let spared = NETWORK_FAULTS.iter().filter(|(fault, _)| !outline.faults.contains(fault));
+        untried.extend(spared.map(|(fault, _)| format!("NetworkFault::{fault:?}")));
+    }
+    if !protocol.has_overflow_checks() {
+        untried.push(overflow_checks::describe_omission());
+    }
+    untried
+}

@@ -1,0 +1,325 @@
+//! The nodes, the clients and the network of one run, as a test describes them. This module runs nothing.
+
+use std::fmt::Debug;
+use std::marker::PhantomData;
+use std::rc::Rc;
+use std::time::Duration;
+
+use rumormill_engine::run::strategy::{Storms, storms};
+use rumormill_engine::run::{Protocol, of};
+use rumormill_engine::scenario::names::is_usable_name;
+use rumormill_engine::workload::{FaultClass, Workload};
+use rumormill_node::node::Files;
+use rumormill_node::{Node, NodeId};
+
+use super::Describe;
+use super::client::{Client, Mailbox};
+use super::convergence::Convergence;
+use super::observed::Observed;
+use crate::names::assert_plain;
+use crate::plan::{Plan, RoleKind, RolePlan};
+use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
+
+/// The faults that a node has unless its test or its workload rules them out, each with its class.
+const NODE_FAULTS: [(Fault, FaultClass); 2] =
+    [(Fault::Pause, FaultClass::Pause), (Fault::ClockSkew, FaultClass::Skew)];
+/// The same for a node that stores something.
+const RESTARTS: [(Fault, FaultClass); 2] =
+    [(Fault::Kill, FaultClass::Kill), (Fault::Crash, FaultClass::Crash)];
+/// The same for the network. The other faults of a network are those of TCP.
+pub(super) const NETWORK_FAULTS: [(NetworkFault, FaultClass); 4] = [
+    (NetworkFault::Partition, FaultClass::Partition),
+    (NetworkFault::LongOutage, FaultClass::Partition),
+    (NetworkFault::Flaky, FaultClass::Flaky),
+    (NetworkFault::Slow, FaultClass::Slow),
+];
+
+/// The nodes, the clients and the network of one run. The closure of [`Test::new`](super::Test::new) fills it.
+pub struct Sim<N: Node> {
+    /// Its first role has the nodes.
+    pub(super) plan: Plan,
+    config: Option<N::Config>,
+    pub(super) convergences: Vec<Convergence<N>>,
+    pub(super) mailbox: Rc<Mailbox<N>>,
+    pub(super) tolerates: Option<u32>,
+    pub(super) scenario: Option<String>,
+    pub(super) workload: Option<BuiltInWorkload>,
+}
+
+/// What a test needs of a workload, without its type.
+#[derive(Clone, Copy)]
+pub(super) struct BuiltInWorkload {
+    pub(super) name: &'static str,
+    survives: &'static [FaultClass],
+    pub(super) protocol: &'static dyn Protocol,
+    pub(super) to_storms: fn(&str) -> Storms,
+}
+
+impl<N: Node> Sim<N> {
+    /// Calls the closure of a test, and adds the faults that apply.
+    pub(super) fn new(describe: &Describe<N>) -> Sim<N> {
+        let mut sim = Sim {
+            plan: Plan::new(NETWORK_FAULTS.map(|(fault, _)| fault).into()),
+            config: None,
+            convergences: Vec::new(),
+            mailbox: Rc::default(),
+            tolerates: None,
+            scenario: None,
+            workload: None,
+        };
+        describe(&mut sim);
+        assert!(sim.config.is_some(), "this test has no nodes; call `sim.nodes(count, settings)`");
+
+        sim.add_default_faults();
+        sim
+    }
+
+    fn add_default_faults(&mut self) {
+        let survives = self.workload.map_or(&FaultClass::ALL[..], |workload| workload.survives);
+        let stores_data = size_of::<N::Durable>() > 0 || N::FILES != Files::NONE;
+        let restarts: &[_] = if stores_data { &RESTARTS } else { &[] };
+
+        let nodes = &mut self.plan.roles[0];
+        for (fault, class) in NODE_FAULTS.iter().chain(restarts) {
+            if survives.contains(class) && !nodes.ruled_out_faults.contains(fault) {
+                nodes.faults.insert(*fault);
+            }
+        }
+        for (fault, class) in NETWORK_FAULTS {
+            if !survives.contains(&class) {
+                self.plan.faults.remove(&fault);
+            }
+        }
+    }
+
+    pub(super) fn config(&self) -> &N::Config {
+        self.config.as_ref().expect("a test has nodes")
+    }
+
+    pub(super) fn node_count(&self) -> u32 {
+        self.plan.roles[0].host_count as u32
+    }
+
+    /// Adds the nodes n0, n1 and so on, with their settings.
+    ///
+    /// They are paused, and their clocks are wrong. If they store anything, they are also killed and crashed.
+    /// Shrinking removes nodes, so let them find each other through `ctx.nodes()`.
+    ///
+    /// # Panics
+    /// If `count` is 0, if the test has nodes already, or if they are async nodes with streams.
+    #[track_caller]
+    pub fn nodes(&mut self, count: usize, config: N::Config) -> Nodes<'_, N> {
+        assert!(self.config.is_none(), "call `nodes` only once; for several kinds of nodes, use `Roles`");
+        assert!(count > 0, "a test needs a node; write a count of at least 1");
+        assert!(N::FIND_STREAM_KERNEL.is_none(), "a `Test` cannot run an async node; use `storms`");
+
+        self.config = Some(config);
+        for index in 0..count {
+            self.plan.add_host("node", index);
+        }
+        self.plan.add_role(RolePlan::new("node", RoleKind::Hosts, async |_| Ok(()))).faults.clear();
+        Nodes(self)
+    }
+
+    /// Adds clients whose names end in 0, 1 and so on. Each calls `connect` after the
+    /// [`warmup`](Sim::warmup), and its steps get the result. That is often the [`Client`] itself:
+    /// `async |client| Ok(client)`.
+    ///
+    /// Clients use the same network as the nodes. They are paused and cut off, but never restarted.
+    ///
+    /// # Panics
+    /// If the test has no nodes yet, if `count` is 0, or if the name is taken or is not a word that ends in a
+    /// letter.
+    #[track_caller]
+    pub fn clients<S: 'static>(
+        &mut self,
+        name: &str,
+        count: usize,
+        connect: impl AsyncFn(Client<N>) -> Result<S> + 'static,
+    ) -> Clients<'_, S> {
+        assert!(self.config.is_some(), "call `nodes` before `clients`");
+        assert!(count > 0, "`{name}` has no client; write a count of at least 1");
+        assert_plain(name, "clients");
+        assert!(is_usable_name(name), "the name `{name}` is reserved; choose another");
+
+        for index in 0..count {
+            self.plan.add_host(name, index);
+        }
+        let mailbox = Rc::clone(&self.mailbox);
+        let start = async move |_| connect(Client::new(Rc::clone(&mailbox))).await;
+        Clients {
+            plan: self.plan.add_role(RolePlan::new(name, RoleKind::Clients, start)),
+            state: PhantomData,
+        }
+    }
+
+    /// Takes the clients and the judge of the nodes' workload, such as `GSet`, in place of
+    /// [`clients`](Sim::clients). Faults that the workload does not demand are left out.
+    pub fn workload(&mut self) -> &mut Sim<N>
+    where
+        N::Workload: Workload,
+    {
+        self.workload = Some(BuiltInWorkload {
+            name: N::Workload::NAME,
+            survives: N::Workload::SURVIVES,
+            protocol: of::<Observed<N>>(),
+            to_storms: storms::<Observed<N>>,
+        });
+        self
+    }
+
+    /// Adds a record of messages, for a queue or a subscription that makes these promises. Steps use it.
+    ///
+    /// # Panics
+    /// If the name is taken, or is not one word.
+    #[track_caller]
+    pub fn channel(&mut self, name: &str, promises: impl IntoIterator<Item = Promise>) -> Channel {
+        self.plan.add_channel(name, promises.into_iter().collect())
+    }
+
+    /// Rules out faults of the network that the nodes do not claim to survive. By default it has `Partition`,
+    /// `LongOutage`, `Flaky` and `Slow`.
+    pub fn without_faults(&mut self, faults: impl IntoIterator<Item = NetworkFault>) -> &mut Sim<N> {
+        for fault in faults {
+            self.plan.faults.remove(&fault);
+        }
+        self
+    }
+
+    /// Sets the time that the nodes get to start, before any step or fault. The default is 100 ms.
+    pub fn warmup(&mut self, time: Duration) -> &mut Sim<N> {
+        self.plan.warmup = time;
+        self
+    }
+
+    /// Takes the keys `network`, `disk`, `faults`, `nemesis` and `tolerates` from the text of a scenario file,
+    /// and with a [`workload`](Sim::workload) also `workload` and `topology`. A pass names the keys that it
+    /// has ignored.
+    pub fn scenario(&mut self, text: &str) -> &mut Sim<N> {
+        self.scenario = Some(text.to_owned());
+        self
+    }
+}
+
+/// The nodes of a test.
+pub struct Nodes<'a, N: Node>(&'a mut Sim<N>);
+
+impl<N: Node> Nodes<'_, N> {
+    /// Demands that all nodes come to have the same value after the faults.
+    /// That is checked before the last steps, which could repair a difference.
+    #[track_caller]
+    pub fn converges<V: PartialEq + Debug + 'static>(self, to_value: impl Fn(&N) -> V + 'static) -> Self {
+        self.converges_by_key(move |_, node| [((), to_value(node))])
+    }
+
+    /// Like [`converges`](Nodes::converges), for shards: all nodes that list a key must come to have the same
+    /// value for it. A node that should have a key but lacks it must list it, too, for example with `None`.
+    #[track_caller]
+    pub fn converges_by_key<K, V, I>(self, list_values: impl Fn(NodeId, &N) -> I + 'static) -> Self
+    where
+        K: Ord + Debug + 'static,
+        V: PartialEq + Debug + 'static,
+        I: IntoIterator<Item = (K, V)>,
+    {
+        self.0.convergences.push(Convergence::new(list_values));
+        self
+    }
+
+    /// Demands that the other nodes serve while up to so many are gone forever.
+    ///
+    /// By default a few runs take one node away. The others may then stop, which gets a warning, but must not
+    /// answer wrongly. With 0, no run does.
+    pub fn tolerates(self, count: u32) -> Self {
+        self.0.tolerates = Some(count);
+        self
+    }
+
+    /// Allows further faults of the nodes, such as [`Fault::Wipe`].
+    pub fn with_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        self.0.plan.roles[0].faults.extend(faults);
+        self
+    }
+
+    /// Rules out faults of the nodes.
+    pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        self.0.plan.roles[0].rule_out(faults);
+        self
+    }
+
+    /// Says for how long after their start or the faults the nodes may still make steps fail.
+    /// The default is 10 s. They also get as long as the faults have lasted.
+    pub fn recovers_within(self, time: Duration) -> Self {
+        self.0.plan.roles[0].set_recovery_time(time);
+        self
+    }
+
+    /// Bounds how much [`Fault::ClockSkew`] changes the speed of clocks and timers: with 0.1, they run at 0.9
+    /// to 1.1 times the correct speed. By default they run at half to twice that speed.
+    ///
+    /// # Panics
+    /// Unless the fraction is from 0.000001 to 0.5.
+    #[track_caller]
+    pub fn max_clock_drift(self, fraction: f64) -> Self {
+        self.0.plan.roles[0].limit_clock_drift(fraction);
+        self
+    }
+}
+
+/// Some clients of one kind. `S` is what their `connect` returns.
+pub struct Clients<'a, S> {
+    plan: &'a mut RolePlan,
+    state: PhantomData<fn(S) -> S>,
+}
+
+impl<S: 'static> Clients<'_, S> {
+    /// Adds something that these clients do again and again, at times that the search chooses.
+    ///
+    /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) that has a cause.
+    /// After the faults, every step that has begun must return, and each must succeed once more at every node.
+    ///
+    /// # Panics
+    /// If the name is taken, or is not one word.
+    #[track_caller]
+    pub fn step(self, name: &str, step: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Self {
+        self.plan.add_step(name, step);
+        self
+    }
+
+    /// Adds a check that each of these clients makes when all faults and steps have ended.
+    ///
+    /// Any error means "not yet": the check is repeated, and fails the test if it has not succeeded after
+    /// about two minutes of virtual time. A panic fails the test at once.
+    #[track_caller]
+    pub fn eventually(self, check: impl AsyncFn(&mut S) -> Result + 'static) -> Self {
+        self.plan.add_check(check);
+        self
+    }
+
+    /// Rules out faults of these clients. They have only [`Fault::Pause`], which also stalls them between the
+    /// calls of a step.
+    pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        self.plan.rule_out(faults);
+        self
+    }
+
+    /// Cancels a whole step, a check or a `connect` after this time, which gives it an unknown outcome.
+    pub fn timeout(self, time: Duration) -> Self {
+        self.plan.timeout = Some(time);
+        self
+    }
+
+    /// Drops the state of a client after an unknown outcome, so that its next step calls `connect` again.
+    pub fn reconnect(self) -> Self {
+        self.plan.reconnects = true;
+        self
+    }
+
+    /// Lets up to 16 steps of a client overlap, each with a clone of its state. By default they take turns.
+    pub fn concurrent(self) -> Self
+    where
+        S: Clone,
+    {
+        self.plan.allow_overlap::<S>();
+        self
+    }
+}

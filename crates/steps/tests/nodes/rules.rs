@@ -1,0 +1,105 @@
+//! What a test demands even without an assertion, and what it forgives.
+
+use rumormill::prelude::*;
+use rumormill::test::Sim;
+use serde::{Deserialize, Serialize};
+
+use crate::{assert_fails, assert_passes, new_test};
+
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
+enum Habit {
+    /// It refuses requests for 3 s after each start, as during an election.
+    StartsSlowly,
+    RefusesEveryTenth,
+    RefusesAfterRestart,
+    DoesNotSupport,
+    BreaksInvariant,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+enum Ping {
+    Ping,
+}
+
+struct Server {
+    ready_at: Time,
+    start_count: u32,
+    request_count: u32,
+    is_broken: bool,
+}
+
+impl Node for Server {
+    type Workload = Api<Ping, Ping>;
+    type Config = Habit;
+    type Message = ();
+    type Timer = ();
+    type Durable = u32;
+
+    fn start(_: &Habit, start_count: u32, ctx: &mut Context<'_, Self>) -> Self {
+        let ready_at = ctx.monotonic_now() + Span::from_secs(3);
+        Server { ready_at, start_count: start_count + 1, request_count: 0, is_broken: false }
+    }
+
+    fn on_request(&mut self, ping: Ping, call: Call, ctx: &mut Context<'_, Self>) {
+        self.request_count += 1;
+        let refuses = match ctx.config() {
+            Habit::StartsSlowly => ctx.monotonic_now() < self.ready_at,
+            Habit::RefusesEveryTenth => self.request_count.is_multiple_of(10),
+            // Only one node does, so that the others could hide it.
+            Habit::RefusesAfterRestart => self.start_count > 1 && ctx.me() == NodeId(1),
+            Habit::DoesNotSupport => return ctx.reject(call, ErrorCode::NotSupported, "no pings"),
+            Habit::BreaksInvariant => std::mem::replace(&mut self.is_broken, true),
+        };
+        if refuses {
+            ctx.reject(call, ErrorCode::TemporarilyUnavailable, "busy")
+        } else {
+            ctx.reply(call, ping)
+        }
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+
+    fn durable(&self) -> &u32 {
+        &self.start_count
+    }
+
+    fn invariants() -> Invariants<Self> {
+        Invariants::<Self>::new()
+            .always("none is broken", |view| view.nodes().all(|(_, node)| !node.is_broken))
+    }
+}
+
+fn to_test(name: &str, habit: Habit) -> Test<Server> {
+    new_test(name, move |sim: &mut Sim<Server>| {
+        sim.nodes(3, habit).tolerates(1);
+        let clients = sim.clients("app", 1, async |client| Ok(client)).concurrent();
+        clients.step("ping", async |client, _| client.call(Ping::Ping).await.map(drop));
+    })
+}
+
+#[test]
+fn nodes_may_refuse_for_a_while_after_each_start() {
+    assert_passes(to_test("slow-start", Habit::StartsSlowly));
+}
+
+#[test]
+fn an_unknown_outcome_needs_a_cause() {
+    assert_fails(to_test("uncaused", Habit::RefusesEveryTenth), &["`ping` on app0 failed", "busy"]);
+}
+
+#[test]
+fn healthy_nodes_do_not_hide_one_that_never_recovers() {
+    assert_fails(to_test("one-stuck", Habit::RefusesAfterRestart), &["`ping` on app0", "busy"]);
+}
+
+#[test]
+fn a_definite_error_fails_at_the_line_of_its_call() {
+    assert_fails(to_test("unsupported", Habit::DoesNotSupport), &["rules.rs:", "NotSupported: no pings"]);
+}
+
+#[test]
+fn the_invariants_of_the_node_are_checked() {
+    assert_fails(to_test("invariant", Habit::BreaksInvariant), &[r#"the invariant "none is broken""#]);
+}

@@ -1,0 +1,152 @@
+//! A replicated set with the built-in workload `GSet`, which steps can use, too.
+
+use rumormill::prelude::*;
+use rumormill::test::{Promise, Sim};
+use rumormill::workload::g_set::{GSet, Request, Response};
+use serde::{Deserialize, Serialize};
+
+use crate::{assert_fails, assert_passes, new_test};
+
+const INTERVAL: Span = Span::from_millis(500);
+
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub(crate) enum Repair {
+    Periodic,
+    /// Only a later addition repeats what was lost.
+    WithNextAddition,
+}
+
+/// It has the name of a request, which must not confuse the check that both can be sent.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Message {
+    Read { elements: Vec<Value> },
+}
+
+pub(crate) struct Set {
+    pub(crate) elements: Vec<Value>,
+}
+
+impl Set {
+    fn add(&mut self, element: Value) {
+        if let Err(position) = self.elements.binary_search(&element) {
+            self.elements.insert(position, element);
+        }
+    }
+
+    fn share(&self, ctx: &mut Context<'_, Self>) {
+        for peer in ctx.peers() {
+            ctx.send(peer, Message::Read { elements: self.elements.clone() });
+        }
+    }
+}
+
+impl Node for Set {
+    type Workload = GSet;
+    type Config = Repair;
+    type Message = Message;
+    type Timer = ();
+    type Durable = Vec<Value>;
+
+    fn start(repair: &Repair, elements: Vec<Value>, ctx: &mut Context<'_, Self>) -> Self {
+        if *repair == Repair::Periodic {
+            ctx.set_timer((), INTERVAL);
+        }
+        Set { elements }
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        let Request::Add { element } = request else {
+            return ctx.reply(call, Response::ReadOk { value: self.elements.iter().cloned().collect() });
+        };
+        self.add(element);
+        if *ctx.config() == Repair::WithNextAddition {
+            self.share(ctx);
+        }
+        ctx.reply(call, Response::AddOk);
+    }
+
+    fn on_message(&mut self, _: NodeId, Message::Read { elements }: Message, _: &mut Context<'_, Self>) {
+        elements.into_iter().for_each(|element| self.add(element));
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        self.share(ctx);
+        ctx.set_timer((), INTERVAL);
+    }
+
+    fn durable(&self) -> &Vec<Value> {
+        &self.elements
+    }
+
+    fn invariants() -> Invariants<Self> {
+        Invariants::<Self>::new()
+            .monotonic_across_restarts(
+                "the set only grows",
+                |node| node.elements.len(),
+                |old, new| old <= new,
+            )
+            .always("each member is a node", |view| {
+                view.nodes().count() + view.down_nodes().count() == view.members().len()
+            })
+    }
+}
+
+fn describe(sim: &mut Sim<Set>, repair: Repair) {
+    sim.nodes(3, repair).converges(|node| node.elements.clone());
+    sim.clients("app", 2, async |client| Ok(client)).step("add", async |client, step| {
+        client.call(Request::Add { element: (step.id() as i64).into() }).await.map(drop)
+    });
+}
+
+#[test]
+fn a_set_with_periodic_repair_converges() {
+    assert_passes(new_test("set", |sim| describe(sim, Repair::Periodic)));
+}
+
+#[test]
+fn the_last_steps_do_not_repair_what_converges_should_find() {
+    let test = new_test("diverging", |sim| describe(sim, Repair::WithNextAddition));
+    assert_fails(test, &["the nodes do not converge", "has [], but n"]);
+}
+
+#[test]
+fn a_workload_brings_its_clients_and_its_judge() {
+    let describe = |repair| move |sim: &mut Sim<Set>| _ = sim.workload().nodes(3, repair);
+    assert_passes(new_test("workload", describe(Repair::Periodic)));
+    assert_fails(new_test("lost-value", describe(Repair::WithNextAddition)), &["acknowledged value"]);
+}
+
+#[test]
+fn a_workload_can_be_combined_with_converges() {
+    let test = new_test("workload-diverges", |sim: &mut Sim<Set>| {
+        sim.workload().nodes(2, Repair::Periodic).converges_by_key(|id, _| [("id", id)]);
+    });
+    assert_fails(test, &["the nodes converge", r#"for "id", n1 has n1, but n0 has n0"#]);
+}
+
+#[test]
+fn a_channel_finds_a_message_that_arrives_twice() {
+    let test = new_test("repeated", |sim: &mut Sim<Set>| {
+        let channel = sim.channel("feed", [Promise::AtMostOnce]);
+        sim.nodes(1, Repair::Periodic);
+        sim.clients("app", 1, async |client| Ok(client)).step("add", async move |client, step| {
+            channel.record_send(step.id());
+            client.call(Request::Add { element: (step.id() as i64).into() }).await?;
+            if let Response::ReadOk { value } = client.call(Request::Read).await? {
+                value.iter().for_each(|element| channel.record_receipt(element.read().unwrap()));
+            }
+            Ok(())
+        });
+    });
+    assert_fails(test, &["`feed` repeats a message"]);
+}
+
+#[test]
+fn a_check_that_never_holds_fails() {
+    let test = new_test("never", |sim: &mut Sim<Set>| {
+        sim.nodes(1, Repair::WithNextAddition);
+        sim.clients("app", 1, async |client| Ok(client)).eventually(async |_| Err("not yet".into()));
+    });
+    assert_fails(test, &["`eventually` on app0 keeps failing", "not yet"]);
+}
