@@ -83,9 +83,9 @@ async fn ask_owner(client: &Client<Store>, request: Request) -> Result<Response>
     }
 }
 
-fn add_clients(sim: &mut Sim<Store>) {
-    sim.clients("app", 3, async |client| Ok(client)).step("modify", async |client, step| {
-        let key = step.random_below(2);
+fn add_clients(sim: &mut Sim<Store>, key_count: u64) {
+    sim.clients("app", 3, async |client| Ok(client)).step("modify", async move |client, step| {
+        let key = step.random_below(key_count);
         let get = async || match ask_owner(client, Request::Get { key }).await? {
             Response::Found { value } => Ok(value),
             other => Err(format!("`Get` has returned {other:?}").into()),
@@ -101,7 +101,7 @@ fn add_clients(sim: &mut Sim<Store>) {
 
 fn describe(sim: &mut Sim<Store>, bug: Bug) {
     sim.nodes(3, bug).tolerates(0);
-    add_clients(sim);
+    add_clients(sim, 2);
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn a_saved_failure_fails_until_its_bug_is_fixed() {
 fn a_fault_that_is_ruled_out_does_not_happen() {
     assert_passes(new_test("without-crashes", |sim| {
         sim.nodes(3, Bug::NeverSyncs).tolerates(0).without_faults([Fault::Crash]);
-        add_clients(sim);
+        add_clients(sim, 2);
     }));
 }
 
@@ -154,7 +154,7 @@ fn a_fault_that_is_ruled_out_does_not_happen() {
 fn a_node_that_is_gone_forever_fails_a_test_that_tolerates_one() {
     let test = new_test("gone-owner", |sim| {
         sim.nodes(3, Bug::None).tolerates(1);
-        add_clients(sim);
+        add_clients(sim, 1);
     });
     assert_fails(test, &["`modify` on app", "keeps failing", "no answer from n"]);
 }

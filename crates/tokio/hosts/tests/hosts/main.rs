@@ -57,6 +57,8 @@ mod thread_races;
 mod thread_refusals;
 mod threads;
 mod tutorial;
+mod updates;
+mod upgrades;
 mod variables;
 mod wipes;
 
