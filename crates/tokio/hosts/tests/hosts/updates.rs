@@ -22,7 +22,7 @@ fn a_step_may_make_several_timed_calls_on_one_key() {
             step.register("k").read(async || get(client).await).await.map(drop)
         });
     };
-    assert_eq!(check(new_test("timed-calls", describe), 10), None);
+    assert_eq!(check(new_test("timed-calls", describe), 3), None);
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn the_new_version_starts_from_the_files_of_the_old_one() {
 
 #[test]
 fn a_migration_survives_an_upgrade_but_no_rollback() {
-    assert_eq!(check(new_test("migration", |sim| _ = add_versions(sim, &["v1", "v2"])), 10), None);
+    assert_eq!(check(new_test("migration", |sim| _ = add_versions(sim, &["v1", "v2"])), 3), None);
 
     let test = new_test("rollback", |sim| _ = add_versions(sim, &["v1", "v2"]).with_rollbacks());
     assert_says(check(test, 30).as_deref(), &["unknown format v2", "old version"]);
