@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    rumormill::cli::main(rumormill::protocol::all().and_default::<my_node::MyNode>("my-node"))
+    rumormill_cli::main(rumormill_cli::all().and_default::<my_node::MyNode>("my-node"))
 }
