@@ -40,13 +40,11 @@ fn transcode(bytes: &[u8]) -> Result<Cow<'_, str>, EncodingError> {
 
     // A file that was cut off may end within a character.
     let whole = text.strip_suffix(char::REPLACEMENT_CHARACTER).unwrap_or(&text);
-    match whole.find(char::REPLACEMENT_CHARACTER).filter(|_| is_malformed) {
-        Some(offset) => Err(EncodingError {
-            line: line_at(&text, offset),
-            cause: "this line is in another encoding than the rest",
-        }),
-        None => Ok(text),
+    if is_malformed && let Some(offset) = whole.find(char::REPLACEMENT_CHARACTER) {
+        let cause = "this line is in another encoding than the rest";
+        return Err(EncodingError { line: line_at(&text, offset), cause });
     }
+    Ok(text)
 }
 
 /// Returns a reader of a trace or a list of runs as UTF-8. We have written these, and they can be too large

@@ -96,7 +96,7 @@ fn test_nested_creation(code: Code, budget: Budget) {
 /// The largest value wins, which passes if later values are always larger.
 fn test_largest_value(code: Code, budget: Budget) {
     let edit = move |map: &mut Writes, edit: &MapEdit| {
-        let old = map.read().get(edit.key()).copied().filter(|_| code == Code::Broken);
+        let old = if code == Code::Broken { map.read().get(edit.key()).copied() } else { None };
         map.write(edit.key(), edit.value().max(old))
     };
     Replicas::of(LastWriterMap, "largest", Writes::new, edit, |map| map.read())

@@ -183,7 +183,7 @@ fn regions(scale: Scale, page: &mut String) {
 pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = String::from(
         "## Overlays and trees\n\n\
-         [Choose a fanout](../../docs/guides/choosing.md) and [the glossary](../../src/registry/glossary.md) explain the \
+         [Choose a fanout](../../docs/guides/choosing.md) and [the glossary](../../crates/cli/src/registry/glossary.md) explain the \
          settings.\n\n\
          Sources: Leitão, Pereira and Rodrigues, \"Epidemic broadcast trees\" and \"HyParView\" (2007); Karp, Schindelhauer, Shenker and Vöcking, \"Randomized rumor \
          spreading\" (2000).\n\n\

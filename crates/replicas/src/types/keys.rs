@@ -170,7 +170,8 @@ impl DataType for LastWriterMap {
 
     fn fit(plan: &MapPlan, view: &Self::View, supply: &mut Supply) -> Option<MapEdit> {
         if let MapPlan::Put(key, ValuePlan::Same) = plan
-            && let Some(value) = view.get(key).filter(|_| !supply.forbids_repeats)
+            && !supply.forbids_repeats
+            && let Some(value) = view.get(key)
         {
             return Some(MapEdit::Put(key.clone(), *value));
         }
