@@ -20,7 +20,7 @@ pub(crate) const PLAIN_BUILD: [(&str, &str); 5] = [
 ];
 
 /// What the program of a new crate advises if it lacks a command or an option.
-const REMEDY: &str = r#"replace "commands" with "cli""#;
+const REMEDY: &str = "remove `default-features`";
 
 /// The folder in which all tests build their new crates, so that they compile the simulator only once.
 /// One test has it at a time, because their programs have the same names.
@@ -89,7 +89,7 @@ impl SharedFolder {
     fn build_with_all_commands(&self, name: &str) {
         let path = self.path.join(name).join("Cargo.toml");
         let manifest = std::fs::read_to_string(&path).unwrap();
-        std::fs::write(path, manifest.replace(r#""commands""#, r#""cli""#)).unwrap();
+        std::fs::write(path, manifest.replace(r#"cli", default-features = false"#, r#"cli""#)).unwrap();
         run_checked(self.cargo(name).arg("build"));
     }
 }
@@ -115,7 +115,7 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
 }
 
 #[test]
-fn the_template_gets_all_commands_with_the_advised_feature() {
+fn the_template_gets_all_commands_by_following_the_advice() {
     if skip_without(&["cargo", "python3", TRACING]) {
         return;
     }

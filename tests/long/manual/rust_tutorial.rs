@@ -1,6 +1,6 @@
 //! The pages that build a crate.
 
-use support::manual::{Session, read};
+use support::manual::{Session, parse_blocks, read};
 use support::{root, skip_without};
 
 use super::find_listing;
@@ -8,8 +8,10 @@ use crate::examples::new_crates::{PLAIN_BUILD, SharedFolder};
 
 pub(super) const PAGE: &str = "docs/tutorials/rust.md";
 
+const INSTALLING: &str = "docs/guides/installing.md";
+
 /// The address that the pages show for the repository.
-const PLACEHOLDER: &str = r#"git = "https://example.com/rumormill.git""#;
+const PLACEHOLDER: &str = "https://example.com/rumormill.git";
 
 /// Sends the programs of the checkout and of the crate through the stand-in for rumormill.
 /// The stand-in for Maelstrom starts the node as it was told to, and sends it three requests.
@@ -44,7 +46,7 @@ fn the_rust_tutorial_works() {
     session.run_page(PAGE);
 
     session.run_script("cd ..; rm -r my-node");
-    session.run_script(&find_listing("README.md", "sh"));
+    session.run_script(&find_block_with("README.md", "new --crate"));
 
     session.run_script("mkdir examples");
     session.write("examples/shipped.rs", &find_listing("docs/guides/running-a-node.md", "rust,ignore"));
@@ -54,50 +56,48 @@ fn the_rust_tutorial_works() {
     );
 }
 
-/// Returns the lines that a page adds to a manifest, with the path of a checkout in place of the address.
-fn list_manifest_lines(page: &str) -> Vec<String> {
-    let point_at_checkout = |line: &str| {
-        let folder = match line.split(' ').next() {
-            Some("rumormill-node") => "node",
-            Some("rumormill-hosts") => "crates/tokio/hosts",
-            _ if line.contains("rumormill-engine") => "engine",
-            _ => "core",
-        };
-        line.replace(PLACEHOLDER, &format!(r#"path = "../rumormill/{folder}""#))
-    };
-    find_listing(page, "toml").lines().map(point_at_checkout).collect()
+/// Returns the first code block of a page that contains this text.
+fn find_block_with(page: &str, text: &str) -> String {
+    let mut blocks = parse_blocks(&read(page)).into_iter();
+    blocks.find(|block| block.text.contains(text)).unwrap().text
 }
 
 #[test]
-fn the_dependencies_for_nodes_resolve() {
+fn the_added_dependency_has_the_simulator_but_not_the_commands() {
     if skip_without(&["bash", "cargo"]) {
         return;
     }
 
     let session = Session::new("export CARGO_NET_OFFLINE=true");
-    session.run_script(&format!("ln -s '{}' rumormill; mkdir -p old/src; cd old", root().display()));
-    for (page, has_proptest) in [("README.md", false), ("docs/guides/installing.md", true)] {
-        // This workspace does not download tokio, so the next test checks those lines.
-        let mut lines = list_manifest_lines(page);
-        lines.retain(|line| !line.contains("tokio"));
+    session.run_script(&format!("ln -s '{}' rumormill; mkdir -p user/src; cd user", root().display()));
+    session.write("src/lib.rs", "");
+    for page in ["README.md", INSTALLING] {
+        let commands = find_block_with(page, "cargo add");
+        session.write("Cargo.toml", "[package]\nname = 'user'\nedition = '2024'\n[workspace]\n");
+        session.run_script(&commands.replace(&format!("--git {PLACEHOLDER}"), "--path ../rumormill"));
 
-        let dependencies = lines.join("\n");
-        session.write("Cargo.toml", &format!("[package]\nname = 'old'\nedition = '2024'\n{dependencies}"));
-        // No test waits for the parser of the commands.
-        session.run_script("touch src/lib.rs; cargo tree > tree; ! grep clap tree");
-        session.run_script(if has_proptest { "grep proptest tree" } else { "! grep proptest tree" });
+        session.run_script("cargo tree > tree; grep rumormill-engine tree; grep rumormill-replicas tree");
+        session.run_script("! grep clap tree");
     }
 }
 
-/// The code of the tutorial for tokio runs in `crates/tokio/hosts/tests/hosts/tutorial.rs`, which shares a build.
+#[test]
+fn the_template_has_the_profile_of_the_manual() {
+    let template = read("examples/template/manifest.toml");
+    for section in find_listing(INSTALLING, "toml").split("\n\n") {
+        let header = section.lines().next().unwrap();
+        let own_section = template.split("\n\n").find(|own| own.lines().any(|line| line == header)).unwrap();
+        for line in section.lines() {
+            assert!(own_section.lines().any(|own| own == line), "{header} of the template lacks {line}");
+        }
+    }
+}
+
+/// The code of the tutorial for tokio runs in `crates/tokio/hosts/tests/hosts/tutorial.rs`, which shares a
+/// build.
 #[test]
 fn the_dependencies_for_hosts_are_those_of_the_template() {
-    let select_tokio = |lines: Vec<String>| -> Vec<String> {
-        lines.into_iter().filter(|line| line.contains("tokio")).collect()
-    };
-    let template = read("examples/template/hosts/manifest.toml").lines().map(str::to_owned).collect();
-    let expected = select_tokio(template);
-    for page in ["README.md", "docs/tutorials/tokio.md"] {
-        assert_eq!(select_tokio(list_manifest_lines(page)), expected, "{page}");
-    }
+    let dependencies = find_listing("docs/tutorials/tokio.md", "toml")
+        .replace(&format!(r#"git = "{PLACEHOLDER}""#), r#"path = "../rumormill/crates/tokio/hosts""#);
+    assert!(read("examples/template/hosts/manifest.toml").contains(&dependencies), "{dependencies}");
 }
