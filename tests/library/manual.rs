@@ -51,7 +51,7 @@ fn output_that_varies_must_keep_its_verdict() {
 fn an_installation_from_git_names_the_package() {
     let page = read("docs/guides/installing.md");
     let command = page.lines().find(|line| line.starts_with("cargo install") && line.contains("--git"));
-    assert_eq!(command.unwrap().split(' ').next_back(), Some(env!("CARGO_PKG_NAME")));
+    assert_eq!(command.unwrap().split(' ').next_back(), Some("rumormill-cli"));
 }
 
 fn unindent(text: &str) -> String {

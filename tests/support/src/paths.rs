@@ -67,7 +67,7 @@ pub fn example(name: &str) -> PathBuf {
     profile_folder().join("examples").join(name)
 }
 
-/// Brings programs of the package `rumormill` up to date, which `cargo test --test it` does not.
+/// Brings the program or the examples up to date, which `cargo test --test it` does not.
 ///
 /// Under cargo-nextest each test is a process, and they would all wait for Cargo's lock. There `.ci/run`
 /// builds the programs first.

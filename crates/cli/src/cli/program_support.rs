@@ -11,10 +11,11 @@ pub(super) const CAN_RUN_PROGRAMS: bool = cfg!(all(unix, feature = "programs"));
 
 /// How to get a build that runs external programs.
 const REMEDY: &str = if cfg!(unix) {
-    "To test programs and services, too, replace \"commands\" with \"cli\" in the\n\
-     features of the dependency `rumormill` in your Cargo.toml."
+    "To test programs and services, too, change your Cargo.toml:\n\
+     remove `default-features` from the dependency `rumormill-cli`,\n\
+     or replace the feature \"commands\" of `rumormill` with \"cli\"."
 } else {
-    "Programs and services need Unix and the feature `cli`. On Windows, use WSL."
+    "Programs and services need Unix. On Windows, use WSL."
 };
 
 /// Returns the error for an option, a command or a file that this build cannot use.
