@@ -13,6 +13,7 @@ pub mod exchange;
 pub mod gossip;
 pub mod knobs;
 pub mod rumors;
+pub mod stats;
 
 /// The entry points of a protocol: generic code that was instantiated for its node type.
 #[derive(Clone, Copy)]

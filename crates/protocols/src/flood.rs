@@ -22,8 +22,8 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use rumormill_engine::protocol::gossip::stats_response;
 use rumormill_engine::protocol::knobs::{null_as_zero, period};
+use rumormill_engine::protocol::stats::stats_response;
 use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
 use rumormill_node::id::NodeId;
 use rumormill_node::node::{Call, Context, Neighbours, Node};

@@ -1,4 +1,5 @@
-//! A grow-only set, replicated by gossip. The module [`rumors`](super::rumors) spreads its elements.
+//! A grow-only set, replicated by gossip.
+//! The module [`rumors`](rumormill_engine::protocol::rumors) spreads its elements.
 
 pub use rumormill_engine::protocol::knobs::{Config, Timer};
 pub use rumormill_engine::protocol::rumors::Message;

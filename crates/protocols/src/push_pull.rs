@@ -7,7 +7,7 @@
 //! node sends the value for `levels` more periods. So a value takes about n log log n transmissions.
 //!
 //! A few nodes can miss a value, in particular if messages are lost.
-//! An [exchange](super::exchange) from time to time repairs that.
+//! An [exchange](rumormill_engine::protocol::exchange) from time to time repairs that.
 
 use std::collections::BTreeMap;
 

@@ -36,8 +36,8 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
-use rumormill_engine::protocol::gossip::stats_response;
 use rumormill_engine::protocol::knobs::{delay_or_never, never_as_null, null_as_zero};
+use rumormill_engine::protocol::stats::stats_response;
 use rumormill_engine::workload::broadcast::{Broadcast, Event, Request, Response};
 use rumormill_node::id::NodeId;
 use rumormill_node::node::{Call, Context, Node, SettingsReview};

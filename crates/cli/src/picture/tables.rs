@@ -1,6 +1,7 @@
 //! The tables in the data of a run's page: messages, values, requests and the states of nodes.
 //!
-//! `crates/cli/src/picture/page-data.md` describes every column, and `script/recording.js` has the same codes.
+//! `crates/cli/src/picture/page-data.md` describes every column, and `script/recording.js` has the same
+//! codes.
 
 use rumormill_engine::sim::Cause;
 use rumormill_node::id::NodeId;

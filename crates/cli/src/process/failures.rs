@@ -1,5 +1,5 @@
-//! The parts of a [`ProgramFailure`](rumormill_engine::run::judging::summary::programs::ProgramFailure) that both engines derive
-//! from a process.
+//! The parts of a [`ProgramFailure`](rumormill_engine::run::judging::summary::programs::ProgramFailure) that
+//! both engines derive from a process.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;

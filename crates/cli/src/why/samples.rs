@@ -1,8 +1,8 @@
 //! A thread pool for the reruns of `why`.
 //! Its threads live for the whole search, so that each can reuse its snapshots of the simulation.
 //!
-//! Snapshots cannot move between threads, so [`run_in_order`](rumormill_harness::thread_pool::run_in_order) cannot
-//! keep them between batches.
+//! Snapshots cannot move between threads, so [`run_in_order`](rumormill_harness::thread_pool::run_in_order)
+//! cannot keep them between batches.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -4,17 +4,15 @@
 //! The module `rumors` implements the gossip and the exchange.
 
 use crate::base::id::NodeId;
-use crate::base::ratio::Quotient;
 use crate::base::value::ValueSet;
 use crate::node::{Call, Context, Node, SettingsReview};
 use crate::workload::broadcast::{Broadcast, Request, Response};
 
 pub use super::knobs::Config;
-#[doc(hidden)]
 pub use super::knobs::Timer;
 use super::rumors::Rumors;
-#[doc(hidden)]
 pub use super::rumors::{Differ, Message, Repair};
+use super::stats::stats_response;
 
 /// A gossip node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,16 +66,6 @@ impl Node for Gossip {
 
     fn durable(&self) -> &ValueSet {
         &self.rumors.seen
-    }
-}
-
-/// Returns the reply to [`Request::GossipStats`].
-pub fn stats_response(broadcasts_received: u64, messages_sent: u64, values: &ValueSet) -> Response {
-    Response::GossipStatsOk {
-        broadcasts_received,
-        gossip_messages_sent: messages_sent,
-        messages_per_op: Quotient::from_fraction(messages_sent, broadcasts_received),
-        unique_messages: values.len() as u64,
     }
 }
 

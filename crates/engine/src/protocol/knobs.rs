@@ -73,6 +73,7 @@ impl Default for Config {
 }
 
 impl Config {
+    #[doc(hidden)]
     pub fn review(&self, review: &mut SettingsReview) {
         review.add_period("anti_entropy", self.anti_entropy);
         review.check_node_count("fanout", self.fanout, Config::default().fanout, 1);

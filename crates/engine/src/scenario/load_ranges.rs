@@ -147,6 +147,7 @@ impl Scenario {
     /// Moves the send times of requests together into batches, if `load_ranges.batch` is set.
     /// `times` must be ascending, and stays so. The first request of a batch keeps its time, and each other
     /// one follows its predecessor within `MAX_BATCH_GAP_NANOS`.
+    #[doc(hidden)]
     pub fn gather_batches<'a>(&self, times: impl Iterator<Item = &'a mut Time>) {
         let Some(bounds) = self.load_ranges.and_then(|ranges| ranges.batch) else { return };
         let size = draw(self.seed, BATCH, bounds) as usize;
@@ -163,6 +164,7 @@ impl Scenario {
     }
 
     /// Returns the workload with the settings that this seed has drawn.
+    #[doc(hidden)]
     pub fn drawn_workload(&self) -> Cow<'_, Choice> {
         if self.load_ranges.is_none() {
             return Cow::Borrowed(&self.workload);

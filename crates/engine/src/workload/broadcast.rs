@@ -16,7 +16,6 @@ use crate::workload::{
 };
 
 pub use super::deliveries::Event;
-#[doc(hidden)]
 pub use super::set_figures::Figures;
 
 pub use rumormill_node::workload::broadcast::{Broadcast, Request, Response};

@@ -21,9 +21,8 @@ mod excerpt;
 mod figures;
 mod groups;
 mod keys;
-pub mod last_write;
 mod proof;
-mod register;
+pub(super) mod register;
 
 pub use figures::Figures;
 

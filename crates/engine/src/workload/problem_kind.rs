@@ -106,7 +106,6 @@ impl ProblemKind {
 
 /// The parts of a [fingerprint](crate::run::Summary::fingerprint). `Display` writes its stored form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the fields are explained with their variants")]
 pub enum Fingerprint<'a> {
     /// The judge passes the run, but the run misses the bound on this figure.
     Bound { figure: &'a str },

@@ -24,7 +24,9 @@ crate::identifiers! {
         Truncate = "truncate",
         /// It makes a file longer without a write.
         Extend = "extend",
+        /// It renames a file or a folder.
         Rename = "rename",
+        /// It removes a file or a folder.
         Remove = "remove",
         /// It begins to sync a file: fsync, fdatasync, msync, or a write with O_SYNC.
         Sync = "sync",

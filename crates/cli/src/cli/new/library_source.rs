@@ -38,7 +38,8 @@ impl LibrarySource {
 
     /// Returns the source of a program whose package was in this folder, which may no longer exist.
     fn of_folder(package: &Path) -> LibrarySource {
-        // In a repository, the package is `crates/cli`. In a registry's cache, it is `registry/src/INDEX/NAME`.
+        // In a repository, the package is `crates/cli`. In a registry's cache, it is
+        // `registry/src/INDEX/NAME`.
         let root = package.ancestors().nth(2).unwrap_or(package);
 
         // Cargo deletes old entries of its cache, so a path into the cache would not last.

@@ -3,7 +3,7 @@
 //!
 //! This module sees a history and the texts for the keys. It does not know where they come from.
 
-use rumormill_engine::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
+use rumormill_engine::workload::last_write::{RegisterWrite, can_be_last_value};
 use rumormill_engine::workload::{Entry, Phase};
 use rumormill_node::base::hash::IndexSet;
 use serde_json::Value;

@@ -1,7 +1,8 @@
 //! Makes runs side by side for a search in which each result decides what to run next.
 //!
 //! The search names the run that it needs, and those that it will probably need then. It never waits for a
-//! wrong guess: that run is [abandoned](rumormill_harness::abandonment). This module does not know what a run is.
+//! wrong guess: that run is [abandoned](rumormill_harness::abandonment). This module does not know what a run
+//! is.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;

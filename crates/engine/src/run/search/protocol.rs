@@ -30,7 +30,7 @@ pub use typed::of;
 
 /// A type-erased node type, together with the workload that it serves.
 ///
-/// [`of`](crate::run::of) returns the protocol for any [`Node`](crate::node::Node).
+/// [`of`] returns the protocol for any [`Node`](crate::node::Node).
 pub trait Protocol: Sync {
     /// Validates the settings of the protocol and the workload.
     /// Returns a runnable scenario with all defaults filled in.
@@ -71,7 +71,7 @@ pub trait Protocol: Sync {
     /// Runs and judges the scenario. Every other way to run it calls this method.
     ///
     /// # Panics
-    /// If the scenario was not checked for this protocol, as [`read`](crate::run::read) does.
+    /// If the scenario was not checked for this protocol, as [`read`] does.
     fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary;
 
     /// Prepares the scenario for reruns with different deviations.

@@ -16,7 +16,6 @@ const LONG_OUTAGE: Span = Span::from_secs(35);
 /// Faults that are alike for a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "`names` has the words for each")]
 pub enum FaultGroup {
     Crash,
     Kill,

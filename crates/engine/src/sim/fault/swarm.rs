@@ -63,7 +63,7 @@ impl Nemesis {
     /// advance.
     /// If the kinds also include "swarm", the swarm takes one in three seeds, or all seeds if "reactive" has
     /// no fault to react with.
-    pub fn reacts_with(&self, seed: u64) -> bool {
+    pub(crate) fn reacts_with(&self, seed: u64) -> bool {
         if !self.is_reactive() {
             return false;
         }

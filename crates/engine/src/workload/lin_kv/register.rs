@@ -4,7 +4,7 @@
 //! This module knows no client, no node and no JSON.
 
 use crate::workload::linearizability::{self, Choices, INITIAL, Object, SearchNode, UnendedOps};
-pub(super) use crate::workload::linearizability::{Certainty, Linearization};
+pub(in crate::workload) use crate::workload::linearizability::{Certainty, Linearization};
 
 mod blocks;
 mod deadlines;
@@ -18,12 +18,12 @@ use unique_values::UniqueValues;
 const MAX_ORDER_STEPS: u64 = 50_000;
 
 /// An operation on the register.
-pub(super) type Op = linearizability::Op<RegisterAction>;
+pub(in crate::workload) type Op = linearizability::Op<RegisterAction>;
 type OpEnd = linearizability::OpEnd<RegisterAction>;
 
 /// Effect of an operation. Values are interned ids. A register initially holds [`NULL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum RegisterAction {
+pub(in crate::workload) enum RegisterAction {
     /// Reads this value.
     Read(u32),
     /// Writes this value.
@@ -35,7 +35,7 @@ pub(super) enum RegisterAction {
 }
 
 /// Initial value of a register.
-pub(super) const NULL: u32 = INITIAL;
+pub(in crate::workload) const NULL: u32 = INITIAL;
 
 impl RegisterAction {
     /// Returns the value that the register must hold before the operation, if only one value will do.
@@ -77,7 +77,7 @@ impl RegisterAction {
 }
 
 /// Checks whether a history is linearizable. `max_steps` limits the search, if the history needs one.
-pub(super) fn check(ops: &[Op], max_steps: u64) -> Linearization {
+pub(in crate::workload) fn check(ops: &[Op], max_steps: u64) -> Linearization {
     match UniqueWrites::new(ops) {
         Some(history) => history.decide(),
         None => search(ops, max_steps),

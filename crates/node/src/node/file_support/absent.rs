@@ -1,5 +1,4 @@
 //! What hosts call in place of `fs` if that feature is off. No node has files then, so these types are empty.
-#![expect(missing_docs, reason = "the items of `fs` have the comments")]
 
 use std::task::{Poll, Waker};
 

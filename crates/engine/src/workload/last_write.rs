@@ -1,6 +1,6 @@
 //! Judges a register that is read only once, after all writes. It knows neither keys nor requests.
 
-use super::register::{Certainty, Linearization, NULL, Op, RegisterAction, check};
+use super::lin_kv::register::{Certainty, Linearization, NULL, Op, RegisterAction, check};
 use crate::workload::HistoryIndex;
 
 /// Budget of the search, in steps.
