@@ -127,7 +127,7 @@ impl DetachedContext {
 }
 
 /// The disk of a node whose start takes several handlers.
-/// While [`Node::as_any_role`] returns this, invariants find the node among those that are down.
+/// While `Node::as_any_role` returns this, invariants find the node among those that are down.
 pub struct Starting<N: Node>(pub N::Durable);
 
 /// Returns invariants for which a node is not up while it is [`Starting`].

@@ -8,7 +8,7 @@ use std::fmt::Display;
 
 use crate::base::time::Span;
 
-/// The findings of [`Node::review_settings`](super::Node::review_settings).
+/// The findings of `Node::review_settings`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SettingsReview {

@@ -17,7 +17,7 @@ pub(super) enum HostResponse {
     Error { code: u64, text: String },
 }
 
-/// Output of the host since the last call of [`Stdio::take_output`](super::Stdio::take_output).
+/// Output of the host since the last call of `Stdio::take_output`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Output {
     /// Complete lines for stdout.
