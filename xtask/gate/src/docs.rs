@@ -1,5 +1,5 @@
-//! Checks the pages that rustdoc renders for the three libraries: no link is dead, and each path in the
-//! guides, the template and the examples has a page.
+//! Checks the pages that rustdoc renders for `rumormill` and `rumormill-node`: no link is dead, and each
+//! path in the guides, the templates and the examples has a page.
 //!
 //! Which items are shown is a matter of the source, which `xtask/gate/tests/source/` checks.
 //! Links to other sites are not followed.
@@ -10,36 +10,36 @@ use std::path::{Component, Path, PathBuf};
 use super::{Outcome, built, command, files, output};
 use crate::root;
 
-/// The text of each page, by its path below the folder of all docs, such as `rumormill/crates/node/index.html`.
+/// The text of each page, by its path below the folder of all docs, such as `rumormill/node/index.html`.
 type Pages = BTreeMap<PathBuf, String>;
-
-/// The crates whose items `rumormill` shows as its own.
-const INNER_CRATES: [&str; 2] = ["rumormill_engine", "rumormill_node"];
 
 pub(super) fn check_rendered_docs() -> Outcome {
     let folder = built("../doc");
     // Rustdoc links to another crate only if it finds its folder.
-    // So a link to an item that `rumormill` hides becomes visible.
-    for name in INNER_CRATES {
-        std::fs::create_dir_all(folder.join(name)).map_err(|error| error.to_string())?;
+    // So a link to an item that `rumormill` does not export becomes visible.
+    for manifest in files(&[":(glob)crates/*/Cargo.toml"])? {
+        let name = manifest.split('/').nth(1).expect("the pattern has a folder");
+        std::fs::create_dir_all(folder.join(format!("rumormill_{name}")))
+            .map_err(|error| error.to_string())?;
     }
 
+    // Rustdoc checks the links in a comment only in the crate that has it. Inner crates may link to
+    // their private items. On a page for users, such a link stays text, which `dead_links` finds.
     let mut cargo = command("cargo");
-    cargo.args(["doc", "--no-deps", "--locked", "--all-features", "--lib"]);
-    cargo.args(["-p", "rumormill", "-p", "rumormill-engine", "-p", "rumormill-node"]);
-    output(cargo.env("RUSTDOCFLAGS", "-D warnings"))?;
+    cargo.args(["doc", "--no-deps", "--locked", "--all-features", "--lib", "--keep-going"]);
+    cargo.args(["--package", "rumormill*"]);
+    output(cargo.env("RUSTDOCFLAGS", "-D warnings -A rustdoc::private_intra_doc_links"))?;
 
-    // The pages of `rumormill` must be complete by themselves. Those of the engine may link to the node's.
-    let outer_pages = read_crates(&folder, &["rumormill"])?;
-    let inner_pages = read_crates(&folder, &INNER_CRATES)?;
-    let mut problems = dead_links(&folder, &outer_pages);
-    problems.extend(dead_links(&folder, &inner_pages));
+    // Users read the pages of these two crates, and each must be complete by itself.
+    let root_pages = read_crate(&folder, "rumormill")?;
+    let mut problems = dead_links(&folder, &root_pages);
+    problems.extend(dead_links(&folder, &read_crate(&folder, "rumormill_node")?));
 
-    for file in files(&["README.md", "docs", "template", "examples"])? {
+    for file in files(&["README.md", "docs", "examples"])? {
         if file.ends_with(".md") || file.ends_with(".rs") {
             let text =
                 std::fs::read_to_string(root().join(&file)).map_err(|error| format!("{file}: {error}"))?;
-            for path in library_paths(&text).into_iter().filter(|path| !has_page(&outer_pages, path)) {
+            for path in library_paths(&text).into_iter().filter(|path| !has_page(&root_pages, path)) {
                 problems.insert(format!("{file}: {path} has no page\n"));
             }
         }
@@ -48,11 +48,9 @@ pub(super) fn check_rendered_docs() -> Outcome {
     if problems.is_empty() { Ok(String::new()) } else { Err(problems.into_iter().collect()) }
 }
 
-fn read_crates(folder: &Path, names: &[&str]) -> Result<Pages, String> {
+fn read_crate(folder: &Path, name: &str) -> Result<Pages, String> {
     let mut pages = Pages::new();
-    for name in names {
-        read_pages(folder, Path::new(name), &mut pages).map_err(|error| format!("{name}: {error}"))?;
-    }
+    read_pages(folder, Path::new(name), &mut pages).map_err(|error| format!("{name}: {error}"))?;
     Ok(pages)
 }
 
@@ -75,18 +73,23 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
         // The rest of a page repeats the docs of other crates, such as those of `rand`.
         let text =
             text.split_once("<h2 id=\"blanket-implementations\"").map_or(text.as_str(), |(own, _)| own);
-        for (link, _) in
-            text.split("<a ").skip(1).filter_map(|tag| tag.split_once("href=\"")?.1.split_once('"'))
-        {
+        for tag in text.split("<a ").skip(1) {
+            let Some((attributes, label)) = tag.split_once('>') else { continue };
+            let Some((_, rest)) = attributes.split_once("href=\"") else { continue };
+            let Some((link, _)) = rest.split_once('"') else { continue };
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            if file.is_empty() || file.contains("://") {
+            // Rustdoc gives an inlined crate a link to `all.html`, but does not write that page.
+            if file.is_empty() || file.contains("://") || file == "all.html" {
                 continue;
             }
 
+            // Signatures, whose links have a class, also name the inner types and traits of `impl` blocks.
+            let is_generated = attributes.contains("class=") || label.starts_with("Read more<");
             let target = without_parent_steps(&page.with_file_name(file));
             let is_alive = match pages.get(&target) {
                 Some(text) => anchor.is_empty() || has_id(text, anchor),
-                None => !is_of_inner_crate(&target) && folder.join(&target).exists(),
+                None if is_of_inner_crate(&target) => is_generated,
+                None => folder.join(&target).exists(),
             };
 
             if !is_alive {
@@ -103,7 +106,7 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
 }
 
 fn is_of_inner_crate(page: &Path) -> bool {
-    INNER_CRATES.iter().any(|name| page.starts_with(name))
+    page.to_string_lossy().starts_with("rumormill_")
 }
 
 fn has_id(page: &str, id: &str) -> bool {

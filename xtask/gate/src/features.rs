@@ -6,14 +6,15 @@ use super::{Outcome, command};
 /// The arguments that select each build.
 ///
 /// A check of the engine takes long, so the list leaves out what tests build anyway, and without warnings:
-/// `commands` in the tests of new crates, and `proptest` alone in `examples/libraries`.
-const BUILDS: [&str; 3] = [
+/// `commands` in the tests of new crates, and the default features in `examples/libraries`.
+const BUILDS: [&str; 4] = [
     // What a node ships with.
     "--package rumormill-node",
-    // What hosts and the property test of the README build.
-    "--package rumormill-engine",
-    // The tests of an existing crate.
     "--package rumormill --no-default-features",
+    // The test of a CRDT.
+    "--package rumormill --no-default-features --features replicas",
+    // The engine without `proptest`, as hosts build it.
+    "--package rumormill --no-default-features --features simulator",
 ];
 
 pub(super) fn check_builds() -> Outcome {

@@ -1,7 +1,7 @@
 //! Runs rustfmt and clippy on every workspace but the main one, which has the stages `format` and `clippy`.
 //! It also checks that no package of the repository is outside these workspaces.
 //!
-//! All checks have one target folder, one profile and the same flags, so that they share their dependencies.
+//! The checks have one target folder, one profile and the same flags, so that they share their dependencies.
 //! `xtask/shared-features` makes the features of those equal, too.
 
 use std::path::PathBuf;
@@ -15,15 +15,23 @@ use super::{Outcome, command, files, output, root};
 /// Maximum number of workspaces in the repository, including the main one.
 const MAX_WORKSPACES: usize = 9;
 
-/// The folders of the workspaces that get rustfmt and clippy.
-const WORKSPACES: &[&str] =
-    &["tokio", "examples/libraries", "examples/servers/redb", "examples/sockets/tokio", "benches/trials"];
+/// The folders of the workspaces other than the main one.
+const WORKSPACES: &[&str] = &[
+    "crates/tokio",
+    "examples/libraries",
+    "examples/servers/redb",
+    "examples/sockets/tokio",
+    "benches/trials",
+    "benches/trials/reach",
+    "benches/trials/replicas",
+    MADSIM,
+];
 
-/// The workspaces that get only rustfmt, because clippy would need minutes for their libraries.
-const UNCOMPILED_WORKSPACES: &[&str] =
-    &["benches/trials/reach", "benches/trials/replicas", "benches/trials/three-simulators/madsim"];
+/// The only workspace that needs another flag. It shares no build with the others.
+const MADSIM: &str = "benches/trials/three-simulators/madsim";
 
-/// The flags and the profile of `crates/tokio/`, whose tests thus share macros and build scripts with this stage.
+/// The flags and the profile of `crates/tokio/`, whose tests thus share macros and build scripts with this
+/// stage.
 const SETTINGS: [(&str, &str); 6] = [
     ("RUSTFLAGS", "--cfg tokio_unstable"),
     ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
@@ -42,7 +50,7 @@ struct Package {
 pub(super) fn check_workspaces() -> Outcome {
     check_membership(&files(&["*Cargo.toml"])?)?;
 
-    for workspace in WORKSPACES.iter().chain(UNCOMPILED_WORKSPACES) {
+    for workspace in WORKSPACES {
         check_format(workspace)?;
     }
 
@@ -57,7 +65,7 @@ pub(super) fn check_workspaces() -> Outcome {
 
 /// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.
 fn check_membership(manifests: &[String]) -> Result<(), String> {
-    let workspaces = [&["."], WORKSPACES, UNCOMPILED_WORKSPACES].concat();
+    let workspaces = [&["."], WORKSPACES].concat();
     if workspaces.len() > MAX_WORKSPACES {
         return Err(format!("there are more than {MAX_WORKSPACES} workspaces: merge two of {workspaces:?}"));
     }
@@ -109,13 +117,17 @@ fn run_cargo(workspace: &str, arguments: &str) -> Outcome {
     output(cargo_in(workspace).args(arguments.split(' '))).map_err(|error| format!("in {workspace}: {error}"))
 }
 
-/// Returns a command for Cargo that builds in the target folder of the stage `tokio`.
+/// Returns a command for Cargo that builds in the target folder of the stage `tokio`, if it can.
 fn cargo_in(workspace: &str) -> Command {
     let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
 
     let mut cargo = command("cargo");
     cargo.current_dir(root().join(workspace)).envs(SETTINGS);
-    cargo.env("CARGO_TARGET_DIR", root().join(target).join("tokio"));
+    cargo.env("CARGO_TARGET_DIR", root().join(&target).join("tokio"));
+    if workspace == MADSIM {
+        cargo.env("RUSTFLAGS", "--cfg madsim");
+        cargo.env("CARGO_TARGET_DIR", root().join(&target).join("madsim"));
+    }
     cargo
 }
 
@@ -131,7 +143,7 @@ mod tests {
 
     #[test]
     fn a_manifest_in_the_folder_of_a_workspace_must_also_be_a_member() {
-        let error = check_membership(&["tokio/new/Cargo.toml".to_owned()]).unwrap_err();
-        assert!(error.starts_with("no stage checks tokio/new/Cargo.toml"), "{error}");
+        let error = check_membership(&["crates/tokio/new/Cargo.toml".to_owned()]).unwrap_err();
+        assert!(error.starts_with("no stage checks crates/tokio/new/Cargo.toml"), "{error}");
     }
 }

@@ -1,24 +1,25 @@
-//! Lists what users of `rumormill`, `rumormill-hosts` and `rumormill-tokio` can reach, and compares it with
-//! `tests/public-interface.txt`.
+//! Lists what the pages of `rumormill`, `rumormill-hosts` and `rumormill-tokio` show, and compares it with
+//! `tests/public-interface.txt`. Hidden items and those of inner packages are not promised.
 //!
 //! The list has names, not signatures: `tests/released/87641aff/check/` compiles programs that use those.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::library::{Binding, Item, ItemId, Library, Mention, Target};
+use crate::library::{Item, ItemId, Library, Member, Mention, Target};
 use crate::{LIBRARY, library_of, read, root};
 
 const LIST: &str = "tests/public-interface.txt";
 
+/// The crates whose pages are promised. An item that several of them show is listed under the first.
+const PROMISED_CRATES: [&str; 3] = ["rumormill", "rumormill_tokio", "rumormill_hosts"];
+
 /// One way to reach an item. An item is listed under the least of its routes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Route {
-    /// Whether only a signature leads to the item, and no path.
-    is_unnamed: bool,
     /// Whether the path leads through the prelude, which only repeats items of other modules.
     is_in_prelude: bool,
-    is_hidden: bool,
-    is_renamed: bool,
+    /// The position of the crate in [`PROMISED_CRATES`].
+    crate_index: usize,
     depth: usize,
     path: String,
 }
@@ -41,93 +42,84 @@ fn types_in(library: &Library, signature: &[Mention]) -> Vec<ItemId> {
     ids
 }
 
-/// Returns whether the page of a module leaves out one of its names.
-fn is_hidden_in(module: &Item, binding: &Binding) -> bool {
-    // Rustdoc ignores the attribute on the re-exports of another crate.
-    binding.is_hidden && !module.file.starts_with("engine/") && !module.file.starts_with("node/")
+fn shown_members(item: &Item) -> impl Iterator<Item = &Member> {
+    item.members.iter().filter(|member| !member.is_hidden)
 }
 
 fn find_interface(library: &Library) -> Interface {
-    let mut interface = Interface::default();
     let mut queue = BTreeSet::new();
-    for package in ["rumormill", "rumormill_hosts", "rumormill_tokio"] {
-        let start = Route {
-            is_unnamed: false,
-            is_in_prelude: false,
-            is_hidden: false,
-            is_renamed: false,
-            // What `rumormill` has, too, is listed under that path.
-            depth: (package == "rumormill_hosts").into(),
-            path: package.to_owned(),
-        };
-        queue.insert((start, library.items_at("main", &[package.to_owned()])[0]));
+    for (crate_index, name) in PROMISED_CRATES.into_iter().enumerate() {
+        let path = name.to_owned();
+        let start = Route { is_in_prelude: false, crate_index, depth: 0, path };
+        let root = library.items.iter().position(|item| item.path == name);
+        queue.extend(root.map(|id| (start, id)));
     }
 
+    let mut interface = Interface::default();
     while let Some((route, id)) = queue.pop_first() {
         if interface.items.contains_key(&id) {
-            if !route.is_unnamed {
-                interface.aliases.push((route, Target::Item(id)));
-            }
+            interface.aliases.push((route, Target::Item(id)));
             continue;
         }
 
         let item = &library.items[id];
         let names = (item.keyword == "mod").then(|| &library.scopes[&item.path]);
-        for binding in names.into_iter().flatten().filter(|binding| binding.is_public) {
-            let path = format!("{}::{}", route.path, binding.name);
-            if ["rumormill_hosts::internal", "rumormill_tokio::internal"].contains(&&*path) {
-                continue;
-            }
-
-            let is_hidden = route.is_hidden || is_hidden_in(item, binding);
-            let mut next = Route {
-                is_unnamed: false,
+        for binding in names.into_iter().flatten().filter(|it| it.is_public && !it.is_hidden) {
+            let next = Route {
                 is_in_prelude: route.path.ends_with("::prelude"),
-                is_hidden,
-                is_renamed: false,
                 depth: route.depth + 1,
-                path,
+                path: format!("{}::{}", route.path, binding.name),
+                ..route
             };
-            let mut targets = library.targets(&item.path, binding);
 
             // Of a private module and a function with its name, only the function is re-exported.
+            let mut targets = library.targets(&item.path, binding);
             if targets.len() > 1 {
                 targets.retain(|target| matches!(target, Target::Item(id) if library.items[*id].is_public));
             }
-
             assert!(!targets.is_empty(), "cannot resolve {}", next.path);
-            for target in targets {
-                if let Target::Item(id) = target {
-                    next.is_hidden = is_hidden || library.items[id].is_hidden;
-                    next.is_renamed =
-                        route.is_renamed || !library.items[id].path.ends_with(&format!("::{}", binding.name));
-                    queue.insert((next.clone(), id));
-                } else {
-                    interface.aliases.push((next.clone(), target));
-                }
-            }
-        }
 
-        for signature in item.members.iter().map(|member| &member.signature).chain([&item.signature]) {
-            for id in types_in(library, signature).into_iter().filter(|&id| library.items[id].is_public) {
-                let path = format!("(no path) {}", library.items[id].path.split_once("::").unwrap().1);
-                queue.insert((
-                    Route {
-                        is_unnamed: true,
-                        is_in_prelude: false,
-                        is_hidden: true,
-                        is_renamed: false,
-                        depth: 0,
-                        path,
-                    },
-                    id,
-                ));
+            for target in targets {
+                match target {
+                    Target::Item(id) if library.items[id].is_hidden => {}
+                    Target::Item(id) => _ = queue.insert((next.clone(), id)),
+                    Target::Outside => interface.aliases.push((next.clone(), target)),
+                }
             }
         }
 
         interface.items.insert(id, route);
     }
     interface
+}
+
+/// Returns the types that shown signatures name, but that have no page. Each is sealed or opaque on purpose.
+fn find_unnamed_types(library: &Library, interface: &Interface) -> BTreeSet<ItemId> {
+    let mut ids = BTreeSet::new();
+    for &id in interface.items.keys() {
+        let item = &library.items[id];
+        for signature in shown_members(item).map(|member| &member.signature).chain([&item.signature]) {
+            ids.extend(types_in(library, signature));
+        }
+    }
+
+    ids.retain(|id| library.items[*id].is_public && !interface.items.contains_key(id));
+    ids
+}
+
+/// Returns the paths of the shown items and members that have no doc comment.
+fn list_undocumented(library: &Library) -> Vec<String> {
+    let mut paths = Vec::new();
+    for (id, route) in find_interface(library).items {
+        let item = &library.items[id];
+        if !item.has_docs {
+            paths.push(route.path.clone());
+        }
+        for member in shown_members(item).filter(|member| member.lacks_docs) {
+            paths.push(format!("{}::{}", route.path, member.name));
+        }
+    }
+    paths
 }
 
 fn describe(item: &Item) -> String {
@@ -145,28 +137,29 @@ fn describe(item: &Item) -> String {
 fn render(library: &Library) -> String {
     let interface = find_interface(library);
     let mut lines = BTreeSet::new();
-    let mut add = |path: &str, description: &str, is_hidden: bool| {
+    let mut add = |path: &str, description: &str| {
         let path = path.strip_prefix("rumormill::").unwrap_or(path);
-        lines.insert(format!("{path}  {description}{}\n", if is_hidden { "  (hidden)" } else { "" }));
+        lines.insert(format!("{path}  {description}\n"));
     };
 
     for (&id, route) in &interface.items {
         let item = &library.items[id];
-        add(&route.path, &describe(item), route.is_hidden);
-        for member in &item.members {
-            add(
-                &format!("{}::{}", route.path, member.name),
-                member.kind,
-                route.is_hidden || member.is_hidden,
-            );
+        add(&route.path, &describe(item));
+        for member in shown_members(item) {
+            add(&format!("{}::{}", route.path, member.name), member.kind);
         }
     }
 
     for (route, target) in &interface.aliases {
         match target {
-            Target::Item(id) => add(&route.path, &format!("= {}", interface.items[id].path), route.is_hidden),
-            Target::Outside => add(&route.path, "from another crate", route.is_hidden),
+            Target::Item(id) => add(&route.path, &format!("= {}", interface.items[id].path)),
+            Target::Outside => add(&route.path, "from another crate"),
         }
+    }
+
+    for id in find_unnamed_types(library, &interface) {
+        let item = &library.items[id];
+        add(&format!("(no path) {}", item.path), item.keyword);
     }
     lines.into_iter().collect()
 }
@@ -183,7 +176,7 @@ fn the_list_of_the_public_interface_is_up_to_date() {
     assert!(
         old == new,
         "added: {:#?}\nremoved: {:#?}\nWhat the manual of a release shows must keep working. If users need the change, run this test \
-         with UPDATE_EXPECT=1 to rewrite {LIST}. Otherwise use pub(crate), rumormill_engine::internal or a hidden method.",
+         with UPDATE_EXPECT=1 to rewrite {LIST}. Otherwise use pub(crate), or a module that src/lib.rs does not export.",
         new.difference(&old).collect::<Vec<_>>(),
         old.difference(&new).collect::<Vec<_>>()
     );
@@ -199,87 +192,64 @@ fn every_re_export_names_its_items() {
 }
 
 #[test]
-fn the_types_in_the_signatures_of_shown_items_are_shown() {
-    let items = find_interface(&LIBRARY).items;
-    let mut missing = BTreeSet::new();
-    for (&id, route) in items.iter().filter(|(_, route)| !route.is_hidden) {
-        let item = &LIBRARY.items[id];
-        let members = item.members.iter().filter(|member| !member.is_hidden);
-        let signatures =
-            members.map(|member| (format!("{}::{}", route.path, member.name), &member.signature));
-
-        for (user, signature) in signatures.chain([(route.path.clone(), &item.signature)]) {
-            for used in types_in(&LIBRARY, signature) {
-                // A type without a path is sealed or opaque on purpose.
-                if let Some(route) = items.get(&used).filter(|route| route.is_hidden && !route.is_unnamed) {
-                    missing.insert(format!("{}: {user} uses {}", signature[0].file, route.path));
-                }
-            }
-        }
-    }
-
-    assert!(
-        missing.is_empty(),
-        "show each of these types in the docs, or hide the items that use it: {missing:#?}"
-    );
+fn every_promised_item_and_member_has_a_doc_comment() {
+    let paths = list_undocumented(&LIBRARY);
+    assert!(paths.is_empty(), "write a doc comment for each of these: {paths:#?}");
 }
 
 #[test]
 fn the_docs_show_no_item_under_two_names_and_no_module_twice() {
-    let interface = find_interface(&LIBRARY);
     let mut twins = Vec::new();
-    for (route, target) in interface.aliases.iter().filter(|(route, _)| !route.is_hidden) {
-        if matches!(target, Target::Item(id) if route.is_renamed || LIBRARY.items[*id].keyword == "mod") {
-            twins.push(&route.path);
+    for (route, target) in find_interface(&LIBRARY).aliases {
+        let Target::Item(id) = target else { continue };
+        let item = &LIBRARY.items[id];
+        if item.keyword == "mod" || item.path.rsplit("::").next() != route.path.rsplit("::").next() {
+            twins.push(route.path);
         }
     }
-    assert!(twins.is_empty(), "hide these with a module in src/lib.rs: {twins:#?}");
+    assert!(twins.is_empty(), "export each of these only once: {twins:#?}");
 }
 
 #[test]
-fn the_three_preludes_agree() {
+fn the_prelude_of_the_root_has_that_of_nodes() {
     let names_in = |package: &str| -> BTreeSet<&str> {
         let bindings = &LIBRARY.scopes[&format!("{package}::prelude")];
         bindings.iter().map(|binding| binding.name.as_str()).collect()
     };
-    assert_eq!(names_in("rumormill_engine"), names_in("rumormill"));
     assert!(names_in("rumormill_node").is_subset(&names_in("rumormill")));
 }
 
 #[test]
-fn the_list_has_all_that_users_can_reach_and_nothing_else() {
+fn the_list_has_all_that_the_pages_show_and_nothing_else() {
     let shapes = "
+        //! Shapes.
+        /// A square.
         #[derive(Clone)] pub struct Square { pub side: u8, area: u8 }
-        impl Square { pub fn kind(&self) -> kinds::Kind {} pub(crate) fn check() {} }
+        impl Square { #[doc = \"Returns its kind.\"] pub fn kind(&self) -> kinds::Kind {} pub(crate) fn check() {} }
         #[doc(hidden)] pub use Square as Quad;
         pub trait Draw { fn draw(); #[doc(hidden)] fn erase() {} }
-        mod kinds { #[non_exhaustive] pub enum Kind { Round { radius: u8 } } pub struct Unused; }";
+        mod kinds { pub enum Kind { Round { radius: u8 } } pub struct Unused; }";
 
     let library = library_of(&[
-        ("engine/src/lib.rs", "pub mod shapes; pub mod internal { pub fn secret() {} }"),
-        ("engine/src/shapes.rs", shapes),
-        (
-            "src/lib.rs",
-            "pub mod shapes { #[doc(hidden)] pub use rumormill_engine::shapes::Quad; pub use rumormill_engine::shapes::{Draw, Square}; }",
-        ),
+        ("crates/engine/src/lib.rs", "pub mod shapes; pub fn inner() {}"),
+        ("crates/engine/src/shapes.rs", shapes),
+        ("src/lib.rs", "//! The root.\npub use rumormill_engine::shapes;"),
     ]);
 
     let expected = "\
-(no path) shapes::kinds::Kind  enum non_exhaustive  (hidden)
-(no path) shapes::kinds::Kind::Round  variant  (hidden)
-(no path) shapes::kinds::Kind::Round::radius  field  (hidden)
+(no path) rumormill_engine::shapes::kinds::Kind  enum
 rumormill  mod
-rumormill_hosts  mod
-rumormill_tokio  mod
 shapes  mod
 shapes::Draw  trait
 shapes::Draw::draw  required fn
-shapes::Draw::erase  fn  (hidden)
-shapes::Quad  = rumormill::shapes::Square  (hidden)
 shapes::Square  struct: Clone
 shapes::Square::kind  fn
 shapes::Square::side  field
 ";
 
     assert_eq!(render(&library), expected);
+    assert_eq!(
+        list_undocumented(&library),
+        ["rumormill::shapes::Square::side", "rumormill::shapes::Draw", "rumormill::shapes::Draw::draw"]
+    );
 }

@@ -33,6 +33,7 @@ pub(crate) struct Item {
     pub(crate) is_public: bool,
     pub(crate) is_non_exhaustive: bool,
     pub(crate) is_hidden: bool,
+    pub(crate) has_docs: bool,
     /// The names of the traits that it derives or implements.
     pub(crate) traits: Vec<String>,
     /// The paths in its signature, without those of its members.
@@ -45,6 +46,8 @@ pub(crate) struct Member {
     pub(crate) kind: &'static str,
     pub(crate) name: String,
     pub(crate) is_hidden: bool,
+    /// Whether it needs a doc comment and has none.
+    pub(crate) lacks_docs: bool,
     pub(crate) signature: Vec<Mention>,
 }
 
@@ -83,14 +86,8 @@ impl Library {
         let (first, rest) = path.split_first().unwrap();
         let start = match first.as_str() {
             "crate" => module.split("::").next().unwrap(),
-            "rumormill"
-            | "rumormill_engine"
-            | "rumormill_hosts"
-            | "rumormill_linux"
-            | "rumormill_node"
-            | "rumormill_protocols"
-            | "rumormill_tokio" => first,
             "self" | "super" => return self.resolve_within(module, path),
+            _ if self.scopes.contains_key(first) => first,
             _ if self.has_name(module, first) => return self.resolve_within(module, path),
             _ => return vec![Target::Outside],
         };

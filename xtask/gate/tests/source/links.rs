@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::tidy::list_files;
+use crate::tidy::{library, list_files, sources};
 use crate::{read, root};
 
 fn list_pages(folder: &str) -> Vec<String> {
@@ -19,7 +19,7 @@ fn all_pages() -> Vec<String> {
         "SECURITY",
         "tests/released/README",
     ];
-    let folders = ["docs", "benches", "contrib", "examples", "linux/src", "src", "xtask/results"];
+    let folders = ["docs", "benches", "crates", "examples", "xtask/results"];
     let pages = folders.into_iter().flat_map(list_pages);
     pages.chain(others.map(|name| format!("{name}.md"))).collect()
 }
@@ -60,10 +60,7 @@ fn links_between_pages_point_to_existing_files_and_headings() {
 #[test]
 fn pages_that_messages_and_comments_name_exist() {
     let mut dead = String::new();
-    for (file, text) in crate::tidy::library()
-        .into_iter()
-        .chain(["template", "examples"].into_iter().flat_map(crate::tidy::sources))
-    {
+    for (file, text) in library().into_iter().chain(sources("examples")) {
         for word in text.split(|c: char| !c.is_ascii_alphanumeric() && !"/.#-_".contains(c)) {
             let link = word.trim_end_matches('.');
             let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -92,15 +89,14 @@ fn the_index_links_to_every_page() {
 /// All files that the pages name exist.
 #[test]
 fn files_named_in_the_pages_exist() {
+    let mut missing = Vec::new();
     for page in ["ARCHITECTURE.md", "README.md", "CHANGING.md", "docs/tutorials/rust.md"] {
         let text = std::fs::read_to_string(root().join(page)).unwrap();
         let quoted = text.split('`').skip(1).step_by(2);
         let paths = quoted.filter(|it| {
             [
                 "src/",
-                "engine/src/",
-                "linux/src/",
-                "node/src/",
+                "crates/",
                 "tests/it/",
                 "tests/library/",
                 "tests/long/",
@@ -114,10 +110,10 @@ fn files_named_in_the_pages_exist() {
 
         for path in paths.filter(|path| !path.contains("NAME") && !path.contains('*') && !path.contains(' '))
         {
-            assert!(
-                root().join(path).exists() || root().join("template").join(path).exists(),
-                "{page} names {path}"
-            );
+            if !root().join(path).exists() && !root().join("examples/template").join(path).exists() {
+                missing.push(format!("{page} names {path}"));
+            }
         }
     }
+    assert!(missing.is_empty(), "{missing:#?}");
 }

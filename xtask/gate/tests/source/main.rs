@@ -18,7 +18,7 @@ use std::sync::LazyLock;
 use library::Library;
 
 /// The library in this repository, parsed once for all tests.
-static LIBRARY: LazyLock<Library> = LazyLock::new(|| parse::parse_library(&read));
+static LIBRARY: LazyLock<Library> = LazyLock::new(|| parse::parse_library(&list_crate_roots(), &read));
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
@@ -29,7 +29,22 @@ fn read(file: &str) -> Option<String> {
     std::fs::read_to_string(root().join(file)).ok()
 }
 
+/// Returns the `lib.rs` of the root package, and that of each published package below `crates/`.
+fn list_crate_roots() -> Vec<String> {
+    let mut roots = vec!["src/lib.rs".to_owned()];
+    for file in tidy::list_files("crates") {
+        let Some(folder) = file.strip_suffix("/Cargo.toml") else { continue };
+        if !read(&file).unwrap().contains("\npublish = false") {
+            roots.push(format!("{folder}/src/lib.rs"));
+        }
+    }
+    roots.sort();
+    roots
+}
+
 /// Parses a library that consists of these files with their texts.
 fn library_of(files: &[(&str, &str)]) -> Library {
-    parse::parse_library(&|file| files.iter().find(|it| it.0 == file).map(|it| it.1.to_owned()))
+    let names = files.iter().map(|(name, _)| (*name).to_owned());
+    let roots: Vec<String> = names.filter(|name| name.ends_with("src/lib.rs")).collect();
+    parse::parse_library(&roots, &|file| files.iter().find(|it| it.0 == file).map(|it| it.1.to_owned()))
 }

@@ -5,35 +5,35 @@
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Fields, Ident, ImplItem, TraitItem, Visibility};
+use syn::{Attribute, Fields, Ident, ImplItem, Meta, TraitItem, Visibility};
 
-use crate::library::{Binding, Item, Library, Member, Mention, Segments, Source};
+use crate::library::{Binding, Item, ItemId, Library, Member, Mention, Segments, Source};
 use crate::paths::{Found, Import, add_imports, scan};
 
 /// A function that returns the text of a file, if it exists.
 type Read<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-pub(crate) fn parse_library(read: Read<'_>) -> Library {
+/// Returns the name of the crate with this `lib.rs`: `rumormill_hosts` for `crates/tokio/hosts/src/lib.rs`.
+fn crate_name(root: &str) -> String {
+    match root.rsplit('/').nth(2) {
+        Some(folder) => format!("rumormill_{folder}"),
+        None => "rumormill".to_owned(),
+    }
+}
+
+pub(crate) fn parse_library(roots: &[String], read: Read<'_>) -> Library {
     let mut parser = Parser { read, library: Library::default(), impls: Vec::new() };
-    for (name, file) in [
-        ("rumormill_node", "node/src/lib.rs"),
-        ("rumormill_engine", "engine/src/lib.rs"),
-        ("rumormill_linux", "linux/src/lib.rs"),
-        ("rumormill_protocols", "protocols/src/lib.rs"),
-        ("rumormill_tokio", "tokio/src/lib.rs"),
-        ("rumormill_hosts", "tokio/hosts/src/lib.rs"),
-        ("rumormill", "src/lib.rs"),
-        ("main", "src/main.rs"),
-    ] {
-        let place = Place { module: name.to_owned(), file: file.to_owned() };
+    for file in roots {
+        let place = Place { module: crate_name(file), file: file.clone() };
+        let id = parser.library.items.len();
         parser.library.items.push(Item {
             keyword: "mod",
-            path: name.to_owned(),
-            file: file.to_owned(),
+            path: place.module.clone(),
+            file: file.clone(),
             ..Item::default()
         });
 
-        parser.parse_file(&place);
+        parser.parse_file(&place, id);
     }
 
     let Parser { mut library, impls, .. } = parser;
@@ -88,6 +88,7 @@ impl Place {
             kind,
             name: name.to_string(),
             is_hidden: is_hidden(attrs),
+            lacks_docs: !has_docs(attrs),
             signature: self.mentions(signature),
         }
     }
@@ -97,18 +98,22 @@ impl Place {
         let mut members = Vec::new();
         for (position, field) in fields.iter().enumerate().filter(|(_, field)| keep(&field.vis)) {
             let name = field.ident.as_ref().map_or(position.to_string(), Ident::to_string);
-            members.push(self.member("field", format!("{prefix}{name}"), &field.attrs, &field.ty));
+            let mut member = self.member("field", format!("{prefix}{name}"), &field.attrs, &field.ty);
+            // The comment of a tuple describes its fields.
+            member.lacks_docs &= field.ident.is_some();
+            members.push(member);
         }
         members
     }
 }
 
 impl Parser<'_> {
-    fn parse_file(&mut self, place: &Place) {
-        let text = (self.read)(&place.file).unwrap_or_default();
+    fn parse_file(&mut self, place: &Place, module: ItemId) {
+        let text = (self.read)(&place.file).unwrap();
         // Parsing the tests would only cost time. Clippy allows no item after them.
         let text = text.split("\n#[cfg(test)]\nmod tests {").next().unwrap();
         let file = syn::parse_file(text).unwrap_or_else(|error| panic!("{}: {error}", place.file));
+        self.library.items[module].has_docs |= has_docs(&file.attrs);
         self.add_items(place, &file.items);
     }
 
@@ -143,20 +148,26 @@ impl Parser<'_> {
 
         let file = if item.content.is_some() {
             place.file.clone()
-        } else if let Some(path) = item.attrs.iter().find(|attr| attr.path().is_ident("path")) {
-            let literal = path.meta.require_name_value().unwrap().value.to_token_stream().to_string();
+        } else if let Some(path) = list_attributes(&item.attrs).find(|meta| meta.path().is_ident("path")) {
+            let literal = path.require_name_value().unwrap().value.to_token_stream().to_string();
             format!("{folder}/{}", literal.trim_matches('"'))
         } else {
-            let files = [format!("{below}/{name}.rs"), format!("{below}/{name}/mod.rs")];
+            // The modules of a file that `#[path]` has named lie in the same folder.
+            let files = [
+                format!("{below}/{name}.rs"),
+                format!("{below}/{name}/mod.rs"),
+                format!("{folder}/{name}.rs"),
+            ];
             let file = files.into_iter().find(|file| (self.read)(file).is_some());
             file.unwrap_or_else(|| panic!("{}: the module {name} has no file", place.file))
         };
 
+        let id = self.library.items.len();
         self.define(place, "mod", name, &item.vis, &item.attrs).file = file.clone();
         let inner = Place { module: format!("{}::{name}", place.module), file };
         match &item.content {
             Some((_, items)) => self.add_items(&inner, items),
-            None => self.parse_file(&inner),
+            None => self.parse_file(&inner, id),
         }
     }
 
@@ -202,8 +213,8 @@ impl Parser<'_> {
 
         self.library.scopes.get_mut(&place.module).unwrap().push(binding);
         let mut derived = Found::default();
-        for traits in attrs.iter().filter_map(derived_traits) {
-            scan(traits, &mut derived);
+        for derive in list_attributes(attrs).filter(|meta| meta.path().is_ident("derive")) {
+            scan(derive.require_list().unwrap().tokens.clone(), &mut derived);
         }
 
         self.library.items.push(Item {
@@ -213,6 +224,7 @@ impl Parser<'_> {
             is_public: is_public(vis),
             is_non_exhaustive: has_word(attrs, "non_exhaustive"),
             is_hidden: is_hidden(attrs),
+            has_docs: has_docs(attrs),
             traits: derived.paths.into_iter().filter_map(|mut path| path.pop()).collect(),
             ..Item::default()
         });
@@ -248,6 +260,12 @@ impl Parser<'_> {
                     {
                         field.is_hidden |= is_hidden(&variant.attrs);
                         item.members.push(field);
+                    }
+                }
+
+                if expects_missing_docs(&it.attrs) {
+                    for member in &mut item.members {
+                        member.lacks_docs = false;
                     }
                 }
             }
@@ -315,7 +333,10 @@ impl Parser<'_> {
             let tokens: Vec<TokenTree> = item.mac.tokens.clone().into_iter().collect();
             let fields = tokens.splitn(3, is_comma).last().unwrap();
             let attributes = tokens.iter().take_while(|token| !matches!(token, TokenTree::Ident(_)));
-            let config = syn::parse_quote!(#(#attributes)* pub struct Config { pub load: Load, #(#fields)* });
+            let config = syn::parse_quote! {
+                #[doc = "Settings"] #(#attributes)*
+                pub struct Config { #[doc = "Requests"] pub load: Load, #(#fields)* }
+            };
             self.add_definition(place, &config);
         }
     }
@@ -350,16 +371,17 @@ fn attributes(item: &syn::Item) -> &[Attribute] {
     }
 }
 
-/// Returns the list of a `derive`, also of one that depends on a feature.
-fn derived_traits(attr: &Attribute) -> Option<TokenStream> {
-    let list_of = |meta: &syn::Meta| {
-        meta.path().is_ident("derive").then(|| meta.require_list().unwrap().tokens.clone())
-    };
-    if !attr.path().is_ident("cfg_attr") {
-        return list_of(&attr.meta);
-    }
-    let parts = attr.parse_args_with(Punctuated::<syn::Meta, syn::Token![,]>::parse_terminated).unwrap();
-    parts.iter().find_map(list_of)
+/// Returns the attributes, with each `cfg_attr` replaced by those that it turns on, unless it begins with
+/// `not`.
+fn list_attributes(attrs: &[Attribute]) -> impl Iterator<Item = Meta> {
+    attrs.iter().flat_map(|attr| {
+        if !attr.path().is_ident("cfg_attr") {
+            return vec![syn::parse2(attr.meta.to_token_stream()).unwrap()];
+        }
+        let parts = attr.parse_args_with(Punctuated::<Meta, syn::Token![,]>::parse_terminated).unwrap();
+        let is_fallback = parts[0].path().is_ident("not");
+        if is_fallback { Vec::new() } else { parts.into_iter().skip(1).collect() }
+    })
 }
 
 fn is_call_of(call: &syn::Macro, name: &str) -> bool {
@@ -374,6 +396,15 @@ fn is_hidden(attrs: &[Attribute]) -> bool {
     has_list(attrs, "doc", "hidden")
 }
 
+fn has_docs(attrs: &[Attribute]) -> bool {
+    attrs.iter().any(|attr| attr.path().is_ident("doc") && attr.meta.require_name_value().is_ok())
+}
+
+/// Returns whether an enum states a reason for which its variants and fields need no comments.
+fn expects_missing_docs(attrs: &[Attribute]) -> bool {
+    attrs.iter().any(|attr| attr.meta.to_token_stream().to_string().starts_with("expect (missing_docs"))
+}
+
 fn is_test(attrs: &[Attribute]) -> bool {
     ["test", "doctest"].iter().any(|it| has_list(attrs, "cfg", it))
         || attrs.iter().any(|attr| attr.to_token_stream().to_string().contains("cfg (all (test"))
@@ -385,5 +416,5 @@ fn has_word(attrs: &[Attribute], word: &str) -> bool {
 
 /// Returns whether one of the attributes is `#[name(argument)]`.
 fn has_list(attrs: &[Attribute], name: &str, argument: &str) -> bool {
-    attrs.iter().any(|attr| matches!(&attr.meta, syn::Meta::List(list) if list.path.is_ident(name) && list.tokens.to_string() == argument))
+    attrs.iter().any(|attr| matches!(&attr.meta, Meta::List(list) if list.path.is_ident(name) && list.tokens.to_string() == argument))
 }

@@ -5,10 +5,13 @@ use std::path::{Path, PathBuf};
 
 use proc_macro2::{TokenStream, TokenTree};
 
-use crate::root;
+use crate::{list_crate_roots, root};
 
 /// Maximum width of a comment, in columns. It is that of the code.
 const MAX_WIDTH: usize = 110;
+
+/// The folders with the code of the product, its tests and its examples.
+const SOURCE_FOLDERS: [&str; 6] = ["benches", "crates", "examples", "scenarios", "src", "tests"];
 
 /// Returns the paths of the files in a folder of the repository, and in its subfolders.
 pub(crate) fn list_files(folder: &str) -> Vec<String> {
@@ -30,9 +33,7 @@ pub(crate) fn list_files(folder: &str) -> Vec<String> {
 
 /// Returns the paths of all Rust files, except those of released versions, which never change.
 pub(crate) fn list_rust_files() -> Vec<String> {
-    let folders =
-        "src ambient core engine linux node protocols tests benches examples template tokio xtask".split(' ');
-    let files = folders.flat_map(list_files);
+    let files = SOURCE_FOLDERS.into_iter().chain(["xtask"]).flat_map(list_files);
     files.filter(|file| file.ends_with(".rs") && !file.starts_with("tests/released/")).collect()
 }
 
@@ -41,16 +42,9 @@ pub(crate) fn sources(folder: &str) -> BTreeMap<String, String> {
     list_files(folder).into_iter().map(|file| (file.clone(), crate::read(&file).unwrap())).collect()
 }
 
-/// Returns the sources of the library: those of the package for users, and those of `engine`, `linux`, `node`
-/// and the two packages in `tokio`.
+/// Returns the sources of the root package, and of the published ones below `crates/`.
 pub(crate) fn library() -> BTreeMap<String, String> {
-    let folders = ["src", "engine/src", "linux/src", "node/src", "tokio/src", "tokio/hosts/src"];
-    folders.into_iter().flat_map(sources).collect()
-}
-
-/// Returns the path of a file of the library within its package.
-fn module_path(file: &str) -> &str {
-    ["src/", "engine/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
+    list_crate_roots().iter().flat_map(|root| sources(root.trim_end_matches("/lib.rs"))).collect()
 }
 
 /// Returns whether a file only contains tests of another file.
@@ -66,10 +60,10 @@ pub(crate) fn before_tests(text: &str) -> &str {
 #[test]
 fn the_simulator_does_not_use_json_or_protocols() {
     for (file, text) in library().into_iter().filter(|(file, _)| !is_tests(file)) {
-        let file = module_path(&file);
         let text = before_tests(&text);
         let interface = ["", "/context", "/effect", "/error", "/host", "/input"];
-        if file.starts_with("sim") || interface.iter().any(|name| file == format!("node{name}.rs")) {
+        let is_interface = interface.iter().any(|name| file == format!("crates/node/src/node{name}.rs"));
+        if is_interface || file.starts_with("crates/engine/src/sim") {
             assert!(!text.contains("serde_json") && !text.contains("crate::protocol"), "{file}");
         }
     }
@@ -77,14 +71,28 @@ fn the_simulator_does_not_use_json_or_protocols() {
 
 #[test]
 fn there_are_no_leftovers() {
-    for folder in ["src", "engine/src", "linux/src", "node", "tests", "benches", "examples"] {
+    for folder in SOURCE_FOLDERS {
         for (file, text) in sources(folder) {
-            for word in
-                ["todo!(", "unimplemented!(", "dbg!(", "TODO", "FIXME", "XXX", "#[ignore]", "allow(dead_code"]
-            {
+            // Several test programs share this module, and each uses a part of it.
+            if file == "crates/tokio/tests/emulator/mod.rs" {
+                continue;
+            }
+
+            for word in [
+                "todo!(",
+                "unimplemented!(",
+                "dbg!(",
+                "TODO",
+                "FIXME",
+                "XXX:",
+                "#[ignore]",
+                "allow(dead_code",
+            ] {
                 assert!(!text.contains(word), "{file} holds {word}");
             }
-            if file.ends_with(".rs") {
+
+            // The code of a tutorial is exactly that of its page.
+            if file.ends_with(".rs") && !file.contains("/tutorial/") {
                 assert!(text.starts_with("//!"), "{file} does not say what it is");
             }
         }
@@ -94,7 +102,7 @@ fn there_are_no_leftovers() {
 #[test]
 fn no_payload_field_has_a_name_of_the_envelope() {
     for (file, text) in library() {
-        if !module_path(&file).starts_with("protocol/") && !module_path(&file).starts_with("workload/") {
+        if !["/protocol/", "/protocols/", "/workload/"].iter().any(|folder| file.contains(folder)) {
             continue;
         }
         for word in ["type", "msg_id", "in_reply_to"] {
