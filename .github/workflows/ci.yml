@@ -52,7 +52,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo test --locked --no-fail-fast
-        working-directory: tokio
+        working-directory: crates/tokio
 
   # These jobs type-check everything, also the long suites, for the other platforms and with the oldest supported Rust.
   compile:

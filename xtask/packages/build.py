@@ -81,7 +81,7 @@ def dependency_licences() -> str:
     """Returns the licence files of all crates that are linked into the program. Equal texts are given once."""
     host = run("rustc", "--print", "host-tuple").strip()
     metadata = json.loads(run("cargo", "metadata", "--locked", "--format-version", "1", "--filter-platform", host))
-    tree = run("cargo", "tree", "--locked", "--package", "rumormill", "--edges", "normal,no-proc-macro", "--prefix", "none")
+    tree = run("cargo", "tree", "--locked", "--package", "rumormill-cli", "--edges", "normal,no-proc-macro", "--prefix", "none")
     linked = {" ".join(line.split()[:2]) for line in tree.splitlines()}
     index = ["The program rumormill contains these crates. Their licence files follow.\n"]
     files_by_text: dict[str, list[str]] = {}

@@ -18,11 +18,8 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 ROOT = Path(__file__).resolve().parents[2]
-# The packages of each workspace. Each one depends only on those before it.
-WORKSPACES = {
-    ROOT: ["rumormill-node", "rumormill-engine", "rumormill-core", "rumormill-protocols", "rumormill-linux", "rumormill"],
-    ROOT / "tokio": ["rumormill-ambient", "rumormill-tokio", "rumormill-hosts"],
-}
+# The second workspace depends on the first.
+WORKSPACES = [ROOT, ROOT / "crates/tokio"]
 # The values of `new --example`. The files of the default one are in examples/template/ itself.
 TEMPLATES = ["gossip", *sorted(file.parents[1].name for file in ROOT.glob("examples/template/*/src/lib.rs"))]
 LICENCES = ["LICENSE-APACHE", "LICENSE-MIT"]
@@ -94,13 +91,13 @@ def report(line: str) -> None:
 
 
 def list_packages(scratch: Scratch, workspace: Path) -> list[Package]:
-    """Returns the packages of a workspace in their order. Exits if publishing the workspace would upload other ones."""
+    """Returns the packages that publishing a workspace would upload. Exits if one of them is not named like ours."""
     metadata = json.loads(scratch.run(workspace, "cargo", "metadata", "--format-version", "1", "--no-deps"))
-    published = {member["name"]: member for member in metadata["packages"] if member["publish"] != []}
-    names = WORKSPACES[workspace]
-    if set(published) != set(names):
-        sys.exit(f"{workspace} publishes {sorted(published)}, not {sorted(names)}; set `publish = false`, or change WORKSPACES in {__file__}")
-    return [Package(name, published[name]["version"], bool(published[name]["repository"])) for name in names]
+    published = [member for member in metadata["packages"] if member["publish"] != []]
+    for member in published:
+        if not member["name"].startswith("rumormill"):
+            sys.exit(f"{workspace} would publish {member['name']}; set `publish = false` in {member['manifest_path']}")
+    return [Package(member["name"], member["version"], bool(member["repository"])) for member in published]
 
 
 def pack_workspace(scratch: Scratch, workspace: Path) -> None:
@@ -108,7 +105,7 @@ def pack_workspace(scratch: Scratch, workspace: Path) -> None:
     if workspace != ROOT:
         # A lock file would need the first workspace on crates.io. Cargo ignores that of a library anyway.
         command.append("--exclude-lockfile")
-    scratch.run(workspace, *command, *(f"--package={name}" for name in WORKSPACES[workspace]))
+    scratch.run(workspace, *command, *(f"--package={package.name}" for package in list_packages(scratch, workspace)))
 
 
 def read_crate(crate: Path) -> dict[PurePosixPath, bytes]:
@@ -185,7 +182,7 @@ def check_dependencies(scratch: Scratch, folder: Path) -> None:
 
 
 def build_program(scratch: Scratch, packages: list[Package]) -> Path:
-    [folder] = [scratch.sources / package.stem for package in packages if package.name == "rumormill"]
+    [folder] = [scratch.sources / package.stem for package in packages if package.name == "rumormill-cli"]
     report("building the program")
     check_dependencies(scratch, folder)
     scratch.run_patched_cargo(folder, "build", "--bin", "rumormill")
