@@ -6,6 +6,7 @@ pub mod cluster;
 pub mod determinism;
 mod durable;
 pub(crate) mod notes;
+pub mod replay;
 pub(crate) mod saved_failures;
 pub mod secret_variables;
 pub mod strategy;

@@ -2,6 +2,7 @@
 //! name none.
 
 use rumormill_harness::failure_file::FailureFile;
+use rumormill_harness::replay_request::format_replay_row;
 
 use super::Scenario;
 
@@ -25,6 +26,7 @@ pub fn to_host_folder(test_name: &str) -> String {
 
 /// Writes a file to the folder of a test of hosts, and returns rows that say so.
 pub(crate) fn save_for_hosts(file: &FailureFile, test_name: &str) -> String {
-    let rows = file.save_in(&to_host_folder(test_name), &[]);
+    let folder = to_host_folder(test_name);
+    let rows = file.save_in(&folder, &[]) + &format_replay_row(&file.to_path(&folder));
     rows + "  rerun   run this test again: it begins with its saved failures\n"
 }

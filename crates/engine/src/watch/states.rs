@@ -39,6 +39,28 @@ fn total_size(differences: &[Difference]) -> usize {
     differences.iter().map(Difference::size).sum()
 }
 
+/// The last durable state of each node, with its hash.
+#[derive(Debug, Default)]
+pub(crate) struct LastDurableStates(BTreeMap<NodeId, (u64, Json)>);
+
+impl LastDurableStates {
+    /// Replaces the durable state of a node, and returns one line for each change, in which nothing is cut.
+    /// A node's first state is returned whole, as one line.
+    pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
+        let old = self.0.get(&node);
+        let Some((hash, state)) = inspected.0.to_changed_durable(old.map(|(hash, _)| *hash)) else {
+            return Vec::new();
+        };
+
+        let lines = match old {
+            Some((_, old)) => list_changes(old, &state, Extent::Whole),
+            None => vec![show(&state, Extent::Whole)],
+        };
+        self.0.insert(node, (hash, state));
+        lines
+    }
+}
+
 impl LastStates {
     /// Notes which nodes go down.
     pub fn see(&mut self, event: &TraceEvent<'_>) {

@@ -16,16 +16,19 @@ use crate::node::wire::Payload;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::capture::bodies::read_packet;
+use crate::watch::descriptions::carried::strip_frame;
 use crate::watch::descriptions::{
     describe_drop, describe_payload, describe_stall, describe_wait, fault, payload_type, split_losses,
 };
 use crate::watch::event_fields::{Endpoint, EventFields};
 use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
-use crate::watch::states::LastStates;
+use crate::watch::states::{LastDurableStates, LastStates};
 
 const MAX_BODY_CHARS: usize = 100;
 /// Maximum length of the statements or results in a packet, in characters.
 const MAX_MESSAGES_CHARS: usize = 1_000;
+/// Width of the column with the numbers of events, in characters.
+const NUMBER_WIDTH: usize = 7;
 
 /// A filter for events: a time window, and optionally a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,7 +66,16 @@ pub struct Transcript<W: Write> {
     is_in_kill: bool,
     packets: Option<Box<dyn PacketReader>>,
     states: LastStates,
-    shows_bytes: bool,
+    durable_states: LastDurableStates,
+    form: Form,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Form {
+    /// For a terminal: payloads are described in short words.
+    Brief,
+    /// For a file: see [`Transcript::in_full`].
+    Full,
 }
 
 impl<W: Write> Transcript<W> {
@@ -79,7 +91,8 @@ impl<W: Write> Transcript<W> {
             is_in_kill: false,
             packets: None,
             states: LastStates::default(),
-            shows_bytes: false,
+            durable_states: LastDurableStates::default(),
+            form: Form::Brief,
         }
     }
 
@@ -95,9 +108,10 @@ impl<W: Write> Transcript<W> {
         self
     }
 
-    /// Shows each packet with its ports and all its bytes.
-    pub(crate) fn with_bytes_of_packets(self) -> Transcript<W> {
-        Transcript { shows_bytes: true, ..self }
+    /// Leaves nothing out: events have their numbers, messages are whole JSON, packets have their ports and
+    /// all their bytes, and each change of a durable state has a line, too.
+    pub(crate) fn in_full(self) -> Transcript<W> {
+        Transcript { form: Form::Full, ..self.with_extent(Extent::Whole) }
     }
 
     /// Shows states and their differences to this extent.
@@ -126,11 +140,8 @@ impl<W: Write> Transcript<W> {
     /// Describes a payload for the last column. `messages` has the requests or responses that the packet
     /// reader found in the payload, if any. They are shown in place of the payload's fields.
     fn describe_body(&self, body: &dyn Payload, messages: Option<String>) -> String {
-        if self.shows_bytes
-            && let Some(Packet { from, to, data, .. }) = read_packet(body)
-        {
-            let data = if data.is_empty() { String::new() } else { format!(" \"{}\"", data.escape_ascii()) };
-            return format!("{} {}>{}{data}", payload_type(body), from.port(), to.port());
+        if self.form == Form::Full {
+            return describe_whole_body(body);
         }
 
         let extent = self.states.extent;
@@ -143,10 +154,19 @@ impl<W: Write> Transcript<W> {
         }
     }
 
-    fn write_line(&mut self, line: &str) {
-        if self.error.is_none() {
-            self.error = writeln!(self.out, "{}", line.trim_end()).err();
+    /// Writes a line. Annotations and states have no `event_number`.
+    fn write_line(&mut self, event_number: Option<u64>, line: &str) {
+        if self.error.is_some() {
+            return;
         }
+
+        let line = line.trim_end();
+        let result = match (self.form, event_number) {
+            (Form::Brief, _) => writeln!(self.out, "{line}"),
+            (Form::Full, Some(number)) => writeln!(self.out, "{number:>NUMBER_WIDTH$} {line}"),
+            (Form::Full, None) => writeln!(self.out, "{:NUMBER_WIDTH$} {line}", ""),
+        };
+        self.error = result.err();
     }
 }
 
@@ -175,6 +195,7 @@ impl<W: Write> Observer for Transcript<W> {
 
         // This counts the events in the window. One event may take several lines.
         self.lines_written += count;
+        let number = if event.is_annotation() { None } else { Some(self.events_seen) };
         let mut fields = EventFields::from_event(event);
         // The simulator reports a kill as a crash. Only the fault that began last tells them apart.
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
@@ -183,14 +204,14 @@ impl<W: Write> Observer for Transcript<W> {
 
         if let TraceEvent::FilesLost(_, losses) = event {
             for loss in split_losses(losses) {
-                self.write_line(&format_line(time, &fields, &self.names, loss));
+                self.write_line(number, &format_line(time, &fields, &self.names, loss));
             }
             return;
         }
 
         let body = fields.body.map(|body| self.describe_body(body, packet.messages)).unwrap_or_default();
         let details = describe_details(event, &fields, body);
-        self.write_line(&format_line(time, &fields, &self.names, &details));
+        self.write_line(number, &format_line(time, &fields, &self.names, &details));
     }
 
     fn wants_states(&self) -> bool {
@@ -198,17 +219,33 @@ impl<W: Write> Observer for Transcript<W> {
     }
 
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
-        let changes = self.states.update(node, state);
+        let offered_changes = self.states.update(node, state);
+        let durable_changes = match self.form {
+            Form::Brief => Vec::new(),
+            Form::Full => self.durable_states.update(node, state),
+        };
+
         let Window { from, until, node: selected } = self.window;
         if now < from || now > until || selected.is_some_and(|selected| selected != node) {
             return;
         }
 
-        for change in changes {
-            let name = name_of(Endpoint::Node(node), &self.names);
-            self.write_line(&format_columns(now, &name, "state", &change));
+        for (kind, changes) in [("state", offered_changes), ("durable", durable_changes)] {
+            for change in changes {
+                let name = name_of(Endpoint::Node(node), &self.names);
+                self.write_line(None, &format_columns(now, &name, kind, &change));
+            }
         }
     }
+}
+
+/// Returns a packet with its ports and all its bytes, or any other payload as JSON.
+fn describe_whole_body(body: &dyn Payload) -> String {
+    let Some(Packet { from, to, data, .. }) = read_packet(body) else {
+        return printable(&strip_frame(&body.body()));
+    };
+    let data = if data.is_empty() { String::new() } else { format!(" \"{}\"", data.escape_ascii()) };
+    format!("{} {}>{}{data}", payload_type(body), from.port(), to.port())
 }
 
 fn name_of(endpoint: Endpoint, names: &[String]) -> String {

@@ -36,6 +36,11 @@ pub enum Symptom {
 }
 
 impl Symptom {
+    /// Returns whether the call has only taken too long.
+    pub(super) fn is_slowness(self) -> bool {
+        matches!(self, Symptom::CpuTime(_) | Symptom::RealTime(_) | Symptom::Waits)
+    }
+
     /// Returns a few words for the name of a file, such as "stack overflow".
     pub fn to_title(self) -> &'static str {
         match self {

@@ -12,6 +12,7 @@ use rumormill_node::time::Span;
 use super::thread_usage::Usage;
 use super::wait_clock::WaitClock;
 use super::{RUNS, SpareThread, StuckCall, Symptom, aborts, spawn_and_wait};
+use crate::debugger::has_stopped_in_debugger;
 use crate::output::write_to_stderr;
 use crate::thread_pool::lock;
 
@@ -153,6 +154,10 @@ fn watch(limit: Duration, spare_thread: &SpareThread) {
     loop {
         std::thread::park_timeout(POLL_INTERVAL);
         for stuck in poll_runs(limit) {
+            // Single steps and watchpoints cost the thread CPU time, and the user can interrupt a loop.
+            if has_stopped_in_debugger() && stuck.symptom.is_slowness() {
+                continue;
+            }
             if stuck.symptom != Symptom::Waits {
                 stuck.end_process(spare_thread);
             }

@@ -10,6 +10,7 @@ use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
 use super::notes::{describe_caveats, reword_for_test};
+use super::replay::{TestMode, replay_or_skip};
 use super::test_failure::{
     FailureMessage, describe_failure, describe_unknown, describe_verdict, type_in_code,
 };
@@ -52,6 +53,10 @@ use crate::workload::{Verdict, Workload};
 #[track_caller]
 pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Range<u64>) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+    if replay_or_skip(of::<N>(), &scenario) == TestMode::Skip {
+        return;
+    }
+
     assert_durable(of::<N>(), &scenario);
     let scenario = with_random_rare_paths(scenario);
     or_panic(check_seeds(of::<N>(), AmbientKind::of::<N>(), &type_in_code::<N>(), scenario, seeds));

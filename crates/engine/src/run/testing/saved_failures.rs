@@ -7,10 +7,12 @@ use rumormill_harness::failure_file::{FOLDER, REGRESS, VIEW, format_commands, to
 use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
+use rumormill_harness::replay_request::{ReplayRequest, format_replay_row};
 use rumormill_harness::thread_pool::{core_count, run_in_order, run_on_worker};
 
 use super::cluster::or_panic;
 use super::durable::assert_durable;
+use super::replay::{TestMode, replay_or_skip, replay_or_skip_folder, save_for_replay};
 use super::test_failure::{describe_verdict, explain, save_file, to_text, to_title};
 use crate::base::text::{format_count, printable};
 use crate::node::Node;
@@ -45,19 +47,24 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     let saved = SavedFailure::read(of::<N>(), "the scenario", scenario);
     let saved = or_panic(saved.map_err(|error| format!("{CANNOT_RUN}:\n{error}")));
     let scenario = &saved.file.scenario;
+    if replay_or_skip(of::<N>(), scenario) == TestMode::Skip {
+        return;
+    }
     assert_durable(of::<N>(), scenario);
 
     // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
     // Only the quiet ones know the location of the panic.
     let first = of::<N>().run(scenario, None, None);
     match saved.retest(&|_| true) {
-        Outcome::Fails(text) => panic!("{text}"),
+        Outcome::Fails(text) => panic!("{text}{}", save_for_replay(of::<N>(), scenario)),
         Outcome::FailsNearby(text, file) => {
             let summary = of::<N>().run_for(&file.scenario, &[]);
             let saved = to_text(&file).with_title(&to_title(&file.scenario, &summary));
             panic!("{text}{}", save_file(of::<N>(), scenario, &saved))
         }
-        _ if is_failure(scenario, &first) => panic!("{}", explain(of::<N>(), scenario, &first)),
+        _ if is_failure(scenario, &first) => {
+            panic!("{}{}", explain(of::<N>(), scenario, &first), save_for_replay(of::<N>(), scenario))
+        }
         Outcome::Outdated(reason) => panic!("{}", describe_outdated(&reason)),
         Outcome::Untested(reason) => note_untested(&scenario.name, &reason),
         Outcome::Fixed => {}
@@ -77,13 +84,21 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 /// as `failures/my_node.MyNode`. If you have several types, pass that one, as the failing test has printed
 /// it.
 ///
+/// With the variable `RUMORMILL_REPLAY=FILE` or `FILE:EVENT`, the test retests nothing. If the file is in the
+/// folder, it repeats that run on its own thread, stops a debugger before that event, and fails. Otherwise it
+/// is skipped with a note.
+///
 /// # Panics
 /// - If `assert_fixed` would for any file. The message explains the first one, and names the others.
 /// - If the folder is neither of these two and has no file `*.json`, because its name is probably wrong.
 #[track_caller]
 pub fn assert_all_fixed<N: Node<Workload: Workload>>(folder: impl AsRef<Path>) {
     let folder = folder.as_ref();
-    or_panic(run_on_worker(|| check_folder(of::<N>(), folder)));
+    let node_folder = to_node_folder(of::<N>().node_type_name());
+    let is_owned = |request: &ReplayRequest| request.is_below(folder) || request.is_below_any(&node_folder);
+    if replay_or_skip_folder(of::<N>(), &folder.to_string_lossy(), &is_owned) == TestMode::Run {
+        or_panic(run_on_worker(|| check_folder(of::<N>(), folder)));
+    }
 }
 
 /// Retests the files of a folder. The error is the message with which the test fails.
@@ -112,10 +127,15 @@ fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
             Outcome::Outdated(reason) => {
                 message = Some(describe_outdated(&reason) + &format_commands("file", path, &[]));
             }
-            Outcome::Fails(text) => message = Some(text + &format_commands("file", path, &[REGRESS, VIEW])),
-            // The file finds this run again, so saving it would only fill the folder.
-            Outcome::FailsNearby(text, _) => {
-                message = Some(text + &format_commands("file", path, &[REGRESS]))
+            Outcome::Fails(text) => {
+                let rows = format_commands("file", path, &[REGRESS, VIEW]) + &format_replay_row(path);
+                message = Some(text + &rows);
+            }
+            // The file finds this run again, so saving it there would only fill the folder.
+            Outcome::FailsNearby(text, near) => {
+                let rows =
+                    format_commands("file", path, &[REGRESS]) + &save_for_replay(protocol, &near.scenario);
+                message = Some(text + &rows);
             }
         }
         ControlFlow::<()>::Continue(())

@@ -8,7 +8,9 @@ use std::fmt;
 
 use rumormill_harness::failure_file::{FailureFile, REGRESS, REPLAY, VIEW, to_node_folder, to_test_folder};
 use rumormill_harness::panics::{QuietThread, list_callers_of_described_panic};
+use rumormill_harness::replay_request::format_replay_row;
 
+use super::replay::save_for_replay;
 use super::whole_run::write_whole_run;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
@@ -100,7 +102,8 @@ pub(super) fn describe_failure_while(
 /// Saves the text of a failure in the folder of its test, and returns the rows with its path and its
 /// commands.
 pub(super) fn save_file(protocol: &dyn Protocol, scenario: &Scenario, text: &FailureFile) -> String {
-    text.save_in(&to_test_folder(protocol.node_type_name(), &scenario.name), &[REGRESS, VIEW])
+    let folder = to_test_folder(protocol.node_type_name(), &scenario.name);
+    text.save_in(&folder, &[REGRESS, VIEW]) + &format_replay_row(&text.to_path(&folder))
 }
 
 /// Returns a few words that say what fails in a run, for the name of its file.
@@ -121,7 +124,8 @@ pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> 
         text += &format!("  {label:<9}  {row}\n");
     }
     text += &write_whole_run(protocol, scenario);
-    text + &FailureFile::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY])
+    text += &FailureFile::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY]);
+    text + &save_for_replay(protocol, scenario)
 }
 
 /// Returns the verdict of a run with a sentence, its diagram, rows of advice, and the files of the whole run.

@@ -20,9 +20,11 @@ use crate::node::inspection::InspectedState;
 use crate::run::execution::trace_header::new_tracer;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::options::RunOptions;
 use crate::run::search::protocol::role_names::show_role_names;
 use crate::scenario::Scenario;
 use crate::sim::{MultiObserver, Observer, TraceEvent};
+use crate::watch::breakpoint::Breakpoint;
 use crate::watch::capture::{Capture, CaptureFile};
 use crate::watch::transcript::{Transcript, Window};
 
@@ -36,23 +38,44 @@ const MAX_NAME_CHARS: usize = 40;
 /// Maximum number of problems in the last line of a trace.
 const MAX_PROBLEMS: usize = 10;
 
+/// A run whose files have been written.
+pub(super) struct WholeRun {
+    pub(super) summary: Summary,
+    /// The number of its last event, even if the files are cut before that.
+    pub(super) event_count: u64,
+    /// The rows of a report that name the files.
+    pub(super) rows: String,
+}
+
 /// Repeats a run, writes its files, and returns the rows of a report that name them.
 pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> String {
     let _quiet = QuietThread::begin();
+    record_whole_run(protocol, scenario, None).rows
+}
+
+/// Makes a run that stops at the breakpoint, and writes its files.
+pub(super) fn record_whole_run(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    breakpoint: Option<&Breakpoint>,
+) -> WholeRun {
     let _names = show_role_names(protocol, scenario);
 
     // The run has an observer for each of the three files.
     let text = Lines::default();
     let trace = Lines::default();
-    let mut transcript =
-        Transcript::new(&text, Window::ALL).with_names(&scenario.names).with_bytes_of_packets();
+    let mut transcript = Transcript::new(&text, Window::ALL).with_names(&scenario.names).in_full();
     let mut tracer = new_tracer(&trace, scenario);
     let mut capture = Capture::new(&scenario.names, Window::ALL, MAX_FILE_BYTES);
 
     let mut text_observer = UntilFull(&mut transcript, &text);
     let mut trace_observer = UntilFull(&mut tracer, &trace);
-    let mut observers = MultiObserver(vec![&mut text_observer, &mut trace_observer, &mut capture]);
-    let summary = protocol.run(scenario, None, Some(&mut observers));
+    let mut counter = EventCounter(0);
+    let mut observers =
+        MultiObserver(vec![&mut text_observer, &mut trace_observer, &mut capture, &mut counter]);
+    let mut options = RunOptions::new(None, Some(&mut observers));
+    options.additions.breakpoint = breakpoint;
+    let summary = protocol.run_with(scenario, options);
 
     // The last line of each file has the verdict, even if events before it are missing.
     let mut text = text.take();
@@ -66,7 +89,7 @@ pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> S
     let text_rows = text.write("events", "", &path.with_extension("txt"));
     let trace_rows = write_trace(trace, &path.with_extension("jsonl"));
     let capture_rows = write_capture(capture, &path.with_extension("pcapng"));
-    text_rows + &trace_rows + &capture_rows
+    WholeRun { summary, event_count: counter.0, rows: text_rows + &trace_rows + &capture_rows }
 }
 
 /// Returns the path, without an extension, that depends only on the scenario and on how its run fails.
@@ -115,7 +138,12 @@ fn describe_installation() -> String {
 pub(super) fn to_run_path(scenario_name: &str, run_name: &str) -> PathBuf {
     let name: String = scenario_name.chars().take(MAX_NAME_CHARS).collect();
     let name = format!("{name}-{run_name}").replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-");
-    find_target_folder().join("rumormill").join(name)
+    find_run_folder().join(name)
+}
+
+/// Returns the folder for the files of all runs.
+pub(super) fn find_run_folder() -> PathBuf {
+    find_target_folder().join("rumormill")
 }
 
 /// Returns the folder in which Cargo has built this program. Cargo marks it with at least one of two files.
@@ -217,6 +245,17 @@ impl Write for &Lines {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+/// An observer that counts the events which have a number.
+struct EventCounter(u64);
+
+impl Observer for EventCounter {
+    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+        if !event.is_annotation() {
+            self.0 += 1;
+        }
     }
 }
 

@@ -43,6 +43,7 @@ mod real_files;
 mod refusals;
 mod register_log;
 mod remedies;
+mod replays;
 mod reports;
 mod retests;
 mod sabotage;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use rumormill_harness::failure_file::{FailureFile, RUN, to_test_folder};
 use rumormill_harness::handler_status::{HandlerCall, SeenPanic};
 use rumormill_harness::panics::join_lines;
+use rumormill_harness::replay_request::format_replay_row;
 use rumormill_harness::shell::shell_word;
 use rumormill_harness::supervision::{SpareThread, StuckCall, StuckCallReporter, Symptom, print_last_report};
 use rumormill_harness::thread_pool::lock;
@@ -162,5 +163,8 @@ fn save(scenario: &Scenario, stuck: &StuckHandler) -> String {
     if scenario.is_of_hosts() {
         return save_for_hosts(&file, &scenario.name);
     }
-    file.with_title(stuck.title).save_in(&to_test_folder(stuck.node_type, &scenario.name), &[RUN])
+
+    let file = file.with_title(stuck.title);
+    let folder = to_test_folder(stuck.node_type, &scenario.name);
+    file.save_in(&folder, &[RUN]) + &format_replay_row(&file.to_path(&folder))
 }

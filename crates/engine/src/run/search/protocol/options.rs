@@ -8,6 +8,7 @@ use crate::scenario::Scenario;
 use crate::sim::Observer;
 use crate::sim::reactive::steering::Steering;
 use crate::sim::script::driver::SharedDriver;
+use crate::watch::breakpoint::Breakpoint;
 use crate::watch::log_sink::LogSink;
 
 /// The options of [`Protocol::run_with`](crate::run::Protocol::run_with).
@@ -76,6 +77,8 @@ pub struct Additions<'a> {
     pub(crate) detail: Detail<'a>,
     /// Up to this time, the observer also gets what a client would read at a replica after each handler.
     pub(crate) views_until: Option<Time>,
+    /// The event before which the run stops. The runs of a warm-up do not stop.
+    pub(crate) breakpoint: Option<&'a Breakpoint>,
 }
 
 impl Additions<'_> {

@@ -41,6 +41,7 @@ use crate::sim::reactive::reactor::Reactor;
 use crate::sim::reactive::{with_driver, with_reactor};
 use crate::sim::script::driver::lock_driver;
 use crate::sim::{InjectionPoint, Observer, SerializationCheck, Setup, ViewProbe};
+use crate::watch::breakpoint::BreakpointObserver;
 use crate::watch::log_sink::LogObserver;
 use crate::watch::traffic::Traffic;
 use crate::workload::convergence::is_convergence;
@@ -188,15 +189,18 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         caller_observer.map(|observer| observer as &mut dyn Observer)
     };
 
+    let mut before_end = BreakpointObserver::new(additions.breakpoint, run_observer);
+    let mut after_end = BreakpointObserver::new(additions.breakpoint, held.as_observer());
+
     let plan = RunPlan::from_setup(&setup);
     let mut sim = build_steered_sim(scenario, setup, &supervision, additions);
-    if let Some(observer) = run_observer {
+    if let Some(observer) = before_end.as_observer() {
         sim = sim.with_observer(observer);
     }
 
     let load = scenario.workload_config::<N::Workload>();
     let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim, &supervision);
-    cluster.next_observer = held.as_observer();
+    cluster.next_observer = after_end.as_observer();
     let outcome = cluster.judge(Need::Summary(detail.figures()));
     drop(cluster);
     let Outcome::Summary(summary, recovery) = outcome else { unreachable!("a summary was asked for") };

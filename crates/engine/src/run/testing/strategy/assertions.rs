@@ -14,6 +14,7 @@ use super::verdicts::{JudgedCase, StormVerdict};
 use crate::base::text::{format_count, printable};
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::cluster::or_panic;
+use crate::run::testing::replay::{TestMode, replay_or_skip};
 use crate::run::testing::test_failure::FailureMessage;
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 
@@ -38,6 +39,10 @@ impl Storms {
     /// successful requests, the faults that took effect, each `sometimes` condition that never held, the
     /// warnings of its runs, and what they were forgiven.
     ///
+    /// With the variable `RUMORMILL_REPLAY=FILE` or `FILE:EVENT`, the test does not search. If the file is
+    /// one of its saved failures, it repeats that run on its own thread, stops a debugger before that event,
+    /// and fails. Otherwise it is skipped with a note.
+    ///
     /// # Panics
     /// - If the scenario's own run misses a bound in `expect`.
     /// - If a run fails. It is saved at once below `failures/`, where
@@ -50,6 +55,9 @@ impl Storms {
     #[track_caller]
     pub fn assert_pass_within(self, budget: Budget) {
         budget.assert_positive();
+        if replay_or_skip(self.template.protocol, &self.template.scenario) == TestMode::Skip {
+            return;
+        }
 
         or_panic(run_on_worker(|| self.check_bounds()));
         let failure = run_on_worker(|| {

@@ -53,6 +53,8 @@ pub enum Retest {
     Outdated(String),
     /// It fails, with this verdict and diagram.
     Fails(String),
+    /// A run with other timing fails. It has been saved, and this report names its file.
+    FailsNearby(String),
 }
 
 /// Prints a note of a test of hosts, whose code may have read a secret from the list of all variables.
@@ -161,7 +163,7 @@ pub fn retest(
         Outcome::Outdated(reason) => Retest::Outdated(reason),
         Outcome::Fails(text) => Retest::Fails(text),
         Outcome::FailsNearby(text, file) => {
-            Retest::Fails(text + &save_for_hosts(&to_text(&file), &file.scenario.name))
+            Retest::FailsNearby(text + &save_for_hosts(&to_text(&file), &file.scenario.name))
         }
     })
 }

@@ -26,6 +26,7 @@ use crate::run::search::shrink::search::shrink_in_test;
 use crate::run::search::walks::{FailingWalk, SMALL_BATCH_COUNT};
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::determinism::check_scenario;
+use crate::run::testing::replay::{TestMode, replay_if_owned, replay_or_skip};
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
 use crate::scenario::variation::with_random_rare_paths;
@@ -37,11 +38,13 @@ impl Strategy for Storms {
 
     /// Draws the next storm. The first one is also run twice, to check that the nodes are deterministic.
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        let _quiet = QuietThread::begin();
         let is_first = self.is_first_storm.swap(false, Ordering::Relaxed);
         if is_first {
+            replay_if_owned(self.template.protocol, &self.template.scenario);
             or_panic(self.check_bounds());
         }
+
+        let _quiet = QuietThread::begin();
         if is_first && self.notes_omissions {
             lock(&self.cases).unreported_name = Some(printable(&self.template.scenario.name));
         }
@@ -103,6 +106,10 @@ impl Storms {
     #[track_caller]
     pub fn assert_pass(self, cases: u32) {
         assert!(cases > 0, "a test without cases proves nothing; write a number such as 50");
+        if replay_or_skip(self.template.protocol, &self.template.scenario) == TestMode::Skip {
+            return;
+        }
+
         let source_file = Some(Location::caller().file());
         let mut runner =
             TestRunner::new(contextualize_config(Config { cases, source_file, ..Config::default() }));

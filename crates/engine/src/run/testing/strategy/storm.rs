@@ -17,6 +17,7 @@ use crate::run::judging::summary::is_failure;
 use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::durable::assert_durable;
+use crate::run::testing::replay::save_for_replay;
 use crate::run::testing::test_failure::{
     FailureMessage, describe_failure, describe_unknown, explain, type_in_code,
 };
@@ -133,7 +134,7 @@ impl Storm {
         let Storm { protocol, node_type, .. } = *self;
         let scenario = self.scenario();
         let file = FailureFile::new(scenario.to_concise_json());
-        let mut commands = file.save_in(PROPERTY_FOLDER, &[VIEW]);
+        let mut commands = file.save_in(PROPERTY_FOLDER, &[VIEW]) + &save_for_replay(protocol, scenario);
 
         // If the original had no verdict, shrinking has probably removed all requests, and with them the
         // reason. So the message shows the original, too.

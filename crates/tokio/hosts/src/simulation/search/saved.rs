@@ -1,15 +1,19 @@
 //! Retests the saved failures of a test, as far as they still describe its hosts and faults.
+//! If the variable `RUMORMILL_REPLAY` names one of them, it only repeats that run.
 
 use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::run::testing::strategy::hosts::print_note;
 use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
+use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
+use rumormill_harness::thread_pool::lock;
 use rumormill_node::time::Span;
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
@@ -34,7 +38,18 @@ const MIN_TIMED_RUNS: u64 = 3;
 const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 
 /// Returns the number of failures that are fixed. The error is for the first one that is not.
+/// A replay always ends its test with an error.
 pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestError> {
+    if let Some(request) = ReplayRequest::read().map_err(TestError::Failure)? {
+        if request.is_below_any(&to_host_folder(&session.test.name)) {
+            return Err(replay_file(session, &request));
+        }
+        print_note(&format!(
+            "`{}` runs as usual: {REPLAY_VARIABLE} names none of its files",
+            session.test.name
+        ));
+    }
+
     let started_at = Instant::now();
     let keep_going = |run_count| allows_further_run(budget, run_count, started_at.elapsed());
 
@@ -50,7 +65,7 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestE
                 print_note(&format!("{} proves nothing: {reason}", path.display()))
             }
             Ok(Retest::Outdated(reason)) => return Err(TestError::Lack(Lack::Retest { path, reason })),
-            Ok(Retest::Fails(text)) => return Err(TestError::Failure(text)),
+            Ok(Retest::Fails(text) | Retest::FailsNearby(text)) => return Err(TestError::Failure(text)),
             Err(error) => return Err(TestError::InvalidFile { path, error: error.to_string() }),
         }
     }
@@ -69,11 +84,26 @@ fn allows_further_run(budget: Budget, run_count: u64, time: Duration) -> bool {
     }
 }
 
-fn retest_file(
-    session: &Session,
-    path: &Path,
-    keep_going: &dyn Fn(u64) -> bool,
-) -> Result<Retest, Box<dyn Error>> {
+/// Repeats the run of one file, and returns its report.
+fn replay_file(session: &Session, request: &ReplayRequest) -> TestError {
+    let path = request.path.clone();
+    let mut file = match read_for_test(session, &path) {
+        Ok(file) => file,
+        Err(error) => return TestError::InvalidFile { path, error: error.to_string() },
+    };
+    if let Some(reason) = find_change(&session.outline, &file) {
+        return TestError::Lack(Lack::Retest { path, reason });
+    }
+
+    upgrade_engine_12(&mut file);
+    let report = replay(of::<Machine>(), request, &file.to_string());
+    // After a broken promise, the test would begin again in order to check the others.
+    lock(&session.deliveries).last_broken = None;
+    TestError::Failure(report)
+}
+
+/// Reads a saved failure, and gives it the name and the date that its test has now.
+fn read_for_test(session: &Session, path: &Path) -> Result<Value, Box<dyn Error>> {
     let text = std::fs::read_to_string(path)?;
     let mut file: Value = serde_json::from_str(&text)?;
 
@@ -83,7 +113,15 @@ fn retest_file(
     }
     file["name"] = json!(session.test.name);
     file["start_date"] = json!(session.start_date);
+    Ok(file)
+}
 
+fn retest_file(
+    session: &Session,
+    path: &Path,
+    keep_going: &dyn Fn(u64) -> bool,
+) -> Result<Retest, Box<dyn Error>> {
+    let mut file = read_for_test(session, path)?;
     if let Some(change) = find_change(&session.outline, &file) {
         return Ok(Retest::Outdated(change));
     }
@@ -99,15 +137,17 @@ fn retest_file(
     }
     let to_forbidden =
         |kind: &FaultKind| to_missing_fault(kind.name(), has_ruled_out(&session.outline, kind));
-    Ok(match retest(of::<Machine>(), "the file", &text, keep_going, &to_forbidden)? {
-        Retest::Fails(report) => {
-            if let Ok(scenario) = read(of::<Machine>(), "the file", &text) {
-                advise(session, &scenario);
-            }
-            Retest::Fails(format!("{report}  file    {}\n", path.display()))
-        }
-        outcome => outcome,
-    })
+    let file_row = format!("  file    {}\n", path.display());
+    let report = match retest(of::<Machine>(), "the file", &text, keep_going, &to_forbidden)? {
+        Retest::Fails(report) => report + &file_row + &format_replay_row(path),
+        Retest::FailsNearby(report) => report + &file_row,
+        outcome @ (Retest::Fixed | Retest::Untested(_) | Retest::Outdated(_)) => return Ok(outcome),
+    };
+
+    if let Ok(scenario) = read(of::<Machine>(), "the file", &text) {
+        advise(session, &scenario);
+    }
+    Ok(Retest::Fails(report))
 }
 
 /// Converts a file that was saved up to engine 12, whose runs with faults had long lags without saying so.
