@@ -6,7 +6,8 @@ use support::manual::{Block, Comparison, Kind, Session, list_pages, manual_pages
 use support::{find_usage_error, skip_without};
 
 /// The commands that may be marked as not run, outside the pages of measurements.
-const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
+/// The last ones start a debugger or a tool for coverage, which the gate does not have.
+const UNRUNNABLE_COMMANDS: [&str; 3] = ["cargo install ", "maelstrom ", "RUMORMILL_REPLAY=FILE"];
 
 fn all_pages() -> Vec<String> {
     let others = [

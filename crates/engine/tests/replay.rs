@@ -1,4 +1,4 @@
-//! The variable `RUMORMILL_REPLAY`, and the file of events.
+//! The variable `RUMORMILL_REPLAY`, and the file of events, as docs/guides/debugging.md describes them.
 //!
 //! The module `user` has the tests that a user would write. The others start them in a process and a folder
 //! of their own, as `cargo test` would.
