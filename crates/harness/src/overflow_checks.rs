@@ -21,7 +21,6 @@ pub fn is_overflow(panic: &str) -> bool {
 ///
 /// Stable Rust has no `cfg` for them, and this crate may have another profile. But a generic function is
 /// compiled in the crate that chooses its type, and `Add::add` takes its checks from there, unlike `+`.
-#[expect(clippy::extra_unused_type_parameters, reason = "it decides where the function is compiled")]
 pub fn has_overflow_checks<T>() -> bool {
     // A program that cannot catch a panic cannot find out.
     if !cfg!(panic = "unwind") {
