@@ -24,7 +24,8 @@ fn the_examples_include_every_file_that_the_manual_uses() {
 
         let text = std::fs::read_to_string(root().join(&page)).unwrap();
         let is_example = |word: &&str| {
-            ["examples/", "scenarios/", "examples/contrib/"].iter().any(|folder| word.starts_with(folder))
+            ["examples/", "scenarios/"].iter().any(|folder| word.starts_with(folder))
+                && !word.starts_with("examples/template/")
                 && root().join(word).is_file()
                 && !word.ends_with(".rs")
                 && !NEED_THE_REPOSITORY.contains(word)
@@ -40,10 +41,7 @@ fn the_examples_include_every_file_that_the_manual_uses() {
                 let is_executable = path.metadata().is_ok_and(|it| it.permissions().mode() & 0o100 != 0);
                 (std::fs::read_to_string(path).ok(), is_executable)
             });
-            assert!(
-                original == copy,
-                "{page:?} uses {file}: add it to FILES in crates/cli/src/cli/new/examples.rs"
-            );
+            assert!(original == copy, "{page:?} uses {file}: add it to FILES in examples/src/lib.rs");
             count += 1;
         }
     }

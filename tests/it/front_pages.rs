@@ -7,8 +7,7 @@ use support::manual::read;
 use support::{CommandOutput, Workspace, fixed_command, root};
 
 /// The pages with the example, each with what precedes its lines.
-const PAGES: [(&str, &str); 3] =
-    [("README.md", ""), ("src/lib.rs", "//! "), ("crates/engine/src/lib.rs", "//! ")];
+const PAGES: [(&str, &str); 2] = [("README.md", ""), ("src/lib.rs", "//! ")];
 
 /// The variable that tells a copy of this program to run the example.
 const RUNS_EXAMPLE: &str = "RUNS_EXAMPLE";

@@ -110,7 +110,8 @@ fn a_pass_of_any_workload_fits_a_screen() {
 fn the_reports_of_built_in_scenarios_fit_a_screen() {
     for file in std::fs::read_dir(root().join("scenarios")).unwrap().map(|entry| entry.unwrap().path()) {
         let name = file.file_stem().unwrap().to_str().unwrap();
-        if file.is_file() && (!support::LARGE_SCENARIOS.contains(&name) || is_thorough()) {
+        let is_scenario = file.extension().is_some_and(|it| it == "json");
+        if is_scenario && (!support::LARGE_SCENARIOS.contains(&name) || is_thorough()) {
             let output = Workspace::new().run(["run".as_ref(), file.as_os_str()]);
             let limit = if output.stdout.starts_with("PASS") { 14 } else { 30 };
             assert!(output.code == 0 && line_count(&output) <= limit, "{output:?}");

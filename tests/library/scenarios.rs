@@ -16,7 +16,7 @@ fn files() -> Vec<PathBuf> {
     let folder = |name: &str| std::fs::read_dir(root().join(name)).unwrap();
     let entries = folder("scenarios").chain(folder("scenarios/regress"));
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
-    files.retain(|file| file.is_file());
+    files.retain(|file| file.extension().is_some_and(|it| it == "json"));
     if is_quick() {
         files.retain(|file| LARGE_SCENARIOS.iter().all(|name| file.file_stem().unwrap() != *name));
     }

@@ -245,7 +245,7 @@ pub trait Node: Sized + 'static {
     /// Every command and test that runs a simulated cluster checks them.
     ///
     /// ```
-    /// # use crate::node::Invariants;
+    /// # use rumormill_node::node::Invariants;
     /// # struct Raft { term: u64 }
     /// # impl Raft {
     /// # fn is_leader(&self) -> bool { true }

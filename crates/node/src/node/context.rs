@@ -103,7 +103,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// Its seed depends on the time and the source of the input.
     ///
     /// The sequence of numbers stays the same in all future versions. The generator also implements the
-    /// traits of `rand`: after `use crate::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)`
+    /// traits of `rand`: after `use rumormill_node::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)`
     /// works.
     ///
     /// A new version of `rand` may change what its traits return, and so your runs. Prefer the generator's

@@ -50,7 +50,10 @@ const TOKIO_EDITS: [(&str, &str); 8] = [
         "[workspace.dependencies]\n",
         "[workspace.dependencies]\nrumormill-tokio = { path = \"../rumormill/crates/tokio\" }\n",
     ),
-    ("rumormill-cli.workspace = true\n", "rumormill-cli.workspace = true\nrumormill-tokio.workspace = true\n"),
+    (
+        "rumormill-cli.workspace = true\n",
+        "rumormill-cli.workspace = true\nrumormill-tokio.workspace = true\n",
+    ),
     ("<my_node::MyNode>", "<rumormill_tokio::Async<my_node::MyNode>>"),
     (
         "handlers use nothing but their state, their input and `ctx`",

@@ -214,9 +214,11 @@ pub(crate) fn type_in_code<N: Node>() -> String {
             Some(("rumormill_tokio", _)) => format!("rumormill_tokio::{name}"),
             // `None` is a part of a plain node, or a part without a path. The listed crates define their
             // types in private modules, whose paths a test cannot write.
-            None | Some(("rumormill_node" | "rumormill_engine" | "rumormill_protocols" | "std" | "core" | "alloc", _)) => {
-                name.to_owned()
-            }
+            None
+            | Some((
+                "rumormill_node" | "rumormill_engine" | "rumormill_protocols" | "std" | "core" | "alloc",
+                _,
+            )) => name.to_owned(),
             Some((root, path)) if Some(root) == test_crate.as_deref() => format!("crate::{path}"),
             Some(_) => part.to_owned(),
         };

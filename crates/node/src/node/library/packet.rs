@@ -15,7 +15,7 @@ use crate::base::value::{Value, feed_unreadable};
 /// They cannot decode the bytes, so a node can declare what a packet contains:
 ///
 /// ```
-/// use crate::library::Packet;
+/// use rumormill_node::library::Packet;
 ///
 /// let packet = Packet::new(vec![1, 2, 3]).with_text("ping").with_values([42.into()]);
 /// assert_eq!(packet.bytes(), [1, 2, 3]);

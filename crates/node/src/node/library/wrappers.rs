@@ -29,7 +29,7 @@ const INEXACT: i128 = 4 << 64;
 /// A message or a durable state of any type that is `Clone + Debug`. Reports show its `Debug` text.
 ///
 /// ```
-/// use crate::library::Opaque;
+/// use rumormill_node::library::Opaque;
 ///
 /// #[derive(Clone, Debug)]
 /// enum Message {
