@@ -9,8 +9,11 @@ fn each_crate_has_its_licences_and_a_readme() {
     if skip_without(&["cargo"]) {
         return;
     }
-    for suffix in ["", "-core", "-engine", "-linux", "-node", "-protocols"] {
-        let package = format!("rumormill{suffix}");
+
+    // `crates/tokio` is another workspace.
+    let folders = std::fs::read_dir(root().join("crates")).unwrap().map(|entry| entry.unwrap().file_name());
+    let inner = folders.filter(|name| name != "tokio").map(|name| format!("rumormill-{}", name.display()));
+    for package in inner.chain(["rumormill".to_owned()]) {
         let list = ["package", "--list", "--locked", "--allow-dirty", "-p", &package];
         let files = run_checked(cargo_in(&root()).args(list));
         for name in ["LICENSE-APACHE", "LICENSE-MIT", "README.md"] {
