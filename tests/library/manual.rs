@@ -6,7 +6,8 @@ use support::manual::{Block, Comparison, Kind, Session, list_pages, manual_pages
 use support::{find_usage_error, skip_without};
 
 /// The commands that may be marked as not run, outside the pages of measurements.
-const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
+/// The last ones start a debugger or a tool for coverage, which the gate does not have.
+const UNRUNNABLE_COMMANDS: [&str; 3] = ["cargo install ", "maelstrom ", "RUMORMILL_REPLAY=FILE"];
 
 fn all_pages() -> Vec<String> {
     let others = [
@@ -51,7 +52,7 @@ fn output_that_varies_must_keep_its_verdict() {
 fn an_installation_from_git_names_the_package() {
     let page = read("docs/guides/installing.md");
     let command = page.lines().find(|line| line.starts_with("cargo install") && line.contains("--git"));
-    assert_eq!(command.unwrap().split(' ').next_back(), Some(env!("CARGO_PKG_NAME")));
+    assert_eq!(command.unwrap().split(' ').next_back(), Some("rumormill-cli"));
 }
 
 fn unindent(text: &str) -> String {

@@ -2,6 +2,7 @@
 //! commands, so reports must name none.
 
 use rumormill_harness::failure_file::FailureFile;
+use rumormill_harness::replay_request::format_replay_row;
 
 use super::Scenario;
 
@@ -55,6 +56,7 @@ pub fn to_node_test_folder(test_name: &str) -> String {
 
 /// Writes a file to the folder of the `Test` of a scenario, and returns rows that say so.
 pub(crate) fn save_for_test(file: &FailureFile, scenario: &Scenario) -> String {
-    let rows = file.save_in(&scenario.to_own_folder(), &[]);
+    let folder = scenario.to_own_folder();
+    let rows = file.save_in(&folder, &[]) + &format_replay_row(&file.to_path(&folder));
     rows + "  rerun   run this test again: it begins with its saved failures\n"
 }

@@ -1,10 +1,12 @@
 //! Retests the saved failures of a test of nodes, as far as they still describe its nodes and steps.
+//! If the variable `RUMORMILL_REPLAY` names one of them, it only repeats that run.
 
 use std::error::Error;
 use std::path::Path;
 
 use rumormill_engine::run::strategy::host_failures::ShrunkRun;
 use rumormill_engine::run::strategy::hosts::{Retest, retest};
+use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, NODE_TEST_PROTOCOL, to_node_test_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::allowance::{Allowance, Budget};
@@ -12,6 +14,7 @@ use rumormill_harness::failure_file::format_commands;
 use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
+use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
 use rumormill_node::base::text::printable;
 use serde_json::{Value, json};
 
@@ -19,9 +22,17 @@ use super::session::NodeSession;
 use crate::plan::END_OF_RUN;
 
 /// Returns the number of failures that are fixed. The error is the report on the first one that is not.
+/// A replay always ends its test with an error.
 pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, String> {
-    let _quiet = QuietThread::begin();
     let folder = to_node_test_folder(&session.name);
+    if let Some(request) = ReplayRequest::read()? {
+        if request.is_below_any(&folder) {
+            return Err(replay_file(session, &request));
+        }
+        print_note(&format!("`{}` runs as usual: {REPLAY_VARIABLE} names none of its files", session.name));
+    }
+
+    let _quiet = QuietThread::begin();
     let folder = Path::new(&folder);
     let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
 
@@ -33,23 +44,41 @@ pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, S
         match retest_file(session, &path, budget) {
             Ok(Retest::Fixed) => fixed_count += 1,
             Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
-            Ok(Retest::Fails(report)) => return Err(report),
-            Ok(Retest::Outdated(reason)) => {
-                return Err(format!(
-                    "UNKNOWN  This test proves nothing: its saved failure {name} cannot be run, because {}. \
-                     Adapt that file to the test, or remove it.",
-                    printable(&reason)
-                ));
-            }
-            Err(error) => {
-                return Err(format!("{name} is no saved failure of this test; remove it.\n{error}"));
-            }
+            Ok(Retest::Fails(report) | Retest::FailsNearby(report)) => return Err(report),
+            Ok(Retest::Outdated(reason)) => return Err(describe_outdated(&path, &reason)),
+            Err(error) => return Err(describe_invalid(&path, &*error)),
         }
     }
     Ok(fixed_count)
 }
 
-fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Retest, Box<dyn Error>> {
+fn describe_outdated(path: &Path, reason: &str) -> String {
+    format!(
+        "UNKNOWN  This test proves nothing: its saved failure {} cannot be run, because {}. Adapt that file to \
+         the test, or remove it.",
+        path.display(),
+        printable(reason)
+    )
+}
+
+fn describe_invalid(path: &Path, error: &dyn Error) -> String {
+    format!("{} is no saved failure of this test; remove it.\n{error}", path.display())
+}
+
+/// Repeats the run of one file, and returns its report.
+fn replay_file(session: &NodeSession, request: &ReplayRequest) -> String {
+    let file = match read_for_test(session, &request.path) {
+        Ok(file) => file,
+        Err(error) => return describe_invalid(&request.path, &*error),
+    };
+    match find_change(session, &file) {
+        Some(reason) => describe_outdated(&request.path, &reason),
+        None => replay(session.protocol, request, &file.to_string()),
+    }
+}
+
+/// Reads a saved failure, and gives it the name that its test has now.
+fn read_for_test(session: &NodeSession, path: &Path) -> Result<Value, Box<dyn Error>> {
     let mut file: Value = serde_json::from_str(&std::fs::read_to_string(path)?)?;
 
     // The test may have been renamed together with its folder.
@@ -60,7 +89,11 @@ fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Ret
         test.clone_from(&name);
     }
     file["name"] = name;
+    Ok(file)
+}
 
+fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Retest, Box<dyn Error>> {
+    let file = read_for_test(session, path)?;
     if let Some(change) = find_change(session, &file) {
         return Ok(Retest::Outdated(change));
     }
@@ -74,8 +107,10 @@ fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Ret
     let to_forbidden = |kind: &FaultKind| {
         Retest::Untested(format!("the test no longer allows its fault `{}`, so remove the file", kind.name()))
     };
+    let file_row = format_commands("file", path, &[]);
     Ok(match retest(session.protocol, "the file", &text, &|_| true, &to_forbidden)? {
-        Retest::Fails(report) => Retest::Fails(report + &format_commands("file", path, &[])),
+        Retest::Fails(report) => Retest::Fails(report + &file_row + &format_replay_row(path)),
+        Retest::FailsNearby(report) => Retest::FailsNearby(report + &file_row),
         outcome => outcome,
     })
 }

@@ -21,11 +21,7 @@ fn new_test<N: Node>(name: &str, describe: impl Fn(&mut Sim<N>) + Send + Sync + 
 fn check<N: Node>(test: Test<N>, case_count: u32) -> Option<String> {
     let result = catch_unwind(AssertUnwindSafe(|| test.assert_pass_within(Budget::Cases(case_count))));
     let panic = result.err()?;
-    Some(
-        panic
-            .downcast_ref::<&str>()
-            .map_or_else(|| panic.downcast_ref().cloned(), |it| Some(it.to_string()))?,
-    )
+    panic.downcast_ref::<&str>().map(ToString::to_string).or_else(|| panic.downcast_ref().cloned())
 }
 
 /// Asserts that a correct system passes. Without the optimiser it gets only the first cases.
