@@ -25,7 +25,8 @@ const MILD_RATES: RangeInclusive<f64> = 0.5..=2.0;
 
 impl Scenario {
     /// Returns the nodes that are gone at the end of a run, each with the time from which it is.
-    pub(crate) fn list_gone_nodes(&self) -> BTreeMap<NodeId, Time> {
+    #[doc(hidden)]
+    pub fn list_gone_nodes(&self) -> BTreeMap<NodeId, Time> {
         let mut gone = BTreeMap::new();
         if !self.has_lasting_damage() {
             return gone;

@@ -20,6 +20,9 @@ use super::{
 };
 use crate::base::id::{Members, NodeId};
 
+/// The name of the `sometimes` condition without which a test of an upgrade proves nothing.
+pub const RUNS_NEW_VERSION: &str = "a node runs the new version";
+
 /// The mark of a message of the old version.
 const OLD_MARK: &str = "@old";
 
@@ -216,11 +219,16 @@ impl<Old: Node, New: Node> Upgrade<Old, New> {
         }
     }
 
+    /// Returns a durable state if an `R` has stored it. Two versions may share the type of that state.
     fn as_disk<R: Node>(stored: &Stored<Old::Durable, New::Durable>) -> Option<&R::Durable> {
         match stored {
-            Stored::Nothing => None,
-            Stored::Old(state) => (state as &dyn Any).downcast_ref(),
-            Stored::New(state) => (state as &dyn Any).downcast_ref(),
+            Stored::Old(state) if TypeId::of::<R>() == TypeId::of::<Old>() => {
+                (state as &dyn Any).downcast_ref()
+            }
+            Stored::New(state) if TypeId::of::<R>() == TypeId::of::<New>() => {
+                (state as &dyn Any).downcast_ref()
+            }
+            Stored::Nothing | Stored::Old(_) | Stored::New(_) => None,
         }
     }
 
@@ -396,9 +404,7 @@ impl<Old: Node, New: Node> Node for Upgrade<Old, New> {
         if TypeId::of::<Old>() != TypeId::of::<New>() {
             invariants = Self::add_invariants_of::<Old>(invariants);
         }
-        invariants.sometimes("a node runs the new version", |view| {
-            view.nodes().any(|(_, node)| matches!(node.0, Rest(_)))
-        })
+        invariants.sometimes(RUNS_NEW_VERSION, |view| view.nodes().any(|(_, node)| matches!(node.0, Rest(_))))
     }
 
     fn is_tick(timer: &Self::Timer) -> bool {

@@ -34,7 +34,7 @@ mod run;
 use client_process::RunningClient;
 use run::Run;
 
-/// The time after a final request in which all other nodes get theirs, even if they wait for a sync.
+/// The time after a final request in which the other nodes usually get theirs.
 const ARRIVAL_TIME: Duration = Duration::from_millis(16);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -138,14 +138,13 @@ impl<N: Node> Machine<N> {
 
     /// Begins the end of the run. The call gets its answer at once if this machine has ended, and else later.
     fn accept_final_call(&mut self, call: Call, ctx: &mut Context<'_, Self>) {
-        let Run { progress, sim, .. } = &*self.run;
+        let progress = &self.run.progress;
         progress.begin_ending();
         self.final_calls.push(call);
 
         match &self.kind {
             Kind::Node(hosted) => {
-                sim.mailbox.remaining.borrow_mut().insert(ctx.me());
-                self.run.observe(ctx.me(), &hosted.node);
+                self.run.admit_node(ctx.me(), &hosted.node);
                 self.report_pause = ARRIVAL_TIME.into();
             }
             Kind::Client(RunningClient { process, executor, .. }) => {
@@ -221,7 +220,7 @@ impl<N: Node> Node for Machine<N> {
     type Durable = N::Durable;
 
     fn start(config: &Config, durable: N::Durable, ctx: &mut Context<'_, Self>) -> Self {
-        let run = config.find_run(|session| Run::<N>::new(session, ctx.nodes()));
+        let run = config.find_run(|session| Run::<N>::new(session, config, ctx.nodes()));
         run.progress.has_late_power_loss.set(run.progress.is_ending.get());
 
         let kind = if run.nodes.contains(ctx.me()) {

@@ -4,6 +4,7 @@
 use std::error::Error;
 use std::path::Path;
 
+use rumormill_engine::run::read;
 use rumormill_engine::run::strategy::host_failures::ShrunkRun;
 use rumormill_engine::run::strategy::hosts::{Retest, retest};
 use rumormill_engine::run::testing::replay::replay;
@@ -19,7 +20,7 @@ use rumormill_node::base::text::printable;
 use serde_json::{Value, json};
 
 use super::session::NodeSession;
-use crate::plan::END_OF_RUN;
+use crate::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 
 /// Returns the number of failures that are fixed. The error is the report on the first one that is not.
 /// A replay always ends its test with an error.
@@ -99,19 +100,34 @@ fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Ret
     }
 
     let text = file.to_string();
+    if let Some(outcome) =
+        judge_network_faults(&session.outline, &file).or_else(|| judge_gone_nodes(session, &text))
+    {
+        return Ok(outcome);
+    }
+
     if let Some(mut run) = ShrunkRun::resume(session.protocol, path, &text) {
         run.shrink_nodes(&Allowance::start(budget).limit_shrinking());
         return Ok(Retest::Fails(run.report()));
     }
 
-    let to_forbidden = |kind: &FaultKind| {
-        Retest::Untested(format!("the test no longer allows its fault `{}`, so remove the file", kind.name()))
-    };
+    let to_forbidden = |kind: &FaultKind| judge_forbidden_fault(&session.outline, kind);
     let file_row = format_commands("file", path, &[]);
     Ok(match retest(session.protocol, "the file", &text, &|_| true, &to_forbidden)? {
         Retest::Fails(report) => Retest::Fails(report + &file_row + &format_replay_row(path)),
         Retest::FailsNearby(report) => Retest::FailsNearby(report + &file_row),
         outcome => outcome,
+    })
+}
+
+/// Returns the result for a saved run in which more nodes are gone forever than its test now tolerates.
+fn judge_gone_nodes(session: &NodeSession, text: &str) -> Option<Retest> {
+    let limit = session.tolerates?;
+    let scenario = read(session.protocol, "the file", text).ok()?;
+    let is_beyond_claim =
+        scenario.tolerates != Some(limit) && scenario.list_gone_nodes().len() > limit as usize;
+    is_beyond_claim.then(|| {
+        Retest::Untested(format!("it loses more nodes than `.tolerates({limit})`, so remove the file"))
     })
 }
 
@@ -122,13 +138,5 @@ fn find_change(session: &NodeSession, file: &Value) -> Option<String> {
     if !names.starts_with(&saved_names) {
         return Some(format!("it has {}, and the test has {}", saved_names.join(", "), names.join(", ")));
     }
-    if session.workload.is_some() {
-        return None;
-    }
-
-    let steps = file["operations"].as_array()?.iter().filter_map(|it| it["request"]["type"].as_str());
-    let mut steps = steps.filter(|step| *step != END_OF_RUN);
-    let missing =
-        steps.find(|step| session.outline.roles.iter().all(|role| !role.steps.contains_key(step)))?;
-    Some(format!("the test no longer has the step `{missing}`"))
+    if session.workload.is_some() { None } else { find_changed_steps(&session.outline, file) }
 }

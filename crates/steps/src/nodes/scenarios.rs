@@ -118,10 +118,11 @@ fn list_kinds(session: &NodeSession) -> Vec<&'static str> {
 fn to_json(session: &NodeSession) -> Value {
     let NodeSession { name, outline, .. } = session;
     let kinds = list_kinds(session);
+    let network_faults: Vec<_> = outline.faults.iter().map(|fault| fault.as_kind()).collect();
     let mut json = json!({
         "name": name,
         "nodes": outline.hosts.len(),
-        "protocol": { NODE_TEST_PROTOCOL: { "test": name } },
+        "protocol": { NODE_TEST_PROTOCOL: { "test": name, "network_faults": network_faults } },
         "network": { "latency": { "uniform": { "min": "1ms", "max": "20ms" } } },
         "warmup": Span::from(outline.warmup),
         "nemesis": if kinds.is_empty() { Value::Null } else { json!({ "kinds": kinds }) },
@@ -207,5 +208,10 @@ pub(super) fn to_calm(session: &NodeSession, seed: u64) -> Scenario {
     set_load(&mut json, MAX_CALM_RATE.min(CALM_STEPS / length.as_secs_f64()), length);
     json["nemesis"] = Value::Null;
     json["faults"] = json!([]);
+    // The network of a file would excuse them all, too.
+    if session.file.has_key("network") {
+        json["network"] = json!({ "latency": "1ms" });
+        json["protocol"][NODE_TEST_PROTOCOL]["is_calm"] = json!(true);
+    }
     Scenario { seed, ..to_scenario(session, &json) }
 }

@@ -10,6 +10,7 @@ use rumormill_harness::overflow_checks;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::text::{format_count, printable};
+use rumormill_node::node::upgrade::RUNS_NEW_VERSION;
 use rumormill_node::rng::Key;
 
 use super::saved::retest_all;
@@ -19,6 +20,9 @@ use super::sim::NETWORK_FAULTS;
 use crate::Fault;
 use crate::fault::FaultSet as _;
 use crate::session::lack::{NoVerdict, StepLack};
+
+/// The number of runs in which a search restarts some node, if it may. A shorter one only notes the lack.
+const MIN_RUNS_FOR_UPGRADE: u64 = 100;
 
 /// Returns the search of a test.
 ///
@@ -72,6 +76,11 @@ fn search_runs(
         return Err(examine(&failing));
     }
 
+    if search.count_runs() >= MIN_RUNS_FOR_UPGRADE && search.has_missed(RUNS_NEW_VERSION) {
+        return Err("UNKNOWN  This test proves nothing: no node has run the new version, because none was restarted. \
+                    Allow `Fault::Kill` or `Fault::Crash`, in the scenario's nemesis if it has one.\n"
+            .to_owned());
+    }
     match StepLack::find(session) {
         Some(lack) => Err(format!("UNKNOWN  This test proves nothing: {lack}.\n")),
         None => Ok(()),

@@ -25,6 +25,12 @@ use crate::session::{Findings, OpenSession, Session, find_typed_session};
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Config {
     test: String,
+    /// The faults of the network that the test allowed when this run was made.
+    #[serde(default)]
+    network_faults: Vec<String>,
+    /// Whether a reliable network replaces that of the test's scenario file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_calm: bool,
     #[serde(skip)]
     run: RunSlot<dyn Any>,
 }

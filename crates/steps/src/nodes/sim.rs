@@ -71,6 +71,12 @@ impl<N: Node> Sim<N> {
         assert!(sim.config.is_some(), "this test has no nodes; call `sim.nodes(count, settings)`");
 
         sim.add_default_faults();
+
+        // Clients have no time of their own in which to recover.
+        let recovery_time = sim.plan.roles[0].recovery_time;
+        for role in &mut sim.plan.roles {
+            role.set_recovery_time(recovery_time);
+        }
         sim
     }
 

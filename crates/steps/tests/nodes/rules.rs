@@ -1,10 +1,12 @@
 //! What a test demands even without an assertion, and what it forgives.
 
+use std::time::Duration;
+
 use rumormill::prelude::*;
 use rumormill::test::Sim;
 use serde::{Deserialize, Serialize};
 
-use crate::{assert_fails, assert_passes, new_test};
+use crate::{assert_fails, assert_passes, check, new_test};
 
 #[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
 enum Habit {
@@ -72,11 +74,17 @@ impl Node for Server {
 }
 
 fn to_test(name: &str, habit: Habit) -> Test<Server> {
-    new_test(name, move |sim: &mut Sim<Server>| {
-        sim.nodes(3, habit).tolerates(1);
-        let clients = sim.clients("app", 1, async |client| Ok(client)).concurrent();
-        clients.step("ping", async |client, _| client.call(Ping::Ping).await.map(drop));
-    })
+    new_test(name, move |sim| describe(sim, habit))
+}
+
+fn describe(sim: &mut Sim<Server>, habit: Habit) {
+    sim.nodes(3, habit).tolerates(1);
+    add_client(sim);
+}
+
+fn add_client(sim: &mut Sim<Server>) {
+    let clients = sim.clients("app", 1, async |client| Ok(client)).concurrent();
+    clients.step("ping", async |client, _| client.call(Ping::Ping).await.map(drop));
 }
 
 #[test]
@@ -102,4 +110,22 @@ fn a_definite_error_fails_at_the_line_of_its_call() {
 #[test]
 fn the_invariants_of_the_node_are_checked() {
     assert_fails(to_test("invariant", Habit::BreaksInvariant), &[r#"the invariant "none is broken""#]);
+}
+
+#[test]
+fn the_network_of_a_scenario_does_not_excuse_every_refusal() {
+    let test = new_test("own-network", |sim| {
+        describe(sim, Habit::RefusesEveryTenth);
+        sim.scenario(r#"{ "network": { "latency": "5ms", "loss": 0.01 } }"#);
+    });
+    assert!(check(test, 2).is_some_and(|report| report.contains("busy")));
+}
+
+#[test]
+fn nodes_get_only_the_time_to_recover_that_their_test_claims() {
+    let test = new_test("quick-start", |sim: &mut Sim<Server>| {
+        sim.nodes(3, Habit::StartsSlowly).recovers_within(Duration::from_secs(1));
+        add_client(sim);
+    });
+    assert_fails(test, &["busy"]);
 }

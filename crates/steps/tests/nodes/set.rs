@@ -1,11 +1,13 @@
 //! A replicated set with the built-in workload `GSet`, which steps can use, too.
 
+use std::time::Duration;
+
 use rumormill::prelude::*;
 use rumormill::test::{Promise, Sim};
 use rumormill::workload::g_set::{GSet, Request, Response};
 use serde::{Deserialize, Serialize};
 
-use crate::{assert_fails, assert_passes, new_test};
+use crate::{assert_fails, assert_passes, check, new_test};
 
 const INTERVAL: Span = Span::from_millis(500);
 
@@ -149,4 +151,23 @@ fn a_check_that_never_holds_fails() {
         sim.clients("app", 1, async |client| Ok(client)).eventually(async |_| Err("not yet".into()));
     });
     assert_fails(test, &["`eventually` on app0 keeps failing", "not yet"]);
+}
+
+#[test]
+fn a_node_whose_final_request_is_late_is_compared_too() {
+    let test = new_test("late-node", |sim: &mut Sim<Set>| {
+        sim.nodes(2, Repair::Periodic).converges_by_key(|id, _| [((), id)]).tolerates(0);
+        sim.scenario(r#"{ "network": { "client_latency": { "uniform": { "min": "0s", "max": "900ms" } } }, "nemesis": null }"#);
+    });
+    assert!(check(test, 1).is_some_and(|report| report.contains("do not converge")));
+}
+
+#[test]
+fn a_saved_failure_from_before_a_longer_warmup_is_outdated() {
+    assert_fails(new_test("claims", |sim| describe(sim, Repair::WithNextAddition)), &["do not converge"]);
+
+    let test = Test::new("claims", |sim: &mut Sim<Set>| {
+        describe(sim.warmup(Duration::from_secs(9)), Repair::WithNextAddition)
+    });
+    assert_fails(test, &["UNKNOWN", "a longer warmup"]);
 }

@@ -2,10 +2,11 @@
 
 use rumormill::node::Data;
 use rumormill::prelude::*;
-use rumormill::test::Sim;
+use rumormill::test::{Fault, Sim};
 use serde::{Deserialize, Serialize};
 
-use crate::{assert_fails, assert_passes, new_test};
+use crate::set::{Repair, Set};
+use crate::{assert_fails, assert_passes, check, new_test};
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum Request {
@@ -157,4 +158,14 @@ fn a_message_that_is_misread_keeps_the_versions_apart() {
         });
     });
     assert_fails(test, &["the nodes do not converge", "starts as the new version"]);
+}
+
+#[test]
+fn an_upgrade_without_restarts_proves_nothing() {
+    let test = new_test("no-upgrade", |sim: &mut Sim<Upgrade<Set, Set>>| {
+        sim.nodes(2, Versions::new(Repair::Periodic, Repair::Periodic))
+            .without_faults([Fault::Kill, Fault::Crash]);
+        sim.workload();
+    });
+    assert!(check(test, 20).is_some_and(|report| report.contains("no node has run the new version")));
 }

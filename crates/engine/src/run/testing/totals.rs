@@ -90,6 +90,11 @@ impl RunTotals {
         let names: Vec<_> = unseen.map(|(name, _)| printable(name)).collect();
         if names.is_empty() { String::new() } else { format!("\nnever seen: {}", names.join(" · ")) }
     }
+
+    /// Returns whether the nodes have this `sometimes` condition, and it has never held.
+    pub(super) fn has_missed(&self, condition: &str) -> bool {
+        self.conditions.get(condition) == Some(&false)
+    }
 }
 
 fn to_line(label: &str, parts: &[String]) -> String {

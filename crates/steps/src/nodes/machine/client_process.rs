@@ -116,12 +116,12 @@ impl<N: Node> Process for ClientProcess<N> {
     }
 
     /// The start of the nodes is a cause, as a restart is: they may need their time to recover to elect a
-    /// leader. So is the network of a scenario file, which may lose or delay a message at any time.
+    /// leader. So is an unreliable network.
     fn find_causes(&self, began: Time) -> SeenCauses {
         let Run { session, progress, .. } = &*self.run;
         let is_starting =
             began.since(Time::ZERO) < (session.outline.warmup + session.outline.recovery_time).into();
-        let faulted_at = if is_starting || session.file.has_key("network") {
+        let faulted_at = if is_starting || self.run.has_unreliable_network {
             Some(progress.now.get())
         } else {
             progress.causes.borrow().faulted_at()

@@ -15,7 +15,7 @@ use crate::error::to_error;
 use crate::judge::workload::{Failure, FailureKind};
 use crate::nodes::client::CallId;
 use crate::nodes::convergence::{Divergence, NodeValues};
-use crate::nodes::session::NodeSession;
+use crate::nodes::session::{Config, NodeSession};
 use crate::nodes::sim::Sim;
 use crate::process::progress::{Duty, Progress};
 
@@ -23,6 +23,8 @@ pub(super) struct Run<N: Node> {
     pub(super) session: Arc<NodeSession>,
     pub(super) sim: Sim<N>,
     pub(super) progress: Progress,
+    /// Whether the network is that of a scenario file, which may lose or delay a message at any time.
+    pub(super) has_unreliable_network: bool,
     /// The cluster that the nodes see, which has no clients.
     pub(super) nodes: Members,
     adjacency: Adjacency,
@@ -35,7 +37,7 @@ pub(super) struct Run<N: Node> {
 
 impl<N: Node> Run<N> {
     /// Begins a run with these members, which include the clients.
-    pub(super) fn new(session: Arc<NodeSession>, members: &Members) -> Run<N> {
+    pub(super) fn new(session: Arc<NodeSession>, config: &Config, members: &Members) -> Run<N> {
         let sim = session.to_sim::<N>();
         let node_count = sim.node_count().min(members.id_count());
         let absent = (0..node_count).map(NodeId).filter(|id| !members.contains(*id));
@@ -54,6 +56,7 @@ impl<N: Node> Run<N> {
         }
 
         Run {
+            has_unreliable_network: session.file.has_key("network") && !config.is_calm,
             session,
             sim,
             progress: Progress::new(duties),
@@ -69,12 +72,25 @@ impl<N: Node> Run<N> {
         Surroundings { config: self.sim.config(), members: &self.nodes, adjacency: &self.adjacency }
     }
 
-    /// Keeps the values of a node, from its final request until the nodes have converged.
+    /// Adds a node to those that are compared, because its final request has come.
+    /// If the others have converged without it, they are compared again.
+    pub(super) fn admit_node(&self, id: NodeId, node: &N) {
+        let is_new = self.sim.mailbox.remaining.borrow_mut().insert(id);
+        if is_new && !self.sim.convergences.is_empty() {
+            self.progress.duties[id.index()].set(Duty::Checks);
+        }
+        self.observe(id, node);
+    }
+
+    /// Keeps the values of a node, from its final request until it and all the others have converged.
     pub(super) fn observe(&self, id: NodeId, node: &N) {
-        if self.progress.is_ending.get()
-            && !self.progress.has_ended(id)
-            && self.sim.mailbox.remaining.borrow().contains(&id)
-        {
+        let remaining = self.sim.mailbox.remaining.borrow();
+        if !remaining.contains(&id) {
+            return;
+        }
+
+        let is_awaited = |other| !remaining.contains(&other) || !self.progress.has_ended(other);
+        if self.nodes.iter().any(is_awaited) {
             self.values.borrow_mut().update(&self.sim.convergences, id, node);
         }
     }

@@ -108,6 +108,11 @@ impl HostSearch {
         cases.totals.describe_faults() + &cases.totals.describe_unseen()
     }
 
+    /// Returns whether the nodes have this `sometimes` condition, and it has held in no run.
+    pub fn has_missed(&self, condition: &str) -> bool {
+        lock(&self.0.cases).totals.has_missed(condition)
+    }
+
     /// Sets what the cases draw from. Call it once, before they run.
     pub fn plan(&self, scenarios: Scenarios) {
         self.0.plan.get_or_init(|| Plan::from_scenarios(self.0.template.protocol, scenarios));

@@ -5,6 +5,7 @@ use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::run::testing::strategy::hosts::print_note;
 use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
@@ -14,10 +15,7 @@ use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
 use rumormill_harness::thread_pool::lock;
-use rumormill_node::time::Span;
-use rumormill_steps::fault::FaultSet as _;
 use rumormill_steps::outline::Outline;
-use rumormill_steps::plan::END_OF_RUN;
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
@@ -27,7 +25,7 @@ use super::scenarios::PROTOCOL;
 use super::shrinking::report_unfinished;
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
-use crate::{Budget, Fault, NetworkFault};
+use crate::Budget;
 
 /// The runs with other timing that each file gets at least, and for each case of the test's budget.
 const MIN_RUNS: u64 = 20;
@@ -35,9 +33,6 @@ const RUNS_PER_CASE: u64 = 10;
 
 /// With a budget of seconds, all files together get half of that time, but each at least so many runs.
 const MIN_TIMED_RUNS: u64 = 3;
-
-/// Maximum length of a fault that is no long outage.
-const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 
 /// Returns the number of failures that are fixed. The error is for the first one that is not.
 /// A replay always ends its test with an error.
@@ -127,9 +122,8 @@ fn retest_file(
     if let Some(change) = find_change(&session.outline, &file) {
         return Ok(Retest::Outdated(change));
     }
-    if let Some(fault) = find_forbidden_fault(&session.outline, &file) {
-        let is_ruled_out = fault != NetworkFault::SilentDrop;
-        return Ok(to_missing_fault(&format!("NetworkFault::{fault:?}"), is_ruled_out));
+    if let Some(outcome) = judge_network_faults(&session.outline, &file) {
+        return Ok(outcome);
     }
 
     upgrade_engine_12(&mut file);
@@ -137,8 +131,7 @@ fn retest_file(
     if let Some(report) = report_unfinished(session, path, &text) {
         return Ok(Retest::Fails(report));
     }
-    let to_forbidden =
-        |kind: &FaultKind| to_missing_fault(kind.name(), has_ruled_out(&session.outline, kind));
+    let to_forbidden = |kind: &FaultKind| judge_forbidden_fault(&session.outline, kind);
     let file_row = format!("  file    {}\n", path.display());
     let report = match retest(of::<Machine>(), "the file", &text, keep_going, &to_forbidden)? {
         Retest::Fails(report) => report + &file_row + &format_replay_row(path),
@@ -178,106 +171,5 @@ fn find_change(outline: &Outline, file: &Value) -> Option<String> {
         return Some(format!("it has the hosts {}, and the test has {}", file["names"], json!(names)));
     }
 
-    let warmup = serde_json::from_value(file["warmup"].clone()).unwrap_or(Span::ZERO);
-    if warmup < outline.warmup.into() {
-        return Some("the test has a longer warmup now".to_owned());
-    }
-
-    for operation in file["operations"].as_array()? {
-        let step = &operation["request"]["type"];
-        if step != END_OF_RUN && !has_step(outline, step) {
-            return Some(format!("the test no longer has the step {step}"));
-        }
-    }
-    None
-}
-
-/// Returns a fault of the network that a saved run needs, and that its test no longer allows.
-fn find_forbidden_fault(outline: &Outline, file: &Value) -> Option<NetworkFault> {
-    let allowed_then = file["protocol"][PROTOCOL]["network_faults"].as_array()?;
-    NetworkFault::ALL.into_iter().find(|fault| {
-        allowed_then.contains(&json!(fault.as_kind()))
-            && !outline.faults.contains(fault)
-            && needs_fault(file, *fault, outline)
-    })
-}
-
-/// Returns the result for a file whose fault the test no longer allows. With `without_faults`, the test says
-/// that such a run is harmless. A fault that is merely missing from `with_faults` may be an oversight.
-fn to_missing_fault(name: &str, is_ruled_out: bool) -> Retest {
-    let reason = format!("the test no longer allows its fault `{name}`");
-    if is_ruled_out { Retest::Untested(reason + ", so remove the file") } else { Retest::Outdated(reason) }
-}
-
-/// Returns whether a role has ruled out a fault that it would have by default.
-fn has_ruled_out(outline: &Outline, kind: &FaultKind) -> bool {
-    let fault = match kind {
-        FaultKind::Pause(_) => Fault::Pause,
-        FaultKind::Kill(_) => Fault::Kill,
-        FaultKind::Crash(_) => Fault::Crash,
-        _ => return false,
-    };
-    outline.roles.iter().any(|role| role.ruled_out_faults.contains(&fault))
-}
-
-/// Returns whether some role of the test has a step with this name.
-fn has_step(outline: &Outline, step: &Value) -> bool {
-    outline.roles.iter().any(|role| role.steps.keys().any(|name| step == name))
-}
-
-/// Returns whether a saved run has something that only a fault of this kind could cause in the test.
-fn needs_fault(file: &Value, kind: NetworkFault, outline: &Outline) -> bool {
-    match kind {
-        NetworkFault::Partition => {
-            has_fault(file, &["/partition", "/cut", "/hold"]) || has_forbidden_delay(file, outline)
-        }
-        NetworkFault::LongOutage => has_long_outage(file),
-        NetworkFault::Flaky => {
-            has_fault(file, &["/link/loss", "/link/duplicate"]) || has_deviation(file, &["lose", "duplicate"])
-        }
-        NetworkFault::Slow => has_fault(file, &["/link/latency"]) || has_forbidden_delay(file, outline),
-        NetworkFault::Reset => has_fault(file, &["/reset"]),
-        NetworkFault::Split => {
-            has_fault(file, &["/split"]) || has_rare_path(file, &["small buffers", "split segments"])
-        }
-        NetworkFault::SilentDrop => has_fault(file, &["/silent_drop"]),
-        // Other faults cause it, and the retest shows what they do without it.
-        NetworkFault::LostReset => false,
-        _ => unreachable!("both packages have the same version"),
-    }
-}
-
-/// Returns whether a fault of a saved run has a value at one of these JSON pointers.
-fn has_fault(file: &Value, pointers: &[&str]) -> bool {
-    let is_named = |fault: &Value| pointers.iter().any(|pointer| fault["fault"].pointer(pointer).is_some());
-    list_entries(file, "faults").iter().any(is_named)
-}
-
-/// Returns whether a fault of a saved run lasts longer than [`LONGEST_SHORT_OUTAGE`].
-fn has_long_outage(file: &Value) -> bool {
-    let to_length = |fault: &Value| serde_json::from_value::<Span>(fault["for"].clone()).ok();
-    list_entries(file, "faults").iter().filter_map(to_length).any(|length| length > LONGEST_SHORT_OUTAGE)
-}
-
-/// Returns whether a saved run delays a packet, although the test allows neither fault that makes one late.
-fn has_forbidden_delay(file: &Value, outline: &Outline) -> bool {
-    has_deviation(file, &["delay"])
-        && !outline.faults.contains(&NetworkFault::Partition)
-        && !outline.faults.contains(&NetworkFault::Slow)
-}
-
-/// Returns whether a saved run has a deviation of one of these kinds.
-fn has_deviation(file: &Value, kinds: &[&str]) -> bool {
-    let is_named = |deviation: &Value| kinds.iter().any(|kind| !deviation[kind].is_null());
-    list_entries(file, "deviations").iter().any(is_named)
-}
-
-/// Returns whether a saved run has a setting for one of these rare paths.
-fn has_rare_path(file: &Value, names: &[&str]) -> bool {
-    names.iter().any(|name| !file["protocol"][PROTOCOL]["@rare_paths"][name].is_null())
-}
-
-/// Returns the list that a saved run has under this key. A missing one is empty.
-fn list_entries<'a>(file: &'a Value, key: &str) -> &'a [Value] {
-    file[key].as_array().map_or(&[], Vec::as_slice)
+    find_changed_steps(outline, file)
 }
