@@ -1,7 +1,8 @@
-//! The test of sans-IO nodes. Its clients are further nodes of the cluster, which run steps on a small executor.
+//! The test of sans-IO nodes. Its clients are further nodes of the cluster, which run steps on a small
+//! executor.
 //!
-//! `sim` describes a run, `machine` and `observed` are the nodes that the simulator sees, and `search` takes a
-//! test through its stages. The search, the shrinker, the diagram and the retest are those of the engine.
+//! `sim` describes a run, `machine` and `observed` are the nodes that the simulator sees, and `search` takes
+//! a test through its stages. The search, the shrinker, the diagram and the retest are those of the engine.
 
 use std::fmt;
 use std::sync::Arc;

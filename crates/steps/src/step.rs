@@ -129,8 +129,9 @@ impl Step {
 /// one instant. A register is empty at first, and each write has a new value.
 ///
 /// For [`read`](Register::read), [`write`](Register::write), [`update`](Register::update) and
-/// [`compare_and_set`](Register::compare_and_set), that instant lies within their closure, and a step may make
-/// any number of them. They return the error of their closure. A write may then take effect at any later time.
+/// [`compare_and_set`](Register::compare_and_set), that instant lies within their closure, and a step may
+/// make any number of them. They return the error of their closure. A write may then take effect at any later
+/// time.
 ///
 /// For [`begin_write`](Register::begin_write) and [`record_read`](Register::record_read), it lies within the
 /// step, which may make no other call on that key.
@@ -159,7 +160,8 @@ impl Register<'_> {
     }
 
     /// Runs a closure that reads, modifies and writes as one atomic operation, as under a lock or in a
-    /// transaction. It writes the value which it gets, and returns the one that it has replaced, as this does.
+    /// transaction. It writes the value which it gets, and returns the one that it has replaced, as this
+    /// does.
     pub async fn update(self, update: impl AsyncFnOnce(u64) -> Result<Option<u64>>) -> Result<Option<u64>> {
         let (value, call) = self.begin_change(None);
         let replaced = update(value).await?;

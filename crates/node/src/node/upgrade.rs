@@ -87,14 +87,15 @@ impl<Old, New> Versions<Old, New> {
     }
 }
 
-/// A node in a rolling upgrade. It begins as an `Old`, and restarts as a `New`. Its settings are [`Versions`].
+/// A node in a rolling upgrade. It begins as an `Old`, and restarts as a `New`. Its settings are
+/// [`Versions`].
 ///
 /// Messages, responses and the durable state pass from one version to the other as JSON. One that cannot be
 /// read fails the run. Clients send the requests of `New`. If `Old` cannot read one, it rejects it with
 /// `NotSupported`.
 ///
-/// The `monotonic` and `agreed` invariants of a version always apply to its nodes. Its other conditions may be
-/// about all nodes, so they are checked only while the whole cluster has that version.
+/// The `monotonic` and `agreed` invariants of a version always apply to its nodes. Its other conditions may
+/// be about all nodes, so they are checked only while the whole cluster has that version.
 ///
 /// Neither version can be [`Roles`](super::Roles) or an async node. [`Durability::FilesOnSync`] counts as
 /// `OnSync`.
@@ -110,7 +111,8 @@ pub enum Stored<Old, New> {
     New(New),
 }
 
-/// A message in the form of the version that has sent it. It is printed, hashed and serialized as its content.
+/// A message in the form of the version that has sent it. It is printed, hashed and serialized as its
+/// content.
 #[derive(Clone)]
 pub struct Sent<Old, New>(Either<Old, New>);
 

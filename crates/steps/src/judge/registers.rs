@@ -1,7 +1,8 @@
 //! Gives the reads and writes that steps have recorded to the judge of `lin-kv`.
 //!
-//! A call has times of its own, or else lasts as long as the closure of its step. With the times of the requests
-//! instead, steps that wait for their turn would count as concurrent, and those after the faults would be missing.
+//! A call has times of its own, or else lasts as long as the closure of its step. With the times of the
+//! requests instead, steps that wait for their turn would count as concurrent, and those after the faults
+//! would be missing.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! The node of a test with a built-in workload: the user's node, with the settings and the checks of its test.
+//! The node of a test with a built-in workload: the user's node, with the settings and the checks of its
+//! test.
 
 use std::any::Any;
 use std::convert::identity;

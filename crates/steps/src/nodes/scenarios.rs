@@ -1,7 +1,7 @@
 //! The scenarios of a test of nodes. Their keys are no part of its interface.
 //!
-//! A step may ask any node, so its outcomes do not show how long a failover takes. As for hosts, the seeds have
-//! several paces instead. A built-in workload lets the engine measure the nodes.
+//! A step may ask any node, so its outcomes do not show how long a failover takes. As for hosts, the seeds
+//! have several paces instead. A built-in workload lets the engine measure the nodes.
 
 use rumormill_engine::run::read;
 use rumormill_engine::run::search::plan::Scenarios;
@@ -200,8 +200,8 @@ pub(super) fn to_plan(session: &NodeSession) -> Scenarios {
     }
 }
 
-/// Returns a run with steps and without faults, which lasts three times as long as the nodes may need to start.
-/// Among faults, nearly every unknown outcome has an excuse.
+/// Returns a run with steps and without faults, which lasts three times as long as the nodes may need to
+/// start. Among faults, nearly every unknown outcome has an excuse.
 pub(super) fn to_calm(session: &NodeSession, seed: u64) -> Scenario {
     let length = Span::from(3 * session.outline.recovery_time);
     let mut json = to_json(session);

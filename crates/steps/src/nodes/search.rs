@@ -1,5 +1,5 @@
-//! The stages of a test of nodes: saved failures, the engine's search, a run without faults, and the rules for
-//! a pass.
+//! The stages of a test of nodes: saved failures, the engine's search, a run without faults, and the rules
+//! for a pass.
 
 use rumormill_engine::run::strategy::host_failures::ShrunkRun;
 use rumormill_engine::run::strategy::hosts::{FailingRun, HostSearch, SearchEnd};

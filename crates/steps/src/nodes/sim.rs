@@ -34,7 +34,8 @@ pub(super) const NETWORK_FAULTS: [(NetworkFault, FaultClass); 4] = [
     (NetworkFault::Slow, FaultClass::Slow),
 ];
 
-/// The nodes, the clients and the network of one run. The closure of [`Test::new`](super::Test::new) fills it.
+/// The nodes, the clients and the network of one run. The closure of [`Test::new`](super::Test::new) fills
+/// it.
 pub struct Sim<N: Node> {
     /// Its first role has the nodes.
     pub(super) plan: Plan,
@@ -198,9 +199,9 @@ impl<N: Node> Sim<N> {
         self
     }
 
-    /// Takes the keys `network`, `disk`, `faults`, `nemesis` and `tolerates` from the text of a scenario file,
-    /// and with a [`workload`](Sim::workload) also `workload` and `topology`. A pass names the keys that it
-    /// has ignored.
+    /// Takes the keys `network`, `disk`, `faults`, `nemesis` and `tolerates` from the text of a scenario
+    /// file, and with a [`workload`](Sim::workload) also `workload` and `topology`. A pass names the keys
+    /// that it has ignored.
     pub fn scenario(&mut self, text: &str) -> &mut Sim<N> {
         self.scenario = Some(text.to_owned());
         self
@@ -281,7 +282,8 @@ impl<S: 'static> Clients<'_, S> {
     /// Adds something that these clients do again and again, at times that the search chooses.
     ///
     /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) that has a cause.
-    /// After the faults, every step that has begun must return, and each must succeed once more at every node.
+    /// After the faults, every step that has begun must return, and each must succeed once more at every
+    /// node.
     ///
     /// # Panics
     /// If the name is taken, or is not one word.

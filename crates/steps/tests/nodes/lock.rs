@@ -69,7 +69,9 @@ struct Lock {
 }
 
 fn send_to_all(ctx: &mut Context<'_, Lock>, message: Message) {
-    ctx.nodes().iter().for_each(|node| ctx.send(node, message.clone()));
+    for node in ctx.nodes().iter() {
+        ctx.send(node, message.clone());
+    }
 }
 
 impl Lock {

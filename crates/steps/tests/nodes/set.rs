@@ -69,7 +69,9 @@ impl Node for Set {
     }
 
     fn on_message(&mut self, _: NodeId, Message::Read { elements }: Message, _: &mut Context<'_, Self>) {
-        elements.into_iter().for_each(|element| self.add(element));
+        for element in elements {
+            self.add(element);
+        }
     }
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
@@ -136,7 +138,9 @@ fn a_channel_finds_a_message_that_arrives_twice() {
             channel.record_send(step.id());
             client.call(Request::Add { element: (step.id() as i64).into() }).await?;
             if let Response::ReadOk { value } = client.call(Request::Read).await? {
-                value.iter().for_each(|element| channel.record_receipt(element.read().unwrap()));
+                for element in value.iter() {
+                    channel.record_receipt(element.read().unwrap());
+                }
             }
             Ok(())
         });

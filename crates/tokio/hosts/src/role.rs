@@ -145,8 +145,8 @@ impl<S: 'static> Role<'_, S> {
         self
     }
 
-    /// Tests a rolling upgrade: after a kill or a crash, a host runs this `main` instead, with the same files.
-    /// It gets the number of the host, or 0 for a single one. This also allows [`Fault::Kill`].
+    /// Tests a rolling upgrade: after a kill or a crash, a host runs this `main` instead, with the same
+    /// files. It gets the number of the host, or 0 for a single one. This also allows [`Fault::Kill`].
     ///
     /// # Panics
     /// If these are [clients](crate::Sim::clients).
@@ -157,8 +157,8 @@ impl<S: 'static> Role<'_, S> {
         self.with_faults([Fault::Kill])
     }
 
-    /// Lets each kill or crash change the version of a host, so that the old one also starts from the files of
-    /// the new one.
+    /// Lets each kill or crash change the version of a host, so that the old one also starts from the files
+    /// of the new one.
     ///
     /// # Panics
     /// Unless [`upgrade`](Role::upgrade) was called before.

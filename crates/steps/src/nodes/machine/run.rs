@@ -105,7 +105,9 @@ impl<N: Node> Run<N> {
         let Some(Divergence { node, text, place }) =
             self.values.borrow().find_divergence(&self.sim.convergences)
         else {
-            self.nodes.iter().for_each(|id| self.progress.duties[id.index()].set(Duty::Nothing));
+            for id in self.nodes.iter() {
+                self.progress.duties[id.index()].set(Duty::Nothing);
+            }
             return None;
         };
         let failure = Failure::new(FailureKind::Divergence, "converges", &to_error(text, place));

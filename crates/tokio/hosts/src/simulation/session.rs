@@ -19,7 +19,6 @@ use rumormill_steps::outline::Outline;
 use rumormill_steps::session::{Findings, OpenSession, find_typed_session};
 
 use crate::address::to_ip;
-use crate::simulation::os::current::install_hooks;
 use crate::{Fault, Files, Sim, Test};
 
 pub(crate) mod limit;
@@ -104,8 +103,6 @@ fn list_port_owners(sim: &Sim) -> BTreeMap<u16, NodeId> {
 impl Session {
     /// Begins a session. If a test with the same name is running, this waits for its end.
     pub(crate) fn open(test: Test) -> OpenSession<Session> {
-        install_hooks();
-
         let name = test.name.clone();
         let sim = test.to_sim();
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());

@@ -32,6 +32,7 @@ use super::packet::Packet;
 use super::process::{Effect, Process};
 use super::program::Program;
 use super::run::{Config, Run};
+use crate::simulation::os::current::install_hooks;
 use crate::simulation::os::identity::Identity;
 use crate::simulation::os::kernel::Inheritance;
 use crate::simulation::os::variables::Variables;
@@ -360,6 +361,8 @@ impl Node for Machine {
     type Durable = ();
 
     fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Machine {
+        install_hooks();
+
         let mut machine = Machine {
             run: config.find_run(),
             stack: SharedStack::new(Stack::new(ctx.me(), None, Time::ZERO)),

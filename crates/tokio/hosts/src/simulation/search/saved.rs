@@ -5,7 +5,6 @@ use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::run::testing::strategy::hosts::print_note;
 use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
@@ -16,6 +15,7 @@ use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
 use rumormill_harness::thread_pool::lock;
 use rumormill_steps::outline::Outline;
+use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
@@ -23,9 +23,9 @@ use super::remedies::advise;
 use super::report::{Lack, TestError};
 use super::scenarios::PROTOCOL;
 use super::shrinking::report_unfinished;
+use crate::Budget;
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
-use crate::Budget;
 
 /// The runs with other timing that each file gets at least, and for each case of the test's budget.
 const MIN_RUNS: u64 = 20;
