@@ -8,6 +8,7 @@ use std::time::Duration;
 use rumormill::prelude::*;
 use rumormill::test::{Sim, sleep};
 use serde::{Deserialize, Serialize};
+use support::capture_notes;
 
 use crate::{assert_fails, assert_passes, check, new_test};
 
@@ -219,23 +220,29 @@ fn describe(sim: &mut Sim<Lock>, bug: Bug) {
 
 #[test]
 fn a_correct_lock_passes() {
-    assert_passes(new_test("lock", |sim| describe(sim, Bug::None)));
+    capture_notes(|| {
+        assert_passes(new_test("lock", |sim| describe(sim, Bug::None)));
+    });
 }
 
 #[test]
 #[ignore = "slow without the optimiser"]
 fn a_lease_that_a_restart_forgets_is_granted_twice() {
-    let test = new_test("forgotten-lease", |sim| describe(sim, Bug::RestartForgetsLease));
-    assert_fails(test, &["was granted during the lease of", "Acquire"]);
+    capture_notes(|| {
+        let test = new_test("forgotten-lease", |sim| describe(sim, Bug::RestartForgetsLease));
+        assert_fails(test, &["was granted during the lease of", "Acquire"]);
+    });
 }
 
 #[test]
 #[ignore = "slow without the optimiser"]
 fn weak_fencing_is_found_with_nine_of_ten_seeds() {
-    let is_found = |seed: &u64| {
-        let test = new_test("weak-fencing", |sim| describe(sim, Bug::WeakFencing));
-        check(test.seed(*seed), 100).is_some_and(|message| message.contains("cas of key"))
-    };
-    let found_count = (1..=10).filter(is_found).count();
-    assert!(found_count >= 9, "{found_count}");
+    capture_notes(|| {
+        let is_found = |seed: &u64| {
+            let test = new_test("weak-fencing", |sim| describe(sim, Bug::WeakFencing));
+            check(test.seed(*seed), 100).is_some_and(|message| message.contains("cas of key"))
+        };
+        let found_count = (1..=10).filter(is_found).count();
+        assert!(found_count >= 9, "{found_count}");
+    });
 }

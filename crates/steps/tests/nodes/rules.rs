@@ -5,6 +5,7 @@ use std::time::Duration;
 use rumormill::prelude::*;
 use rumormill::test::Sim;
 use serde::{Deserialize, Serialize};
+use support::capture_notes;
 
 use crate::{assert_fails, assert_passes, check, new_test};
 
@@ -89,43 +90,57 @@ fn add_client(sim: &mut Sim<Server>) {
 
 #[test]
 fn nodes_may_refuse_for_a_while_after_each_start() {
-    assert_passes(to_test("slow-start", Habit::StartsSlowly));
+    capture_notes(|| {
+        assert_passes(to_test("slow-start", Habit::StartsSlowly));
+    });
 }
 
 #[test]
 fn an_unknown_outcome_needs_a_cause() {
-    assert_fails(to_test("uncaused", Habit::RefusesEveryTenth), &["`ping` on app0 failed", "busy"]);
+    capture_notes(|| {
+        assert_fails(to_test("uncaused", Habit::RefusesEveryTenth), &["`ping` on app0 failed", "busy"]);
+    });
 }
 
 #[test]
 fn healthy_nodes_do_not_hide_one_that_never_recovers() {
-    assert_fails(to_test("one-stuck", Habit::RefusesAfterRestart), &["`ping` on app0", "busy"]);
+    capture_notes(|| {
+        assert_fails(to_test("one-stuck", Habit::RefusesAfterRestart), &["`ping` on app0", "busy"]);
+    });
 }
 
 #[test]
 fn a_definite_error_fails_at_the_line_of_its_call() {
-    assert_fails(to_test("unsupported", Habit::DoesNotSupport), &["rules.rs:", "NotSupported: no pings"]);
+    capture_notes(|| {
+        assert_fails(to_test("unsupported", Habit::DoesNotSupport), &["rules.rs:", "NotSupported: no pings"]);
+    });
 }
 
 #[test]
 fn the_invariants_of_the_node_are_checked() {
-    assert_fails(to_test("invariant", Habit::BreaksInvariant), &[r#"the invariant "none is broken""#]);
+    capture_notes(|| {
+        assert_fails(to_test("invariant", Habit::BreaksInvariant), &[r#"the invariant "none is broken""#]);
+    });
 }
 
 #[test]
 fn the_network_of_a_scenario_does_not_excuse_every_refusal() {
-    let test = new_test("own-network", |sim| {
-        describe(sim, Habit::RefusesEveryTenth);
-        sim.scenario(r#"{ "network": { "latency": "5ms", "loss": 0.01 } }"#);
+    capture_notes(|| {
+        let test = new_test("own-network", |sim| {
+            describe(sim, Habit::RefusesEveryTenth);
+            sim.scenario(r#"{ "network": { "latency": "5ms", "loss": 0.01 } }"#);
+        });
+        assert!(check(test, 2).is_some_and(|report| report.contains("busy")));
     });
-    assert!(check(test, 2).is_some_and(|report| report.contains("busy")));
 }
 
 #[test]
 fn nodes_get_only_the_time_to_recover_that_their_test_claims() {
-    let test = new_test("quick-start", |sim: &mut Sim<Server>| {
-        sim.nodes(3, Habit::StartsSlowly).recovers_within(Duration::from_secs(1));
-        add_client(sim);
+    capture_notes(|| {
+        let test = new_test("quick-start", |sim: &mut Sim<Server>| {
+            sim.nodes(3, Habit::StartsSlowly).recovers_within(Duration::from_secs(1));
+            add_client(sim);
+        });
+        assert_fails(test, &["busy"]);
     });
-    assert_fails(test, &["busy"]);
 }

@@ -6,6 +6,7 @@ use rumormill::prelude::*;
 use rumormill::test::{Promise, Sim};
 use rumormill::workload::g_set::{GSet, Request, Response};
 use serde::{Deserialize, Serialize};
+use support::capture_notes;
 
 use crate::{assert_fails, assert_passes, check, new_test};
 
@@ -105,73 +106,89 @@ fn describe(sim: &mut Sim<Set>, repair: Repair) {
 
 #[test]
 fn a_set_with_periodic_repair_converges() {
-    assert_passes(new_test("set", |sim| describe(sim, Repair::Periodic)));
+    capture_notes(|| {
+        assert_passes(new_test("set", |sim| describe(sim, Repair::Periodic)));
+    });
 }
 
 #[test]
 fn the_last_steps_do_not_repair_what_converges_should_find() {
-    let test = new_test("diverging", |sim| describe(sim, Repair::WithNextAddition));
-    assert_fails(test, &["the nodes do not converge", "has [], but n"]);
+    capture_notes(|| {
+        let test = new_test("diverging", |sim| describe(sim, Repair::WithNextAddition));
+        assert_fails(test, &["the nodes do not converge", "has [], but n"]);
+    });
 }
 
 #[test]
 fn a_workload_brings_its_clients_and_its_judge() {
-    let describe = |repair| move |sim: &mut Sim<Set>| _ = sim.workload().nodes(3, repair);
-    assert_passes(new_test("workload", describe(Repair::Periodic)));
-    assert_fails(new_test("lost-value", describe(Repair::WithNextAddition)), &["acknowledged value"]);
+    capture_notes(|| {
+        let describe = |repair| move |sim: &mut Sim<Set>| _ = sim.workload().nodes(3, repair);
+        assert_passes(new_test("workload", describe(Repair::Periodic)));
+        assert_fails(new_test("lost-value", describe(Repair::WithNextAddition)), &["acknowledged value"]);
+    });
 }
 
 #[test]
 fn a_workload_can_be_combined_with_converges() {
-    let test = new_test("workload-diverges", |sim: &mut Sim<Set>| {
-        sim.workload().nodes(2, Repair::Periodic).converges_by_key(|id, _| [("id", id)]);
+    capture_notes(|| {
+        let test = new_test("workload-diverges", |sim: &mut Sim<Set>| {
+            sim.workload().nodes(2, Repair::Periodic).converges_by_key(|id, _| [("id", id)]);
+        });
+        assert_fails(test, &["the nodes converge", r#"for "id", n1 has n1, but n0 has n0"#]);
     });
-    assert_fails(test, &["the nodes converge", r#"for "id", n1 has n1, but n0 has n0"#]);
 }
 
 #[test]
 fn a_channel_finds_a_message_that_arrives_twice() {
-    let test = new_test("repeated", |sim: &mut Sim<Set>| {
-        let channel = sim.channel("feed", [Promise::AtMostOnce]);
-        sim.nodes(1, Repair::Periodic);
-        sim.clients("app", 1, async |client| Ok(client)).step("add", async move |client, step| {
-            channel.record_send(step.id());
-            client.call(Request::Add { element: (step.id() as i64).into() }).await?;
-            if let Response::ReadOk { value } = client.call(Request::Read).await? {
-                for element in value.iter() {
-                    channel.record_receipt(element.read().unwrap());
+    capture_notes(|| {
+        let test = new_test("repeated", |sim: &mut Sim<Set>| {
+            let channel = sim.channel("feed", [Promise::AtMostOnce]);
+            sim.nodes(1, Repair::Periodic);
+            sim.clients("app", 1, async |client| Ok(client)).step("add", async move |client, step| {
+                channel.record_send(step.id());
+                client.call(Request::Add { element: (step.id() as i64).into() }).await?;
+                if let Response::ReadOk { value } = client.call(Request::Read).await? {
+                    for element in value.iter() {
+                        channel.record_receipt(element.read().unwrap());
+                    }
                 }
-            }
-            Ok(())
+                Ok(())
+            });
         });
+        assert_fails(test, &["`feed` repeats a message"]);
     });
-    assert_fails(test, &["`feed` repeats a message"]);
 }
 
 #[test]
 fn a_check_that_never_holds_fails() {
-    let test = new_test("never", |sim: &mut Sim<Set>| {
-        sim.nodes(1, Repair::WithNextAddition);
-        sim.clients("app", 1, async |client| Ok(client)).eventually(async |_| Err("not yet".into()));
+    capture_notes(|| {
+        let test = new_test("never", |sim: &mut Sim<Set>| {
+            sim.nodes(1, Repair::WithNextAddition);
+            sim.clients("app", 1, async |client| Ok(client)).eventually(async |_| Err("not yet".into()));
+        });
+        assert_fails(test, &["`eventually` on app0 keeps failing", "not yet"]);
     });
-    assert_fails(test, &["`eventually` on app0 keeps failing", "not yet"]);
 }
 
 #[test]
 fn a_node_whose_final_request_is_late_is_compared_too() {
-    let test = new_test("late-node", |sim: &mut Sim<Set>| {
-        sim.nodes(2, Repair::Periodic).converges_by_key(|id, _| [((), id)]).tolerates(0);
-        sim.scenario(r#"{ "network": { "client_latency": { "uniform": { "min": "0s", "max": "900ms" } } }, "nemesis": null }"#);
+    capture_notes(|| {
+        let test = new_test("late-node", |sim: &mut Sim<Set>| {
+            sim.nodes(2, Repair::Periodic).converges_by_key(|id, _| [((), id)]).tolerates(0);
+            sim.scenario(r#"{ "network": { "client_latency": { "uniform": { "min": "0s", "max": "900ms" } } }, "nemesis": null }"#);
+        });
+        assert!(check(test, 1).is_some_and(|report| report.contains("do not converge")));
     });
-    assert!(check(test, 1).is_some_and(|report| report.contains("do not converge")));
 }
 
 #[test]
 fn a_saved_failure_from_before_a_longer_warmup_is_outdated() {
-    assert_fails(new_test("claims", |sim| describe(sim, Repair::WithNextAddition)), &["do not converge"]);
+    capture_notes(|| {
+        assert_fails(new_test("claims", |sim| describe(sim, Repair::WithNextAddition)), &["do not converge"]);
 
-    let test = Test::new("claims", |sim: &mut Sim<Set>| {
-        describe(sim.warmup(Duration::from_secs(9)), Repair::WithNextAddition)
+        let test = Test::new("claims", |sim: &mut Sim<Set>| {
+            describe(sim.warmup(Duration::from_secs(9)), Repair::WithNextAddition)
+        });
+        assert_fails(test, &["UNKNOWN", "a longer warmup"]);
     });
-    assert_fails(test, &["UNKNOWN", "a longer warmup"]);
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use rumormill::prelude::*;
 use rumormill::test::{Client, Fault, Result, Sim};
 use serde::{Deserialize, Serialize};
+use support::capture_notes;
 
 use crate::{assert_fails, assert_passes, check, new_test};
 
@@ -106,66 +107,86 @@ fn describe(sim: &mut Sim<Store>, bug: Bug) {
 
 #[test]
 fn a_correct_store_passes() {
-    assert_passes(new_test("store", |sim| describe(sim, Bug::None)));
+    capture_notes(|| {
+        assert_passes(new_test("store", |sim| describe(sim, Bug::None)));
+    });
 }
 
 #[test]
 fn a_lost_update_is_shrunk_to_one_node_and_two_clients() {
-    let test = new_test("lost-update", |sim| describe(sim, Bug::IgnoresExpectedValue));
-    let message =
-        assert_fails(test, &["a cas of key", "Put key", "Stored", "`.seed(1)` makes the same runs"]);
+    capture_notes(|| {
+        let test = new_test("lost-update", |sim| describe(sim, Bug::IgnoresExpectedValue));
+        let message =
+            assert_fails(test, &["a cas of key", "Put key", "Stored", "`.seed(1)` makes the same runs"]);
 
-    let header = message.lines().find(|line| line.trim_start().starts_with('n')).unwrap();
-    assert_eq!(header.split_whitespace().count(), 3, "{message}");
-    assert!(!message.contains("end-of-run"), "{message}");
+        let header = message.lines().find(|line| line.trim_start().starts_with('n')).unwrap();
+        assert_eq!(header.split_whitespace().count(), 3, "{message}");
+        assert!(!message.contains("end-of-run"), "{message}");
+    });
 }
 
 #[test]
 fn a_refused_write_must_have_no_effect() {
-    assert_fails(new_test("refusal", |sim| describe(sim, Bug::WritesDespiteConflict)), &["had been refused"]);
+    capture_notes(|| {
+        assert_fails(
+            new_test("refusal", |sim| describe(sim, Bug::WritesDespiteConflict)),
+            &["had been refused"],
+        );
+    });
 }
 
 #[test]
 fn a_saved_failure_fails_until_its_bug_is_fixed() {
-    assert_fails(new_test("unsynced", |sim| describe(sim, Bug::NeverSyncs)), &["node-failures/unsynced/"]);
+    capture_notes(|| {
+        assert_fails(
+            new_test("unsynced", |sim| describe(sim, Bug::NeverSyncs)),
+            &["node-failures/unsynced/"],
+        );
 
-    let again = |describe: fn(&mut Sim<Store>)| check(Test::new("unsynced", describe).seed(2), 1);
-    let message = again(|sim| describe(sim, Bug::NeverSyncs)).unwrap();
-    assert!(message.contains("  file    ") && !message.contains("  search  "), "{message}");
+        let again = |describe: fn(&mut Sim<Store>)| check(Test::new("unsynced", describe).seed(2), 1);
+        let message = again(|sim| describe(sim, Bug::NeverSyncs)).unwrap();
+        assert!(message.contains("  file    ") && !message.contains("  search  "), "{message}");
 
-    let message = again(|sim| {
-        sim.nodes(3, Bug::None);
-        sim.clients("app", 3, async |client| Ok(client)).step("renamed", async |_, _| Ok(()));
+        let message = again(|sim| {
+            sim.nodes(3, Bug::None);
+            sim.clients("app", 3, async |client| Ok(client)).step("renamed", async |_, _| Ok(()));
+        });
+        assert!(message.as_ref().is_some_and(|it| it.contains("UNKNOWN")), "{message:?}");
+
+        assert_eq!(again(|sim| describe(sim, Bug::None)), None);
     });
-    assert!(message.as_ref().is_some_and(|it| it.contains("UNKNOWN")), "{message:?}");
-
-    assert_eq!(again(|sim| describe(sim, Bug::None)), None);
 }
 
 #[test]
 fn a_fault_that_is_ruled_out_does_not_happen() {
-    assert_passes(new_test("without-crashes", |sim| {
-        sim.nodes(3, Bug::NeverSyncs).tolerates(0).without_faults([Fault::Crash]);
-        add_clients(sim, 2);
-    }));
+    capture_notes(|| {
+        assert_passes(new_test("without-crashes", |sim| {
+            sim.nodes(3, Bug::NeverSyncs).tolerates(0).without_faults([Fault::Crash]);
+            add_clients(sim, 2);
+        }));
+    });
 }
 
 #[test]
 fn a_node_that_is_gone_forever_fails_a_test_that_tolerates_one() {
-    let test = new_test("gone-owner", |sim| {
-        sim.nodes(3, Bug::None).tolerates(1);
-        add_clients(sim, 1);
+    capture_notes(|| {
+        let test = new_test("gone-owner", |sim| {
+            sim.nodes(3, Bug::None).tolerates(1);
+            add_clients(sim, 1);
+        });
+        assert_fails(test, &["`modify` on app", "keeps failing", "no answer from n"]);
     });
-    assert_fails(test, &["`modify` on app", "keeps failing", "no answer from n"]);
 }
 
 #[test]
 fn a_scenario_file_supplies_the_network_and_the_faults() {
-    const LOSSY: &str =
-        r#"{ "network": { "latency": { "constant": "3ms" }, "loss": 0.1 }, "nemesis": null }"#;
-    assert_passes(new_test("lossy", |sim| describe(sim.scenario(LOSSY), Bug::NeverSyncs)));
+    capture_notes(|| {
+        const LOSSY: &str =
+            r#"{ "network": { "latency": { "constant": "3ms" }, "loss": 0.1 }, "nemesis": null }"#;
+        assert_passes(new_test("lossy", |sim| describe(sim.scenario(LOSSY), Bug::NeverSyncs)));
 
-    const WIPE: &str =
-        r#"{ "faults": [{ "at": "5s", "for": "1s", "fault": { "wipe": ["n0"] } }], "nemesis": null }"#;
-    assert_fails(new_test("wiped", |sim| describe(sim.scenario(WIPE), Bug::None)), &["FAIL", "disk"]);
+        const WIPE: &str =
+            r#"{ "faults": [{ "at": "5s", "for": "1s", "fault": { "wipe": ["n0"] } }], "nemesis": null }"#;
+        assert_fails(new_test("wiped", |sim| describe(sim.scenario(WIPE), Bug::None)), &["FAIL", "disk"]);
+    });
 }

@@ -4,6 +4,7 @@ use rumormill::node::Data;
 use rumormill::prelude::*;
 use rumormill::test::{Fault, Sim};
 use serde::{Deserialize, Serialize};
+use support::capture_notes;
 
 use crate::set::{Repair, Set};
 use crate::{assert_fails, assert_passes, check, new_test};
@@ -126,46 +127,54 @@ fn to_test<Disk: Format, Wire: Format>(name: &str, versions: Versions<(), ()>) -
 
 #[test]
 fn a_renamed_field_survives_an_upgrade_but_no_rollback() {
-    let versions = Versions::new((), ());
-    assert_passes(to_test::<Renamed, WithOptionalField>("upgrade", versions.clone()));
-    assert_fails(
-        to_test::<Renamed, WithOptionalField>("rollback", versions.with_rollbacks()),
-        &["the old version cannot read the stored state", "`highest`", "starts as the new version"],
-    );
+    capture_notes(|| {
+        let versions = Versions::new((), ());
+        assert_passes(to_test::<Renamed, WithOptionalField>("upgrade", versions.clone()));
+        assert_fails(
+            to_test::<Renamed, WithOptionalField>("rollback", versions.with_rollbacks()),
+            &["the old version cannot read the stored state", "`highest`", "starts as the new version"],
+        );
+    });
 }
 
 #[test]
 fn a_message_that_the_new_version_cannot_read_fails() {
-    assert_fails(
-        to_test::<First, WithRequiredField>("new-field", Versions::new((), ())),
-        &["the new version cannot read `Share", "`epoch`", "starts as the new version"],
-    );
+    capture_notes(|| {
+        assert_fails(
+            to_test::<First, WithRequiredField>("new-field", Versions::new((), ())),
+            &["the new version cannot read `Share", "`epoch`", "starts as the new version"],
+        );
+    });
 }
 
 #[test]
 fn a_message_that_is_misread_keeps_the_versions_apart() {
-    type Lenient = Upgrade<Counter<First, SilentlyRenamed>, Counter<First, OptionalFirst>>;
-    format_with!(OptionalFirst {
-        #[serde(default)]
-        highest
-    });
-
-    let test = new_test("misread", |sim: &mut Sim<Lenient>| {
-        sim.nodes(2, Versions::new((), ()))
-            .converges(|node| node.either(|old| old.0.highest, |new| new.0.highest));
-        sim.clients("app", 1, async |client| Ok(client)).step("raise", async |client, step| {
-            client.call(Request::Raise { to: step.id() }).await.map(drop)
+    capture_notes(|| {
+        type Lenient = Upgrade<Counter<First, SilentlyRenamed>, Counter<First, OptionalFirst>>;
+        format_with!(OptionalFirst {
+            #[serde(default)]
+            highest
         });
+
+        let test = new_test("misread", |sim: &mut Sim<Lenient>| {
+            sim.nodes(2, Versions::new((), ()))
+                .converges(|node| node.either(|old| old.0.highest, |new| new.0.highest));
+            sim.clients("app", 1, async |client| Ok(client)).step("raise", async |client, step| {
+                client.call(Request::Raise { to: step.id() }).await.map(drop)
+            });
+        });
+        assert_fails(test, &["the nodes do not converge", "starts as the new version"]);
     });
-    assert_fails(test, &["the nodes do not converge", "starts as the new version"]);
 }
 
 #[test]
 fn an_upgrade_without_restarts_proves_nothing() {
-    let test = new_test("no-upgrade", |sim: &mut Sim<Upgrade<Set, Set>>| {
-        sim.nodes(2, Versions::new(Repair::Periodic, Repair::Periodic))
-            .without_faults([Fault::Kill, Fault::Crash]);
-        sim.workload();
+    capture_notes(|| {
+        let test = new_test("no-upgrade", |sim: &mut Sim<Upgrade<Set, Set>>| {
+            sim.nodes(2, Versions::new(Repair::Periodic, Repair::Periodic))
+                .without_faults([Fault::Kill, Fault::Crash]);
+            sim.workload();
+        });
+        assert!(check(test, 20).is_some_and(|report| report.contains("no node has run the new version")));
     });
-    assert!(check(test, 20).is_some_and(|report| report.contains("no node has run the new version")));
 }
