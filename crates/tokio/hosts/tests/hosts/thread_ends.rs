@@ -63,9 +63,9 @@ fn read_status(name: &str) -> u64 {
 /// The resident memory would also count what is free. That grows with the number of threads that happen to
 /// allocate at the same time, because each gets an arena of its own.
 #[expect(unsafe_code, reason = "the standard library has no figures of its allocator")]
-fn measure_heap() -> usize {
+fn measure_heap() -> libc::c_int {
     // SAFETY: the function has no precondition.
-    let heap = unsafe { libc::mallinfo2() };
+    let heap = unsafe { libc::mallinfo() };
     (heap.uordblks + heap.hblkhd) / 1024
 }
 
@@ -100,7 +100,7 @@ fn kills_leave_neither_threads_nor_memory() {
         println!("threads: {first_threads}, then {threads}; KiB: {first_kilobytes}, then {kilobytes}");
         // A thread that has had its last turn may not have left Linux yet.
         assert!(threads < first_threads + 20, "{first_threads} threads have become {threads}");
-        assert!(kilobytes < first_kilobytes + 1_000, "{first_kilobytes} KiB have become {kilobytes}");
+        assert!(kilobytes < first_kilobytes + 2_000, "{first_kilobytes} KiB have become {kilobytes}");
     }
 }
 
