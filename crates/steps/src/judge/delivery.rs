@@ -192,7 +192,7 @@ pub(super) fn judge_delivery(
         let ledger = Ledger::new(channel, events);
         let broken = promises.iter().filter_map(|promise| ledger.find_violation(*promise));
         // A script has no steps, which usually record the sends.
-        let invented = ledger.find_invented().filter(|_| !session.outline().has_script);
+        let invented = if session.outline().has_script { None } else { ledger.find_invented() };
         violations.extend(broken.chain(invented).map(|violation| (channel, violation)));
         if ledger.can_check(promises) {
             lock(&session.findings().deliveries).checked.insert(channel);

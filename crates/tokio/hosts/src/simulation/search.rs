@@ -122,7 +122,8 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
             + &session.left_over_threads.describe_for_pass()
             + describe_revision(&session)
     });
-    let broken = lock(&session.findings.deliveries).last_broken.filter(|_| session.stop.get().is_none());
+    let is_stopped = session.stop.get().is_some();
+    let broken = if is_stopped { None } else { lock(&session.findings.deliveries).last_broken };
     (Report::conclude(&session, result), broken)
 }
 
