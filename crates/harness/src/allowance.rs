@@ -73,9 +73,10 @@ impl Allowance {
 
     /// Begins to spend a further budget, which is this one divided by `divisor`.
     pub fn start_part(self, divisor: u32) -> Allowance {
+        let started_at = Instant::now();
         match self.budget {
-            Budget::Cases(count) => Allowance::start_exactly(Budget::Cases(count / divisor)),
-            Budget::Seconds(_) => Allowance { divisor, ..Allowance::start_exactly(self.budget) },
+            Budget::Cases(count) => Allowance { budget: Budget::Cases(count / divisor), started_at, ..self },
+            Budget::Seconds(_) => Allowance { divisor, started_at, ..self },
         }
     }
 

@@ -10,6 +10,7 @@ pub mod callers;
 pub mod debugger;
 pub mod failure_file;
 pub mod failure_folder;
+pub mod further_failures;
 pub mod handler_status;
 pub mod output;
 pub mod overflow_checks;

@@ -143,7 +143,7 @@ impl StuckCall {
 /// Prints the report that ends a test program, and those of the failures that are still being shrunk.
 /// Returns the exit code of that program.
 pub fn print_last_report(text: &str) -> u8 {
-    write_to_stderr(&format!("{text}{}", unreported::save_unreported()));
+    write_to_stderr(&format!("{text}{}", unreported::describe_unreported()));
     TEST_FAILED
 }
 

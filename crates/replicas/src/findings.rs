@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::failure_file::format_commands;
+use rumormill_harness::further_failures::{describe_finished, join_reports};
 use rumormill_harness::output::print_note;
 
 use super::failure::FailedSteps;
@@ -106,10 +107,7 @@ impl<'a> StepFindings<'a> {
     pub(super) fn print_finished(&mut self) {
         for report in self.reports.iter_mut().filter(|report| !report.is_printed) {
             report.is_printed = true;
-            print_note(&format!(
-                "`{}` has this failure, and looks for others:\n{}",
-                self.subject.name, report.text
-            ));
+            print_note(&describe_finished(&self.subject.name, &report.text));
         }
     }
 
@@ -164,9 +162,7 @@ impl<'a> StepFindings<'a> {
 
     /// Returns the reports of all failures.
     pub(super) fn describe(&self) -> String {
-        let texts: Vec<&str> = self.reports.iter().map(|report| report.text.as_str()).collect();
-        let count = texts.len();
-        let text = texts.join("\n") + &self.skipped_rows;
-        if count > 1 { format!("{text}\n  note    these {count} failures may share a cause\n") } else { text }
+        let texts: Vec<_> = self.reports.iter().map(|report| report.text.clone()).collect();
+        join_reports(&texts) + &self.skipped_rows
     }
 }

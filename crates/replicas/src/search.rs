@@ -10,6 +10,7 @@ use std::sync::Arc;
 use rumormill_harness::abandonment::has_abandoned_run;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::batch::Batch;
+use rumormill_harness::further_failures::FURTHER_SEARCH_DIVISOR;
 use rumormill_harness::output::print_note;
 use rumormill_harness::shell::shell_word;
 use rumormill_harness::thread_pool::{core_count, run_on_worker};
@@ -27,9 +28,6 @@ use super::subject::Subject;
 
 /// Maximum number of failures that one search shrinks.
 const MAX_FAILURES: usize = 8;
-
-/// After each failure, the search for a different one gets the budget divided by this number.
-const FURTHER_SEARCH_DIVISOR: u32 = 10;
 
 /// Number of cases that are added to the budget before a test concludes that no edit changes a view.
 const CASES_WITHOUT_EFFECT: u32 = 10;

@@ -69,7 +69,8 @@ impl<N: Node> Test<N> {
     /// A pass prints what was tried and left out, and the warnings of its runs.
     ///
     /// # Panics
-    /// - If a run fails. It is shrunk and saved, and the message has its diagram.
+    /// - If a run fails. It is shrunk and saved, and the message has its diagram. The test then looks for
+    ///   further bugs with a tenth of its budget, and the message has their reports, too.
     /// - If the test proves nothing, because it checks nothing, too few steps have succeeded, or the budget
     ///   is 0.
     /// - If a saved failure cannot be run any more.

@@ -134,5 +134,5 @@ fn a_failure_in_a_run_that_measures_the_nodes_fails_the_test() {
     let scenario = r#"{ "name": "pair", "nodes": 2, "protocol": { "pair": {} }, "workload": { "echo": {} },
         "nemesis": { "kinds": ["pause"] } }"#;
     let output = run_as_test(scenario, |text| storms::<Pair>(text).assert_pass_within(Budget::Cases(1)));
-    assert_says(&output, 101, &["is shrinking a failure of the seed 0", "the queue overflows"]);
+    assert_says(&output, 101, &["with the seed 0 is shrinking a failure", "the queue overflows"]);
 }

@@ -12,11 +12,13 @@ use std::time::Instant;
 use rumormill_engine::run::Summary;
 use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
 use rumormill_engine::run::search::finding::to_found_run;
+use rumormill_engine::run::search::reduction::Reduction;
 use rumormill_engine::run::search::shrink::rates::is_effect_of_network;
 use rumormill_engine::run::search::walks::FailingWalk;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::FoundRun;
 use rumormill_engine::sim::script::AnchoredFault;
+use rumormill_engine::workload::Verdict;
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::text::file_names::from_os;
@@ -365,15 +367,21 @@ impl Examiner<'_> {
         (run.to_saved_finding(self.sorter.subject, &file), run.cause.clone())
     }
 
-    /// Looks for a shorter walk with the failure of a run, for at most half of the search's time.
-    fn shorten_walk(&self, run: &FailedRun, limits: SearchLimits) -> Option<Scenario> {
-        let walk = run.walk.as_ref()?;
+    /// Looks for a shorter run of Rust nodes with the same failure, for at most half of the search's time.
+    /// The runs of a program are too slow for that.
+    fn shorten(&self, run: &FailedRun, limits: SearchLimits) -> Option<Scenario> {
+        if run.scenario.program.is_some() {
+            return None;
+        }
+
         let status = StatusLine::new(self.progress);
-        status.show("looking for a shorter walk");
+        status.show("looking for a shorter run");
         let deadline = limits.stop_at.map(|stop_at| now() + stop_at.saturating_duration_since(now()) / 2);
-        let keep_going = || !self.interrupt.is_set() && deadline.is_none_or(|deadline| now() < deadline);
-        let shorter = walk.shorten(self.sorter.subject.protocol, &keep_going)?;
-        Some(Scenario { max_events: run.scenario.max_events, ..shorter })
+        let limit = |_| !self.interrupt.is_set() && deadline.is_none_or(|deadline| now() < deadline);
+
+        let mut reduction = Reduction::confirm(self.sorter.subject.protocol, &run.scenario, Verdict::Fail)?;
+        reduction.shorten(run.walk.as_deref(), &limit);
+        Some(Scenario { max_events: run.scenario.max_events, ..reduction.scenario().clone() })
     }
 
     fn shrink(
@@ -389,7 +397,7 @@ impl Examiner<'_> {
             Some(observed) => FailingRun::after_run(subject, observed, self.progress),
             None => FailingRun::new(
                 subject,
-                self.shorten_walk(run, limits).as_ref().unwrap_or(&run.scenario),
+                self.shorten(run, limits).as_ref().unwrap_or(&run.scenario),
                 self.progress,
             ),
         };

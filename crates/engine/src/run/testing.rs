@@ -5,6 +5,7 @@ pub(crate) mod assertions;
 pub mod cluster;
 pub mod determinism;
 mod durable;
+pub mod examination;
 pub(crate) mod notes;
 pub mod replay;
 pub(crate) mod saved_failures;

@@ -1,35 +1,31 @@
-//! The failures that tests are still shrinking. If a stuck call ends the process meanwhile, its report saves
-//! them as they are.
+//! The failures that tests are still shrinking. If a stuck call ends the process meanwhile, its report names
+//! them, too.
 
 use std::sync::{Arc, Mutex};
 
 use crate::thread_pool::lock;
 
-/// Saves a failure, and returns its report.
-type Save = Arc<dyn Fn() -> String + Send + Sync>;
-
-static FAILURES: Mutex<Vec<Save>> = Mutex::new(Vec::new());
+static REPORTS: Mutex<Vec<Arc<str>>> = Mutex::new(Vec::new());
 
 /// A guard during which the report of a stuck call includes a failure.
-pub struct UnreportedFailure(Save);
+pub struct UnreportedFailure(Arc<str>);
 
 impl UnreportedFailure {
-    /// Keeps a function that saves the failure, and returns its report.
-    pub fn keep(save: impl Fn() -> String + Send + Sync + 'static) -> UnreportedFailure {
-        let save: Save = Arc::new(save);
-        lock(&FAILURES).push(Arc::clone(&save));
-        UnreportedFailure(save)
+    /// Keeps the report of a failure as it was found.
+    pub fn keep(report: String) -> UnreportedFailure {
+        let report = Arc::from(report);
+        lock(&REPORTS).push(Arc::clone(&report));
+        UnreportedFailure(report)
     }
 }
 
 impl Drop for UnreportedFailure {
     fn drop(&mut self) {
-        lock(&FAILURES).retain(|save| !Arc::ptr_eq(save, &self.0));
+        lock(&REPORTS).retain(|report| !Arc::ptr_eq(report, &self.0));
     }
 }
 
-/// Saves all failures that are kept, and returns their reports.
-pub(super) fn save_unreported() -> String {
-    let failures = lock(&FAILURES).clone();
-    failures.iter().map(|save| save()).collect()
+/// Returns the reports of all failures that are kept.
+pub(super) fn describe_unreported() -> String {
+    lock(&REPORTS).concat()
 }

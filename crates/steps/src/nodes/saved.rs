@@ -5,14 +5,15 @@ use std::error::Error;
 use std::path::Path;
 
 use rumormill_engine::run::read;
-use rumormill_engine::run::strategy::host_failures::ShrunkRun;
 use rumormill_engine::run::strategy::hosts::{Retest, retest};
+use rumormill_engine::run::testing::examination::{Examination, limit_by_budget};
 use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, NODE_TEST_PROTOCOL, to_node_test_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::allowance::{Allowance, Budget};
 use rumormill_harness::failure_file::format_commands;
 use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
+use rumormill_harness::further_failures::join_reports;
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
@@ -22,7 +23,7 @@ use serde_json::{Value, json};
 use super::session::NodeSession;
 use crate::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 
-/// Returns the number of failures that are fixed. The error is the report on the first one that is not.
+/// Returns the number of failures that are fixed. The error has the reports on all others.
 /// A replay always ends its test with an error.
 pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, String> {
     let folder = to_node_test_folder(&session.name);
@@ -38,6 +39,8 @@ pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, S
     let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
 
     let mut fixed_count = 0;
+    let mut reports = Vec::new();
+    let mut obstacle = None;
     for entry in entries {
         let path =
             entry.map_err(|UnreadableFolder { path, error }| format!("{}: {error}", path.display()))?;
@@ -45,12 +48,17 @@ pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, S
         match retest_file(session, &path, budget) {
             Ok(Retest::Fixed) => fixed_count += 1,
             Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
-            Ok(Retest::Fails(report) | Retest::FailsNearby(report)) => return Err(report),
-            Ok(Retest::Outdated(reason)) => return Err(describe_outdated(&path, &reason)),
-            Err(error) => return Err(describe_invalid(&path, &*error)),
+            Ok(Retest::Fails(report) | Retest::FailsNearby(report)) => reports.push(report),
+            // A file that cannot be run matters only once the test does not fail anyway.
+            Ok(Retest::Outdated(reason)) => _ = obstacle.get_or_insert(describe_outdated(&path, &reason)),
+            Err(error) => _ = obstacle.get_or_insert(describe_invalid(&path, &*error)),
         }
     }
-    Ok(fixed_count)
+
+    if !reports.is_empty() {
+        return Err(join_reports(&reports));
+    }
+    obstacle.map_or(Ok(fixed_count), Err)
 }
 
 fn describe_outdated(path: &Path, reason: &str) -> String {
@@ -106,9 +114,9 @@ fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Ret
         return Ok(outcome);
     }
 
-    if let Some(mut run) = ShrunkRun::resume(session.protocol, path, &text) {
-        run.shrink_nodes(&Allowance::start(budget).limit_shrinking());
-        return Ok(Retest::Fails(run.report()));
+    let limit = limit_by_budget(Allowance::start(budget));
+    if let Some(examination) = Examination::resume(session.protocol, path, &text, &limit) {
+        return Ok(Retest::Fails(examination.report()));
     }
 
     let to_forbidden = |kind: &FaultKind| judge_forbidden_fault(&session.outline, kind);

@@ -1,11 +1,12 @@
 //! The stages of a test of nodes: saved failures, the engine's search, a run without faults, and the rules
 //! for a pass.
 
-use rumormill_engine::run::strategy::host_failures::ShrunkRun;
-use rumormill_engine::run::strategy::hosts::{FailingRun, HostSearch, SearchEnd};
+use rumormill_engine::run::search::reduction::FailingRun;
+use rumormill_engine::run::strategy::further_failures::collect_reports;
+use rumormill_engine::run::strategy::hosts::{HostSearch, SearchEnd};
+use rumormill_engine::run::testing::examination::{Examination, ReportedFailure, limit_by_budget};
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::allowance::{Allowance, Budget};
-use rumormill_harness::output::print_note;
 use rumormill_harness::overflow_checks;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
@@ -57,7 +58,7 @@ fn search_runs(
     allowance: Allowance,
     seed: u64,
 ) -> Result<(), String> {
-    let examine = |failing: &FailingRun| examine_failure(session, search, failing, allowance);
+    let examine = |failing: &FailingRun| report_failures(session, search, failing, allowance);
     if let Some(failing) = search.measure_nodes(allowance) {
         return Err(examine(&failing));
     }
@@ -87,30 +88,40 @@ fn search_runs(
     }
 }
 
-/// Saves and shrinks a run that has failed, and returns its report.
-fn examine_failure(
+/// Returns the report of a run that has failed, and those of any further bugs.
+fn report_failures(
     session: &NodeSession,
     search: &HostSearch,
     failing: &FailingRun,
     allowance: Allowance,
 ) -> String {
-    let _quiet = QuietThread::begin();
-    let Some(mut run) = ShrunkRun::save_and_repeat(session.protocol, &failing.scenario) else {
-        search.assert_deterministic(&failing.scenario);
+    let Some(first) = examine_failure(session, search, failing, allowance) else {
         return "FAIL  A run has failed, but not when it was repeated. Look for a static that changes, or for \
                 state that was created outside the closure of `Test::new`.\n"
             .to_owned();
     };
+    collect_reports(&session.name, first, |known| {
+        examine_failure(session, search, &search.find_further_failure(known, None, allowance)?, allowance)
+    })
+}
 
-    // The failure is announced at once, because the test may be stopped before its report.
-    print_note(&format!("`{}` is shrinking a failure: {}", session.name, run.introduce()));
-    let keep_going = allowance.limit_shrinking();
-    run.shorten_walk(failing, &keep_going);
-    run.shrink_nodes(&keep_going);
+/// Saves, shrinks and reports a run. Returns `None` if it does not fail again.
+fn examine_failure(
+    session: &NodeSession,
+    search: &HostSearch,
+    failing: &FailingRun,
+    allowance: Allowance,
+) -> Option<ReportedFailure> {
+    let _quiet = QuietThread::begin();
+    let title = format!("`{}`", session.name);
+    let limit = limit_by_budget(allowance);
+    let Some(examination) = Examination::new(session.protocol, failing, Some(&title), &limit) else {
+        search.assert_deterministic(&failing.scenario);
+        return None;
+    };
 
-    let report = run.report();
-    search.assert_deterministic(run.scenario());
-    report
+    search.assert_deterministic(examination.reduction.scenario());
+    Some(ReportedFailure { known: examination.to_known(), report: examination.report() })
 }
 
 /// Returns the report on a search in which too many runs are like this one, which has no verdict.

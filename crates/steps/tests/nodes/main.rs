@@ -1,5 +1,6 @@
 //! The tests of `rumormill::Test`, in one program. They use only the promised interface.
 
+mod further_bugs;
 mod lock;
 mod rules;
 mod set;

@@ -113,7 +113,7 @@ impl Test {
 
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
-            Ok(note) => rumormill_engine::run::testing::strategy::hosts::print_note(&note),
+            Ok(note) => rumormill_engine::run::testing::secret_variables::print_masked_note(&note),
             Err(report) => {
                 panic!("{}", rumormill_engine::run::testing::secret_variables::mask_text(&report.to_string()))
             }
@@ -158,7 +158,7 @@ impl Test {
         match crate::simulation::search::script_driver::check_script(self, script) {
             Ok(notes) => {
                 for note in notes {
-                    rumormill_harness::output::print_note(&note);
+                    rumormill_harness::output::print_masked_note(&note);
                 }
             }
             Err(report) => {

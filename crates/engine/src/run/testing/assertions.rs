@@ -9,13 +9,13 @@ use rumormill_node::node::ambient::AmbientKind;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
+use super::examination::{Examination, NO_LIMIT};
 use super::notes::{describe_caveats, reword_for_test};
 use super::replay::{TestMode, replay_or_skip};
 use super::test_failure::{
     FailureMessage, describe_failure, describe_unknown, describe_verdict, type_in_code,
 };
 use super::totals::RunTotals;
-use super::unshrunk_file::UnshrunkFile;
 use crate::base::text::{format_count, printable};
 use crate::node::Node;
 use crate::run::judging::Summary;
@@ -23,7 +23,7 @@ use crate::run::judging::summary::{count_forgiven, is_failure};
 use crate::run::judging::warnings::groups::list_counted;
 use crate::run::search::explicit::explicit;
 use crate::run::search::protocol::{Protocol, of, read};
-use crate::run::search::shrink::search::shrink_in_test;
+use crate::run::search::reduction::FailingRun;
 use crate::run::search::tally::{CountedRun, Tally};
 use crate::run::search::unknown_runs::UnknownCause;
 use crate::scenario::Scenario;
@@ -144,11 +144,9 @@ pub(super) fn shrink_and_describe(
     scenario: &Scenario,
     summary: Summary,
 ) -> FailureMessage {
-    let _unshrunk = UnshrunkFile::save(protocol, scenario, &summary);
-    let original = explicit(protocol, scenario);
-    let (smallest, summary) = match shrink_in_test(protocol, original.clone(), u64::MAX) {
-        Some(shrunk) => (shrunk.scenario, shrunk.summary),
-        None => (original.clone(), summary),
-    };
-    describe_failure(protocol, node_type, &original, &smallest, &summary)
+    let failing = FailingRun::new(scenario.clone(), summary);
+    match Examination::new(protocol, &failing, None, NO_LIMIT) {
+        Some(examination) => examination.describe(node_type, NO_LIMIT),
+        None => describe_failure(protocol, node_type, scenario, scenario, &failing.summary),
+    }
 }

@@ -2,6 +2,8 @@
 
 use std::ffi::OsStr;
 
+use rumormill_harness::output::print_note;
+
 /// Minimum length of a value that is masked, in bytes. A shorter one is a part of too many other words.
 pub const MIN_SECRET_BYTES: usize = 4;
 /// Minimum length of a cookie or a passed-on variable that counts as a secret, in bytes.
@@ -77,6 +79,11 @@ pub(crate) fn mask_bytes(bytes: &mut [u8]) {
             }
         }
     }
+}
+
+/// Prints a note that quotes the tested code, which may have read a secret from the list of all variables.
+pub fn print_masked_note(text: &str) {
+    print_note(&mask_text(text));
 }
 
 /// Returns a text in which the secrets among all variables of this program are replaced with stars.

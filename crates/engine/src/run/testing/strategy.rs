@@ -13,13 +13,16 @@ use rumormill_harness::thread_pool::lock;
 use super::assertions::shrink_and_describe;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
+use super::examination::{Examination, ReportedFailure, limit_by_budget};
 use super::test_failure::{FailureMessage, describe_unknown};
+use crate::base::text::printable;
 use crate::node::Node;
 use crate::run::judging::summary::is_failure;
 use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::plan::Plan;
 use crate::run::search::plan::loads::find_open_settings;
+use crate::run::search::reduction::FailingRun;
 use crate::run::search::retest::expect_pass;
 use crate::run::search::walks::OpenSettings;
 use crate::scenario::Scenario;
@@ -28,7 +31,7 @@ use crate::workload::{FaultClass, Verdict, Workload};
 
 mod assertions;
 mod defaults;
-pub mod host_failures;
+pub mod further_failures;
 pub mod hosts;
 #[cfg(feature = "proptest")]
 mod properties;
@@ -38,8 +41,6 @@ mod verdicts;
 mod without_walks;
 
 use defaults::{Defaults, NodeTraits};
-use host_failures::ShrunkRun;
-use hosts::FailingRun;
 #[cfg(feature = "proptest")]
 pub use properties::StormTree;
 pub use rumormill_harness::allowance::Budget;
@@ -223,29 +224,28 @@ impl Storms {
         }
     }
 
-    /// Shrinks the case that ends a test for as long as the budget allows, saves it, and returns the message.
-    fn shrink_within(&self, case: JudgedCase, allowance: Allowance) -> FailureMessage {
+    /// Saves and shrinks a run for as long as the budget allows, and returns its report.
+    ///
+    /// # Panics
+    /// If the run does not repeat.
+    fn report(&self, failing: &FailingRun, allowance: Allowance) -> ReportedFailure {
+        let Storm { protocol, node_type, defaults, .. } = self.template;
         let _quiet = QuietThread::begin();
-        let keep_going = allowance.limit_shrinking();
-        let original = self.to_storm(&case.scenario, Some(case.verdict));
-        if case.verdict != StormVerdict::Fails {
-            return original.describe();
-        }
 
-        let run = FailingRun { scenario: original.scenario().clone(), walk: case.failing_walk };
-        let shrunk = ShrunkRun::new(original.protocol, &run, &keep_going);
-        if self.checks_determinism {
-            let reported = shrunk.as_ref().map_or(&run.scenario, ShrunkRun::scenario);
-            or_panic(check_scenario(original.protocol, original.ambient, reported));
-        }
+        let name = printable(&self.template.scenario.name);
+        let title = format!("`{name}` with the seed {}", failing.scenario.seed);
+        let limit = limit_by_budget(allowance);
+        let Some(examination) = Examination::new(protocol, failing, Some(&title), &limit) else {
+            self.assert_deterministic(&failing.scenario);
+            panic!("{}", self.to_storm(&failing.scenario, Some(StormVerdict::Fails)).describe());
+        };
 
-        match shrunk {
-            Some(shrunk) => {
-                let message = shrunk.describe(&(original.node_type)(), &keep_going);
-                original.defaults.explain(message, shrunk.scenario())
-            }
-            None => original.describe(),
-        }
+        let smallest = examination.reduction.scenario().clone();
+        self.assert_deterministic(&smallest);
+
+        let known = examination.to_known();
+        let message = defaults.explain(examination.describe(&node_type(), &limit), &smallest);
+        ReportedFailure { report: FailureMessage { test: None, ..message }.to_string(), known }
     }
 
     /// Returns the storm of a scenario, with its faults written out.

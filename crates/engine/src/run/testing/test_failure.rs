@@ -23,6 +23,7 @@ use crate::run::search::passing_runs::{add_neighbours, run_with_timeline};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::role_names::show_role_names;
 use crate::run::search::quotes::RunQuotes;
+use crate::run::search::reduction::Reduction;
 use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::scenario::Scenario;
@@ -163,6 +164,14 @@ fn list_callers(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary)
     }
 }
 
+/// Returns the problem and the diagram of a reduced run, without saving anything.
+pub fn illustrate(reduction: &Reduction<'_>) -> Option<String> {
+    let Reduction { protocol, smallest, summary, .. } = reduction;
+    let _names = show_role_names(*protocol, smallest);
+    let (diagram, _) = draw(*protocol, smallest, &Focus::new(summary.evidence(), &summary.problems));
+    Some(format!("{}.\n\n{diagram}", printable(&summary.problems.first()?.text)))
+}
+
 /// Returns the diagram of a run up to an instant.
 pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Time) -> String {
     let (diagram, _) = draw(protocol, scenario, &Focus::new(Some(&Evidence::at(until, Vec::new())), &[]));
@@ -170,7 +179,7 @@ pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Ti
 }
 
 /// Runs the scenario again, and returns the diagram of the part in `focus`, with its events.
-pub(super) fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> (String, Timeline) {
+fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> (String, Timeline) {
     let _quiet = QuietThread::begin();
     let _names = show_role_names(protocol, scenario);
     let mut timeline = Timeline::focused(focus);

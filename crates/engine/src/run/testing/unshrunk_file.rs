@@ -1,10 +1,11 @@
 //! The file of a failure as it was found. It keeps the failure if the test is stopped while that is shrunk.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use rumormill_harness::failure_file::to_test_folder;
+use rumormill_harness::failure_file::{to_test_folder, write_at_once};
 
 use super::test_failure::{to_text, to_title};
+use super::whole_run::to_run_path;
 use crate::run::judging::Summary;
 use crate::run::search::finding::to_found_run;
 use crate::run::search::protocol::Protocol;
@@ -14,6 +15,7 @@ use crate::scenario::file::ScenarioFile;
 /// A saved failure that a smaller one will replace. Dropping it removes the file, except during a panic.
 #[derive(Debug)]
 pub(super) struct UnshrunkFile {
+    test_name: String,
     /// `None` if this test has not written it. A file of an earlier test is the user's, and stays.
     path: Option<PathBuf>,
     /// The row of a report with its path, or with the reason why it is missing.
@@ -25,18 +27,34 @@ impl UnshrunkFile {
     pub(super) fn save(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> UnshrunkFile {
         let found = to_found_run(scenario, summary);
         let file = ScenarioFile { scenario: scenario.clone(), anchors: None, found };
-        let text = to_text(&file).with_title(&format!("unshrunk {}", to_title(scenario, summary)));
 
-        let folder = to_test_folder(protocol.node_type_name(), &scenario.name);
+        // The title may quote a panic, and one of hosts may contain a secret.
+        let (folder, title) = if scenario.is_of_test() {
+            (scenario.to_own_folder(), String::new())
+        } else {
+            (to_test_folder(protocol.node_type_name(), &scenario.name), to_title(scenario, summary))
+        };
+        let text = to_text(&file).with_title(&format!("unshrunk {title}"));
         let path = Some(text.to_path(&folder)).filter(|path| !path.exists());
-        UnshrunkFile { path, rows: text.save_in(&folder, &[]) }
+        let rows = text.save_in(&folder, &[]);
+
+        // A note without a position and a fingerprint makes the next start shrink from the beginning.
+        if let Some(path) = path.as_ref().filter(|_| scenario.is_of_test()) {
+            _ = write_at_once(&to_note_path(&scenario.name, path), b"\n");
+        }
+        UnshrunkFile { test_name: scenario.name.clone(), path, rows }
     }
 
     /// Removes the file, once the smaller one is saved.
     pub(super) fn remove(&self) {
         if let Some(path) = &self.path {
-            _ = std::fs::remove_file(path);
+            remove_saved(&self.test_name, path);
         }
+    }
+
+    /// Leaves the file, because no smaller one could be saved.
+    pub(super) fn keep(mut self) {
+        self.path = None;
     }
 }
 
@@ -46,4 +64,19 @@ impl Drop for UnshrunkFile {
             self.remove();
         }
     }
+}
+
+/// Removes a saved failure with its note, and its folder if that is then empty.
+pub(super) fn remove_saved(test_name: &str, saved: &Path) {
+    _ = std::fs::remove_file(to_note_path(test_name, saved));
+    _ = std::fs::remove_file(saved);
+    if let Some(folder) = saved.parent() {
+        _ = std::fs::remove_dir(folder);
+    }
+}
+
+/// Returns the path of the note that says where the shrinking of a saved failure has stopped.
+pub(super) fn to_note_path(test_name: &str, saved: &Path) -> PathBuf {
+    to_run_path(test_name, &saved.file_stem().unwrap_or_default().to_string_lossy())
+        .with_extension("shrinking")
 }

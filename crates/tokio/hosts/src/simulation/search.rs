@@ -5,12 +5,16 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use rumormill_engine::run::of;
+use rumormill_engine::run::search::known_failures::KnownFailure;
 use rumormill_engine::run::search::protocol::role_names::show_role_names;
+use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_engine::run::strategy::storms;
 use rumormill_engine::run::testing::determinism::{Repetition, find_differing_event, repeat_run};
-use rumormill_engine::run::testing::strategy::hosts::print_note;
-use rumormill_engine::run::testing::strategy::hosts::{FailingRun, HostSearch, SearchEnd, run_quietly};
+use rumormill_engine::run::testing::examination::ReportedFailure;
+use rumormill_engine::run::testing::secret_variables::print_masked_note;
+use rumormill_engine::run::testing::strategy::further_failures::collect_reports;
+use rumormill_engine::run::testing::strategy::hosts::{HostSearch, SearchEnd, run_quietly};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
@@ -20,7 +24,6 @@ use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::base::text::format_count;
 use rumormill_node::rng::Key;
 use rumormill_steps::fault::FaultSet as _;
-use rumormill_steps::session::ChannelPromise;
 use rumormill_steps::session::lack::{NoVerdict, StepLack};
 
 use crate::simulation::host::machine::Machine;
@@ -60,61 +63,39 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 /// If it does not pass.
 pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
     let seed = test.seed.unwrap_or_else(choose_test_seed);
-    let (result, broken) = check_once(test.clone(), budget, seed);
-    match result {
-        Ok(note) => match describe_counter_clock() {
-            Some(warning) => Ok(format!("{note}\nwarning: {warning}")),
-            None => Ok(note),
-        },
-        Err(mut report) => {
-            report.seed = Some(seed);
-            report.further = check_other_promises(test, budget, seed, broken);
-            Err(report)
-        }
+    let mut test = test.seed(seed);
+    let mut report = match (check_once(&mut test, budget), describe_counter_clock()) {
+        (Ok(note), Some(warning)) => return Ok(format!("{note}\nwarning: {warning}")),
+        (Ok(note), None) => return Ok(note),
+        (Err(report), _) => report,
+    };
+
+    if let Some(first) = report.to_found_failure() {
+        let name = test.name.clone();
+        let reports = collect_reports(&name, first, |known| report_further_failure(&mut test, known, budget));
+        report = Report::of_failures(reports);
     }
+    report.seed = Some(seed);
+    Err(report)
 }
 
-/// Repeats a test without each promise of a channel that it has `broken`, so that one does not hide another.
-/// Returns the reports on the further promises that it breaks.
-fn check_other_promises(
-    mut test: Test,
-    budget: Budget,
-    seed: u64,
-    mut broken: Option<ChannelPromise>,
-) -> Vec<Report> {
-    let mut reports = Vec::new();
-    while let Some(promise) = broken.filter(|promise| !test.waived.contains(promise)) {
-        test.waived.push(promise);
-        if test.to_sim().plan.channels.values().all(|promises| promises.is_empty()) {
-            break;
-        }
-
-        print_note(&format!("`{}` has failed, and now checks the other promises of its channels", test.name));
-        let (result, further_broken) = check_once(test.clone(), budget, seed);
-        if further_broken.is_some() {
-            reports.extend(result.err());
-        }
-        broken = further_broken;
-    }
-    reports
-}
-
-/// Like [`check`], but ends at the first failure. Also returns the promise that this has broken, if any.
-fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>, Option<ChannelPromise>) {
+/// Like [`check`], but ends at the first failure. `test` keeps what later sessions must know.
+fn check_once(test: &mut Test, budget: Budget) -> Result<String, Report> {
     let allowance = Allowance::start(budget);
-    let session = Session::open(test.seed(seed));
+    let session = Session::open(test.clone());
     let allowance = allowance.until(session.left_over_threads.has_used_share);
     let search = new_search(&session);
     let result = std::thread::scope(|scope| {
         // The thread that reports progress ends when this sender is dropped.
         let (_running, ended) = mpsc::channel();
-        scope.spawn(|| report_progress(&session, &search, seed, ended));
+        scope.spawn(|| report_progress(&session, &search, ended));
         run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
     });
 
-    if let Some(test) = revise_test(&session, &result) {
+    if let Some(revised) = revise_test(&session, &result) {
         drop(session);
-        return check_once(test, budget, seed);
+        *test = revised;
+        return check_once(test, budget);
     }
 
     let result = result.map(|note| {
@@ -122,9 +103,36 @@ fn check_once(test: Test, budget: Budget, seed: u64) -> (Result<String, Report>,
             + &session.left_over_threads.describe_for_pass()
             + describe_revision(&session)
     });
-    let is_stopped = session.stop.get().is_some();
-    let broken = if is_stopped { None } else { lock(&session.findings.deliveries).last_broken };
-    (Report::conclude(&session, result), broken)
+    waive_broken_promise(test, &session);
+    Report::conclude(&session, result)
+}
+
+/// Searches for a failure that no `known` one explains, and reports it. That search has a session of its own,
+/// so that its hints stay apart, and a refusal ends only it.
+fn report_further_failure(
+    test: &mut Test,
+    known: &[KnownFailure],
+    budget: Budget,
+) -> Option<ReportedFailure> {
+    let session = Session::open(test.clone());
+    let allowance = Allowance::start(budget).until(session.left_over_threads.has_used_share);
+    let search = new_search(&session);
+    let error = run_uncaptured(|| {
+        run_quietly(|| {
+            let calm_failure = try_calm_runs(&session, &search, allowance);
+            plan_search(&session, &search)?;
+            Some(examine_failure(&session, &search.find_further_failure(known, calm_failure, allowance)?))
+        })
+    })?;
+
+    waive_broken_promise(test, &session);
+    Report::conclude(&session, Err::<(), _>(error)).err()?.to_found_failure()
+}
+
+/// Lets later sessions ignore the promise that the last run has broken, if any. The judge names only one
+/// promise of a run, so that one would hide the others.
+fn waive_broken_promise(test: &mut Test, session: &Session) {
+    test.waived.extend(lock(&session.findings.deliveries).last_broken);
 }
 
 /// Returns the test with which a session must begin again, because its hosts have seen files that a real run
@@ -150,13 +158,14 @@ fn revise_test<T>(session: &Session, result: &Result<T, TestError>) -> Option<Te
 }
 
 /// Prints a line now and then, from which a test that is stopped can be repeated.
-fn report_progress(session: &Session, search: &HostSearch, seed: u64, ended: mpsc::Receiver<()>) {
+fn report_progress(session: &Session, search: &HostSearch, ended: mpsc::Receiver<()>) {
     while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let runs = format_count(search.count_runs(), "run");
         let slowness = describe_slowness(session);
-        print_note(&format!(
-            "`{}` with the seed {seed} is still running, after {runs}{slowness}",
-            session.test.name
+        print_masked_note(&format!(
+            "`{}` with the seed {} is still running, after {runs}{slowness}",
+            session.test.name,
+            session.seed()
         ));
     }
 }
@@ -209,8 +218,6 @@ fn find_lack_in_setup(session: &Session, budget: Budget) -> Option<Lack> {
 
 /// Retests the saved failures, and returns how many of them are fixed.
 fn retest_saved_failures(session: &Session, budget: Budget) -> Result<u64, TestError> {
-    // Once the test has failed, its saved runs are only a quick way to further broken promises.
-    let budget = if session.test.waived.is_empty() { budget } else { Budget::Cases(1) };
     let fixed_count = saved::retest_all(session, budget)?;
 
     // A retest also makes runs whose failures it does not count.
@@ -232,32 +239,39 @@ fn new_search(session: &Session) -> HostSearch {
 }
 
 /// Makes the first runs without faults, and then searches with faults for as long as the budget allows.
-/// Returns `None` if not even the first run has ended, or if the test must begin again without some files.
+/// Returns `None` if that search cannot be planned.
 fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> Option<SearchEnd> {
-    let cycle = Key::new(session.seed(), "hosts").stream().next_word() as u32;
-    let failing = try_calm_runs(session, search, allowance, u64::from(cycle) * CALM_RUN_COUNT);
+    let calm_failure = try_calm_runs(session, search, allowance);
+    plan_search(session, search)?;
+    Some(match calm_failure {
+        Some(run) => SearchEnd::Fail(Box::new(run)),
+        None => search.run(allowance, draw_cycle(session)),
+    })
+}
 
+/// Prepares the search with faults, after the first runs without them.
+/// Returns `None` if not even one run has ended, or if the test must begin again without some files.
+fn plan_search(session: &Session, search: &HostSearch) -> Option<()> {
     if search.count_runs() == 0 || !find_leftovers(session).is_empty() {
         return None;
-    }
-    if let Some(run) = failing {
-        return Some(SearchEnd::Fail(Box::new(run)));
     }
 
     session.planned_syncing_roles.get_or_init(|| lock(&session.syncing_roles).clone());
     search.plan(scenarios::to_plan(session));
     lock(&session.findings.counts).forget_steps();
-    Some(search.run(allowance, cycle))
+    Some(())
+}
+
+/// Returns the cycle of seeds with which the search of a test begins.
+fn draw_cycle(session: &Session) -> u32 {
+    Key::new(session.seed(), "hosts").stream().next_word() as u32
 }
 
 /// Makes the first runs, which have no faults, and returns one that fails.
 /// The very first also measures what idle time costs.
-fn try_calm_runs(
-    session: &Session,
-    search: &HostSearch,
-    allowance: Allowance,
-    seed: u64,
-) -> Option<FailingRun> {
+fn try_calm_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> Option<FailingRun> {
+    let seed = u64::from(draw_cycle(session)) * CALM_RUN_COUNT;
+
     // What the retest of a saved failure has measured does not count.
     lock(&session.measured_idle_cost).take();
     let failing = search.try_run(scenarios::to_measuring(session, seed), allowance);
@@ -285,7 +299,7 @@ fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<Str
     let (first, repetition) = repeat_run(protocol, scenario);
     search.add_run(scenario, &first);
     if first.verdict == Verdict::Fail {
-        return Err(examine_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
+        return Err(examine_failure(session, &FailingRun::new(scenario.clone(), first)));
     }
 
     match repetition {

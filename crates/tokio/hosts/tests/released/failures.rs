@@ -122,8 +122,9 @@ fn save_failure(release: &Path, index: usize) {
             return keep_trace(&message, &directory);
         }
 
-        let saved = message.lines().find_map(|line| line.strip_prefix("  saved   ")).unwrap();
-        std::fs::remove_file(saved).unwrap();
+        for saved in message.lines().filter_map(|line| line.strip_prefix("  saved   ")) {
+            std::fs::remove_file(saved).unwrap();
+        }
     }
     panic!("no seed shows the symptom of test {index}");
 }

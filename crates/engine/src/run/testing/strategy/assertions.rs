@@ -10,13 +10,12 @@ use rumormill_harness::thread_pool::{core_count, lock, run_on_worker};
 use rumormill_harness::variables::draw_first_seed;
 
 use super::Storms;
-use super::verdicts::{JudgedCase, StormVerdict};
+use super::further_failures::collect_reports;
+use super::verdicts::JudgedCase;
 use crate::base::text::{format_count, printable};
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::replay::{TestMode, replay_or_skip};
-use crate::run::testing::test_failure::FailureMessage;
-use crate::run::testing::unshrunk_file::UnshrunkFile;
 
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
@@ -49,6 +48,7 @@ impl Storms {
     ///   [`assert_all_fixed`](crate::run::assert_all_fixed) finds it, and then replaced by a shrunk one. The
     ///   message has its diagram. Shrinking
     ///   gets the rest of a budget of seconds. If little is left, it gets half of the budget, up to 15 s.
+    ///   The test then looks for further bugs with a tenth of its budget, and the message has all reports.
     /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
     ///   them too little to judge, and one in a hundred may have no verdict for another reason.
     /// - If the nodes are not deterministic, or the budget is 0.
@@ -66,8 +66,7 @@ impl Storms {
             self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
 
             let case = self.count_calibration_runs().or_else(|| self.search_cycle(None, allowance))?;
-            let _unshrunk = self.save_and_announce(&case);
-            Some(FailureMessage { test: None, ..self.shrink_within(case, allowance) })
+            Some(self.describe_end(case, allowance))
         });
         match failure {
             Some(message) => panic!("{message}"),
@@ -153,19 +152,18 @@ impl Storms {
         result
     }
 
-    /// Saves a case that has failed and says so, because the test may be stopped while it is shrunk.
-    fn save_and_announce(&self, case: &JudgedCase) -> Option<UnshrunkFile> {
-        let summary = case.failure.as_ref().filter(|_| case.verdict == StormVerdict::Fails)?;
-        let file = UnshrunkFile::save(self.template.protocol, &case.scenario, summary);
+    /// Returns the message of a test that this case ends. A failure is followed by any further ones.
+    fn describe_end(&self, case: JudgedCase, allowance: Allowance) -> String {
+        let verdict = case.verdict;
+        let failing = match case.into_failing_run() {
+            Ok(failing) => failing,
+            Err(scenario) => return self.to_storm(&scenario, Some(verdict)).describe().to_string(),
+        };
 
         let name = printable(&self.template.scenario.name);
-        let seed = case.scenario.seed;
-        let problem = summary.problems.first().map(|problem| printable(&problem.text)).unwrap_or_default();
-        let rows = file.rows.trim_end();
-        print_note(&format!(
-            "`{name}` is shrinking a failure of the seed {seed}: {problem}\n{rows}, until a smaller run replaces it"
-        ));
-        Some(file)
+        collect_reports(&name, self.report(&failing, allowance), |known| {
+            Some(self.report(&self.search_further(known, allowance)?, allowance))
+        })
     }
 
     /// Says in one line what a test that has passed has tried and left out. What its runs have tested, and

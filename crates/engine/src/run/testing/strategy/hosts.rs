@@ -2,19 +2,18 @@
 //! nodes. They word their own messages, so nothing here names a command or panics with a failure.
 
 pub use rumormill_harness::allowance::Allowance;
-use rumormill_harness::output;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::{lock, run_on_worker};
 
-use super::verdicts::{JudgedCase, StormVerdict};
+use super::verdicts::JudgedCase;
 use super::{DrawFurtherRuns, Storms};
 use crate::run::judging::Summary;
 use crate::run::judging::warnings::groups::Addition;
+use crate::run::search::known_failures::{KnownFailure, isolate_further_failure};
 use crate::run::search::plan::{Plan, Scenarios};
 use crate::run::search::protocol::Protocol;
-use crate::run::search::walks::FailingWalk;
+use crate::run::search::reduction::FailingRun;
 use crate::run::testing::saved_failures::{Outcome, SavedFailure};
-use crate::run::testing::secret_variables::mask_text;
 use crate::run::testing::test_failure::to_text;
 use crate::scenario::Scenario;
 use crate::scenario::hosts::save_for_test;
@@ -33,15 +32,6 @@ pub enum SearchEnd {
     TooFewVerdicts(Box<Scenario>),
 }
 
-/// A run that has failed, and has not been shrunk.
-#[derive(Debug)]
-pub struct FailingRun {
-    /// Its scenario.
-    pub scenario: Scenario,
-    /// The walk that the scenario repeats, if any.
-    pub walk: Option<FailingWalk>,
-}
-
 /// What a saved failure shows today.
 #[derive(Debug)]
 pub enum Retest {
@@ -55,11 +45,6 @@ pub enum Retest {
     Fails(String),
     /// A run with other timing fails. It has been saved, and this report names its file.
     FailsNearby(String),
-}
-
-/// Prints a note of a test of hosts, whose code may have read a secret from the list of all variables.
-pub fn print_note(text: &str) {
-    output::print_note(&mask_text(text));
 }
 
 /// Does some work on a thread that has the stack of a worker, and does not print the panics of nodes.
@@ -88,8 +73,7 @@ impl HostSearch {
     /// Measures the nodes to make a plan, as a property test does. Returns a run that fails meanwhile.
     pub fn measure_nodes(&self, allowance: Allowance) -> Option<FailingRun> {
         self.0.warn_if_abandoned(allowance, || allowance.spend(|| self.0.plan()));
-        let case = self.0.count_calibration_runs().filter(|case| case.verdict == StormVerdict::Fails)?;
-        Some(FailingRun { scenario: case.scenario, walk: None })
+        self.0.count_calibration_runs()?.into_failing_run().ok()
     }
 
     /// Runs a scenario twice, and panics if the events differ.
@@ -123,7 +107,7 @@ impl HostSearch {
     pub fn try_run(&self, scenario: Scenario, allowance: Allowance) -> Option<FailingRun> {
         let case = allowance.spend_with_reserve(|| self.0.run_single(scenario))?;
         lock(&self.0.cases).add_to_tally(&case);
-        case.ends_test().then(|| FailingRun { scenario: case.scenario, walk: None })
+        case.into_failing_run().ok()
     }
 
     /// Counts a run that the test has made itself, with its warnings and what it was forgiven.
@@ -138,11 +122,22 @@ impl HostSearch {
     /// Searches on all cores, from the first seed of a cycle on.
     pub fn run(&self, allowance: Allowance, cycle: u32) -> SearchEnd {
         let Some(case) = self.0.search_cycle(Some(cycle), allowance) else { return SearchEnd::Pass };
-        if case.verdict == StormVerdict::Fails {
-            SearchEnd::Fail(Box::new(FailingRun { scenario: case.scenario, walk: case.failing_walk }))
-        } else {
-            SearchEnd::TooFewVerdicts(Box::new(case.scenario))
+        match case.into_failing_run() {
+            Ok(failing) => SearchEnd::Fail(Box::new(failing)),
+            Err(scenario) => SearchEnd::TooFewVerdicts(scenario),
         }
+    }
+
+    /// Searches for a run that no `known` failure explains, with a part of the `whole` budget. It begins with
+    /// a `failing` run, if there is one.
+    pub fn find_further_failure(
+        &self,
+        known: &[KnownFailure],
+        failing: Option<FailingRun>,
+        whole: Allowance,
+    ) -> Option<FailingRun> {
+        let further = failing.and_then(|run| isolate_further_failure(self.0.template.protocol, known, run));
+        further.or_else(|| self.0.search_further(known, whole))
     }
 
     /// Returns the number of whole runs and walks so far.

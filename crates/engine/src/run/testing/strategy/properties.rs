@@ -19,13 +19,13 @@ use super::verdicts::{JudgedCase, StormVerdict};
 use super::without_walks::draw_without_walks;
 use super::{Storm, Storms};
 use crate::base::text::printable;
-use crate::run::search::explicit::explicit;
 use crate::run::search::plan::mix;
+use crate::run::search::reduction::FailingRun;
 use crate::run::search::shrink::Shrinker;
-use crate::run::search::shrink::search::shrink_in_test;
 use crate::run::search::walks::{FailingWalk, SMALL_BATCH_COUNT};
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::determinism::check_scenario;
+use crate::run::testing::examination::{Examination, NO_LIMIT};
 use crate::run::testing::replay::{TestMode, replay_if_owned, replay_or_skip};
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
@@ -234,16 +234,14 @@ impl StormTree {
         }
 
         let summary = protocol.run_without_digest(scenario);
-        if summary.verdict == Verdict::Fail {
-            self.unshrunk_file = Some(Arc::new(UnshrunkFile::save(protocol, scenario, &summary)));
+        let is_judged = summary.fingerprint(scenario).is_some();
+        let failing = FailingRun { scenario: scenario.clone(), summary, walk: self.failing_walk.take() };
+        if is_judged && let Some(examination) = Examination::new(protocol, &failing, None, NO_LIMIT) {
+            let smallest = Box::new(examination.reduction.scenario().clone());
+            self.unshrunk_file = examination.into_unshrunk_file().map(Arc::new);
+            return StormSearch::ByJudge(smallest);
         }
-
-        let shorter = self.failing_walk.as_ref().and_then(|walk| walk.shorten(protocol, &|| true));
-        let failing = shorter.map_or_else(|| scenario.clone(), |shorter| explicit(protocol, &shorter));
-        match shrink_in_test(protocol, failing, u64::MAX) {
-            Some(shrunk) => StormSearch::ByJudge(Box::new(shrunk.scenario)),
-            None => StormSearch::ByProperty(Box::new(Shrinker::for_protocol(protocol, scenario.clone()))),
-        }
+        StormSearch::ByProperty(Box::new(Shrinker::for_protocol(protocol, failing.scenario)))
     }
 }
 

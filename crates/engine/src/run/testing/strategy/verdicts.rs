@@ -13,6 +13,7 @@ use crate::run::judging::warnings::groups::{Addition, WarningGroup, list_counted
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::plan::{Plan, run_scripts};
 use crate::run::search::protocol::Protocol;
+use crate::run::search::reduction::FailingRun;
 use crate::run::search::tally::{CountedRun, Tally};
 use crate::run::search::unknown_runs::{
     UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small, lacks_drawn_faults,
@@ -58,7 +59,7 @@ pub(super) struct JudgedCase {
     pub(super) verdict: StormVerdict,
     pub(super) failing_walk: Option<FailingWalk>,
     /// The summary of its run, if that has failed.
-    pub(super) failure: Option<Box<Summary>>,
+    failure: Option<Box<Summary>>,
     /// The number of further runs that it stands for.
     walk_count: u64,
     /// The number of faults in all its runs.
@@ -201,6 +202,16 @@ impl JudgedCase {
     fn add_warnings(&mut self, mut warnings: Vec<WarningGroup>) {
         warnings.retain(|warning| self.warnings.iter().all(|known| known.kind != warning.kind));
         self.warnings.extend(warnings);
+    }
+
+    /// Returns its run if that has failed. The error is the scenario of any other case.
+    pub(super) fn into_failing_run(self) -> Result<FailingRun, Box<Scenario>> {
+        match self.failure.filter(|_| self.verdict == StormVerdict::Fails) {
+            Some(summary) => {
+                Ok(FailingRun { scenario: self.scenario, summary: *summary, walk: self.failing_walk })
+            }
+            None => Err(Box::new(self.scenario)),
+        }
     }
 
     /// Returns whether the test fails because of it.

@@ -2,8 +2,9 @@
 //!
 //! They fail no test, because a correct lease refuses in the same way.
 
-use rumormill_engine::run::testing::strategy::host_failures::ShrunkRun;
-use rumormill_engine::run::testing::strategy::hosts::{FailingRun, HostSearch};
+use rumormill_engine::run::search::reduction::Reduction;
+use rumormill_engine::run::testing::strategy::hosts::HostSearch;
+use rumormill_engine::run::testing::test_failure;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::workload::forgiven::Forgivable;
@@ -26,14 +27,13 @@ pub(super) fn warn_of_clock_errors(session: &Session, search: &HostSearch) -> St
 /// Shrinks a run that was forgiven such an error, and returns its problem and its diagram.
 /// Returns `None` if it does not fail once that is forbidden, or if the error needs a clock that drifts.
 fn illustrate(session: &Session, scenario: &Scenario) -> Option<String> {
-    let mut run =
-        shrink_briefly(session, &FailingRun { scenario: forbid_clock_errors(scenario), walk: None })?;
-    if try_without_drift(&mut run) { run.illustrate() } else { None }
+    let mut run = shrink_briefly(session, &forbid_clock_errors(scenario))?;
+    if try_without_drift(&mut run) { test_failure::illustrate(&run) } else { None }
 }
 
 /// Gives all clocks the right speed if the run then still fails, and returns whether it does. Timers that
 /// drift are a proper cause, because they fire early or late.
-fn try_without_drift(run: &mut ShrunkRun<'_>) -> bool {
+fn try_without_drift(run: &mut Reduction<'_>) -> bool {
     let mut steady = run.scenario().clone();
     for fault in &mut steady.faults {
         if let FaultKind::Skew(skew) = &mut fault.fault {

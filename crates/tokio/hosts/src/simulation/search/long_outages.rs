@@ -4,7 +4,8 @@
 //! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
 //! runs are limited by their events, and a test that cannot afford one says so.
 
-use rumormill_engine::run::testing::strategy::hosts::{FailingRun, HostSearch};
+use rumormill_engine::run::search::reduction::FailingRun;
+use rumormill_engine::run::testing::strategy::hosts::HostSearch;
 use rumormill_engine::run::{Summary, of};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
@@ -145,7 +146,7 @@ fn try_run(
 
     search.add_run(&scenario, &summary);
     if summary.verdict == Verdict::Fail {
-        return Err(Box::new(FailingRun { scenario, walk: None }));
+        return Err(Box::new(FailingRun::new(scenario, summary)));
     }
     Ok(Some(summary))
 }

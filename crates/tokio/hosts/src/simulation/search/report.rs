@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
 
+use rumormill_engine::run::testing::examination::ReportedFailure;
 use rumormill_harness::failure_folder::UnreadableFolder;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::text::{format_thousands, printable};
@@ -21,7 +22,9 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 
 /// Why a test has not passed.
 pub(super) enum TestError {
-    /// A run has failed. The engine has written its problem, its diagram and its files.
+    /// The search has found a failure, and may find others.
+    Found(ReportedFailure),
+    /// Runs have failed. The engine has written their problems, diagrams and files.
     Failure(String),
     /// A run has had this problem, but not when it was repeated.
     UnrepeatedFailure(String),
@@ -85,6 +88,7 @@ impl TestError {
 impl fmt::Display for TestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            TestError::Found(failure) => f.write_str(&failure.report),
             TestError::Failure(text) => f.write_str(text),
             TestError::UnrepeatedFailure(problem) => write_unrepeated(f, problem),
             TestError::UnrepeatedScript(problem) => {
@@ -165,9 +169,7 @@ pub struct Report {
     hints: BTreeSet<Hint>,
     /// The rows that say where the time has gone, if the test was too slow for a verdict.
     slowness: String,
-    /// The reports on further broken promises of channels.
-    pub(super) further: Vec<Report>,
-    /// The seed of the search. Only the first report has it.
+    /// The seed of the search.
     pub(super) seed: Option<u64>,
 }
 
@@ -185,30 +187,38 @@ impl Report {
             (None, Ok(pass)) => return Ok(pass),
         };
         let slowness = if error.has_reached_limit() { describe_slowness(session) } else { String::new() };
-        Err(Report { error: Box::new(error), hints, slowness, further: Vec::new(), seed: None })
+        Err(Report { error: Box::new(error), hints, slowness, seed: None })
     }
 
-    fn write_error(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.error)?;
+    /// Returns the report that consists of those of all failures of a test.
+    pub(super) fn of_failures(text: String) -> Report {
+        let error = Box::new(TestError::Failure(text));
+        Report { error, hints: BTreeSet::new(), slowness: String::new(), seed: None }
+    }
+
+    /// Returns the failure with its hints, if the search has found one.
+    pub(super) fn to_found_failure(&self) -> Option<ReportedFailure> {
+        let TestError::Found(failure) = &*self.error else { return None };
+        Some(ReportedFailure { report: self.describe_error(), known: failure.known.clone() })
+    }
+
+    fn describe_error(&self) -> String {
+        let mut text = self.error.to_string();
         for row in self.slowness.lines().filter(|row| !row.is_empty()) {
-            writeln!(f, "{row}")?;
+            text += &format!("{row}\n");
         }
         for hint in &self.hints {
-            writeln!(f, "  note    {}", hint.describe())?;
+            text += &format!("  note    {}\n", hint.describe());
         }
-        Ok(())
+        text
     }
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.write_error(f)?;
+        f.write_str(&self.describe_error())?;
         if let Some(note) = describe_counter_clock() {
             writeln!(f, "  note    {note}")?;
-        }
-        for report in &self.further {
-            writeln!(f)?;
-            report.write_error(f)?;
         }
         if let Some(seed) = self.seed {
             writeln!(f, "  search  `.seed({seed})` makes the same runs")?;

@@ -6,14 +6,14 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rumormill_engine::run::testing::replay::replay;
-use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_engine::run::testing::secret_variables::print_masked_note;
 use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
+use rumormill_harness::further_failures::join_reports;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
-use rumormill_harness::thread_pool::lock;
 use rumormill_steps::outline::Outline;
 use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 use rumormill_tokio::host_runtime::MAX_LAG;
@@ -34,14 +34,14 @@ const RUNS_PER_CASE: u64 = 10;
 /// With a budget of seconds, all files together get half of that time, but each at least so many runs.
 const MIN_TIMED_RUNS: u64 = 3;
 
-/// Returns the number of failures that are fixed. The error is for the first one that is not.
+/// Returns the number of failures that are fixed. The error has the reports on all others.
 /// A replay always ends its test with an error.
 pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestError> {
     if let Some(request) = ReplayRequest::read().map_err(TestError::Failure)? {
         if request.is_below_any(&to_host_folder(&session.test.name)) {
             return Err(replay_file(session, &request));
         }
-        print_note(&format!(
+        print_masked_note(&format!(
             "`{}` runs as usual: {REPLAY_VARIABLE} names none of its files",
             session.test.name
         ));
@@ -54,19 +54,30 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestE
     let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
 
     let mut fixed_count = 0;
+    let mut reports = Vec::new();
+    let mut obstacle = None;
     for entry in entries {
         let path = entry.map_err(TestError::UnreadableFolder)?;
         match retest_file(session, &path, &keep_going) {
             Ok(Retest::Fixed) => fixed_count += 1,
             Ok(Retest::Untested(reason)) => {
-                print_note(&format!("{} proves nothing: {reason}", path.display()))
+                print_masked_note(&format!("{} proves nothing: {reason}", path.display()))
             }
-            Ok(Retest::Outdated(reason)) => return Err(TestError::Lack(Lack::Retest { path, reason })),
-            Ok(Retest::Fails(text) | Retest::FailsNearby(text)) => return Err(TestError::Failure(text)),
-            Err(error) => return Err(TestError::InvalidFile { path, error: error.to_string() }),
+            Ok(Retest::Fails(text) | Retest::FailsNearby(text)) => reports.push(text),
+            // A file that cannot be run matters only once the test does not fail anyway.
+            Ok(Retest::Outdated(reason)) => {
+                obstacle.get_or_insert(TestError::Lack(Lack::Retest { path, reason }));
+            }
+            Err(error) => {
+                obstacle.get_or_insert(TestError::InvalidFile { path, error: error.to_string() });
+            }
         }
     }
-    Ok(fixed_count)
+
+    if !reports.is_empty() {
+        return Err(TestError::Failure(join_reports(&reports)));
+    }
+    obstacle.map_or(Ok(fixed_count), Err)
 }
 
 /// Returns whether a retest may go on after so many runs, when all retests have taken this time. They may use
@@ -93,10 +104,7 @@ fn replay_file(session: &Session, request: &ReplayRequest) -> TestError {
     }
 
     upgrade_engine_12(&mut file);
-    let report = replay(of::<Machine>(), request, &file.to_string());
-    // After a broken promise, the test would begin again in order to check the others.
-    lock(&session.findings.deliveries).last_broken = None;
-    TestError::Failure(report)
+    TestError::Failure(replay(of::<Machine>(), request, &file.to_string()))
 }
 
 /// Reads a saved failure, and gives it the name and the date that its test has now.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use rumormill_engine::run::cluster::{Cluster, Sent};
 use rumormill_engine::run::of;
-use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_engine::run::testing::secret_variables::print_masked_note;
 use rumormill_engine::run::testing::strategy::hosts::run_quietly;
 use rumormill_engine::run::testing::test_failure::explain;
 use rumormill_engine::scenario::Scenario;
@@ -149,7 +149,7 @@ fn report_failure(
         return TestError::UndrawnScript { problem: text, waiting_rows };
     }
     if started_at.elapsed() >= SLOW_RUN {
-        print_note(&format!("`{}` is drawing a failure: {}", session.test.name, printable(&text)));
+        print_masked_note(&format!("`{}` is drawing a failure: {}", session.test.name, printable(&text)));
     }
 
     // Without a driver, the script has added nothing to the scenario.
@@ -230,7 +230,7 @@ impl Driver {
     }
 
     fn report_progress(&self) {
-        print_note(&format!(
+        print_masked_note(&format!(
             "the script of `{}` is still running, at {} of virtual time. It fails after {}",
             self.run.session.test.name,
             format_time(self.cluster.now()),

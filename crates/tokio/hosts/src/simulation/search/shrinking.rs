@@ -5,9 +5,11 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rumormill_engine::run::of;
-use rumormill_engine::run::testing::strategy::host_failures::ShrunkRun;
-use rumormill_engine::run::testing::strategy::hosts::FailingRun;
-use rumormill_engine::run::testing::strategy::hosts::print_note;
+use rumormill_engine::run::search::known_failures::KnownFailure;
+use rumormill_engine::run::search::reduction::{FailingRun, Reduction, ReductionStage};
+use rumormill_engine::run::testing::examination::{Examination, ReportedFailure};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
 
 use super::own_causes::find_own_cause;
@@ -47,6 +49,16 @@ impl TimeLimit<'_> {
         TimeLimit { session, started_at: Instant::now(), time, max_batches, batch_count: Cell::new(0) }
     }
 
+    /// Returns whether a stage may begin a further batch of runs, and counts it.
+    fn admit(&self, stage: ReductionStage) -> bool {
+        match stage {
+            ReductionStage::Walks => self.admit_batch(END_OF_WALKS),
+            ReductionStage::Excerpts => self.admit_batch(END_OF_EXCERPTS),
+            ReductionStage::Shrinker => self.admit_batch(100),
+            ReductionStage::Cleanup => self.has_overtime_left(),
+        }
+    }
+
     /// Returns whether a further batch of runs may begin within this percentage of the limit, and counts it.
     fn admit_batch(&self, percent: u32) -> bool {
         if self.has_reached_other_limit() {
@@ -77,66 +89,70 @@ pub(super) fn examine_failure(session: &Session, failing: &FailingRun) -> TestEr
         return error;
     }
 
-    let limit = TimeLimit::start(session, SHRINK_TIME);
-    let Some(mut run) = ShrunkRun::save_and_repeat(of::<Machine>(), &failing.scenario) else {
-        return to_lost_failure(session);
-    };
     // The limit on events is no failure, because a right system may be that busy, too.
-    if has_reached_event_limit(run.problems()) {
-        run.discard();
+    if has_reached_event_limit(&failing.summary.problems) {
         return TestError::Lack(Lack::Events);
     }
 
-    // The failure is announced at once, because the test may be stopped before its report.
-    let name = &session.test.name;
-    print_note(&format!(
-        "`{name}` with the seed {} is shrinking a failure: {}",
-        session.seed(),
-        run.introduce()
-    ));
-    run.shorten_walk(failing, &|| limit.admit_batch(END_OF_WALKS));
-    TestError::Failure(shrink_and_report(session, run, &limit))
+    let limit = TimeLimit::start(session, SHRINK_TIME);
+    let title = format!("`{}` with the seed {}", session.test.name, session.seed());
+    let admit = |stage| limit.admit(stage);
+    let Some(mut examination) = Examination::new(of::<Machine>(), failing, Some(&title), &admit) else {
+        return to_lost_failure(session);
+    };
+
+    remove_short_reads(&mut examination.reduction, &limit);
+    let known = to_known(session, &examination);
+    TestError::Found(ReportedFailure { known, report: report(session, examination) })
 }
 
 /// Goes on with a saved failure whose shrinking was cut short. Returns `None` for any other.
 pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> Option<String> {
     let limit = TimeLimit::start(session, SHRINK_TIME);
-    Some(shrink_and_report(session, ShrunkRun::resume(of::<Machine>(), path, text)?, &limit))
-}
-
-/// Shrinks and saves a run, gives the session its remedies, and returns its report.
-fn shrink_and_report(session: &Session, mut run: ShrunkRun<'_>, limit: &TimeLimit<'_>) -> String {
-    shrink(&mut run, limit);
-    let needs_short_read = !has_whole_reads(run.scenario());
-    let text = run.report();
-    advise(session, run.scenario());
-    session.stop.take_if_local();
-
-    // Shared state cannot explain a failure that needs a short read. The hint is removed only now, because
-    // the runs for the report add it again.
-    if needs_short_read {
-        lock(&session.hints).remove(&Hint::SharedState);
-    }
-    text
+    let mut examination = Examination::resume(of::<Machine>(), path, text, &|stage| limit.admit(stage))?;
+    remove_short_reads(&mut examination.reduction, &limit);
+    Some(report(session, examination))
 }
 
 /// Shrinks the run of a warning. Returns `None` if it does not fail.
-pub(super) fn shrink_briefly(session: &Session, failing: &FailingRun) -> Option<ShrunkRun<'static>> {
+pub(super) fn shrink_briefly(session: &Session, scenario: &Scenario) -> Option<Reduction<'static>> {
     let limit = TimeLimit::start(session, WARNING_SHRINK_TIME);
-    let mut run = ShrunkRun::repeat(of::<Machine>(), &failing.scenario)?;
-    shrink(&mut run, &limit);
-    Some(run)
+    let mut reduction = Reduction::confirm(of::<Machine>(), scenario, Verdict::Fail)?;
+    reduction.reduce(None, &|stage| limit.admit(stage));
+    remove_short_reads(&mut reduction, &limit);
+    Some(reduction)
 }
 
-/// Shrinks a run, and removes the rare paths and the short reads without which it fails, too.
-fn shrink(run: &mut ShrunkRun<'_>, limit: &TimeLimit<'_>) {
-    run.try_excerpts(&|| limit.admit_batch(END_OF_EXCERPTS));
-    run.shrink(&|| limit.admit_batch(100));
+/// Ends a reduction, by removing the short reads if its run fails without them, too.
+fn remove_short_reads(reduction: &mut Reduction<'_>, limit: &TimeLimit<'_>) {
     if limit.has_overtime_left() {
-        run.remove_needless_paths();
-        run.try_simpler(without_short_reads(run.scenario()));
+        reduction.try_simpler(without_short_reads(reduction.scenario()));
     }
 
     // A limit or a refusal of a smaller run ends only the shrinking.
     limit.session.stop.take_if_local();
+}
+
+/// Examines a failure for the search after it. What the hosts notice in that run does not belong to it.
+fn to_known(session: &Session, examination: &Examination<'_>) -> KnownFailure {
+    let hints = std::mem::take(&mut *lock(&session.hints));
+    let known = examination.to_known();
+    *lock(&session.hints) = hints;
+    session.stop.take_if_local();
+    known
+}
+
+/// Saves a run, gives the session its remedies, and returns its report.
+fn report(session: &Session, examination: Examination<'_>) -> String {
+    let smallest = examination.reduction.scenario().clone();
+    let text = examination.report();
+    advise(session, &smallest);
+    session.stop.take_if_local();
+
+    // Shared state cannot explain a failure that needs a short read. The hint is removed only now, because
+    // the runs for the report add it again.
+    if !has_whole_reads(&smallest) {
+        lock(&session.hints).remove(&Hint::SharedState);
+    }
+    text
 }
