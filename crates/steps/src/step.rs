@@ -178,7 +178,7 @@ impl Register<'_> {
     ) -> Result<bool> {
         let (value, call) = self.begin_change(Some(expected.into()));
         let has_written = write(value).await?;
-        self.end_call(if has_written { Event::Completes } else { Event::IsRefused }, call);
+        self.end_call(if has_written { Event::Completes } else { Event::Refused }, call);
         Ok(has_written)
     }
 

@@ -48,7 +48,7 @@ fn list_successes<'a>(
         Event::Succeeds(success) => Some((*node, success)),
         Event::Writes { .. } | Event::Fails(_) | Event::GivesUp(_) => None,
         Event::Sends(_) | Event::Acknowledged(_) | Event::Receives(_) => None,
-        Event::Begins(_) | Event::Completes(_) | Event::IsRefused(_) => None,
+        Event::Begins(_) | Event::Completes(_) | Event::Refused(_) => None,
     });
 
     let mut successes = BTreeMap::new();
@@ -87,7 +87,7 @@ fn list_timed_calls(events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
     // By their beginnings, so that the end of a call replaces what was known before.
     let mut calls = BTreeMap::new();
     for (_, node, event) in events {
-        let (Event::Begins(call) | Event::Completes(call) | Event::IsRefused(call)) = event else { continue };
+        let (Event::Begins(call) | Event::Completes(call) | Event::Refused(call)) = event else { continue };
         let TimedCall { key, finds, writes, execution: Some(Execution { id, began, ended }) } = call else {
             continue;
         };
@@ -104,7 +104,7 @@ fn list_timed_calls(events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
         };
         let outcome = match event {
             Event::Completes(_) => success,
-            Event::IsRefused(_) => to_rejection(ErrorCode::Abort),
+            Event::Refused(_) => to_rejection(ErrorCode::Abort),
             _ => Outcome::Info(Reason::TimedOut),
         };
         calls.insert(*began, (*id, to_entry(*node, (*began, *ended), request, outcome)));

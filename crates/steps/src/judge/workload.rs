@@ -130,7 +130,7 @@ pub enum Event {
     Begins(TimedCall),
     Completes(TimedCall),
     /// Such a call has ended without an effect.
-    IsRefused(TimedCall),
+    Refused(TimedCall),
 }
 
 /// A call on a register that has times of its own. It writes a value, finds one, or does both at one instant.

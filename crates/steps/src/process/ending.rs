@@ -1,5 +1,5 @@
 //! The end of a run, after its faults: all open steps return, then all checks succeed and all promised
-//! messages arrive, and then each step succeeds once more.
+//! messages arrive, and then each step succeeds once more. The checks may then fetch what those steps sent.
 //!
 //! All hosts finish a stage before any begins the next, because a further step could repair what a check
 //! should find. This module never gives up: the simulator decides how long it waits.
@@ -57,6 +57,29 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
     }
     duty.set(Duty::Nothing);
     process.activity().is_ending.set(false);
+
+    if !process.role().checks.is_empty() && !process.plan().channels.is_empty() {
+        fetch_last_messages(&process).await;
+    }
+}
+
+/// Repeats the checks while a promised message is missing, because a consumer that polls receives only in
+/// those. They have already held, so their errors do not count.
+async fn fetch_last_messages<P: Process>(process: &Rc<P>) {
+    let progress = process.progress();
+    wait_until::<P>(|| progress.have_all_ended()).await;
+
+    while !progress.promised.borrow().is_empty() {
+        // A message that arrives by itself needs no check.
+        P::sleep(MAX_PAUSE).await;
+        for check in &process.role().checks {
+            if !progress.promised.borrow().is_empty()
+                && let Ok(success) = perform(process, check, progress.take_new_id()).await
+            {
+                announce_success(&**process, &success);
+            }
+        }
+    }
 }
 
 async fn take_each_step<P: Process>(process: &Rc<P>) {

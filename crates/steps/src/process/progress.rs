@@ -71,7 +71,10 @@ pub struct Progress {
     pub is_calm: bool,
     /// Whether hundreds of steps may be open on a host.
     pub is_crowded: bool,
+    /// The messages that must arrive before the last steps.
     pub awaited: RefCell<Awaited>,
+    /// All messages that must arrive, including those of the last steps.
+    pub(super) promised: RefCell<Awaited>,
     pub counts: RefCell<StepCounts>,
     pub causes: RefCell<Causes>,
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
@@ -121,14 +124,22 @@ impl Progress {
     /// A task may send forever, so later acknowledgements oblige ever less: once the end has begun they do
     /// not delay the last steps, and after those steps they do not count.
     pub fn admit_record(&self, plan: &Plan, record: Record, host: NodeId) -> bool {
-        if record.stage == Stage::Acknowledged && self.is_ending.get() {
-            return self.duties.iter().any(|duty| duty.get() != Duty::Nothing);
+        let is_late = record.stage == Stage::Acknowledged && self.is_ending.get();
+        if is_late && self.have_all_ended() {
+            return false;
         }
 
         if plan.channels.get(record.channel).is_some_and(|it| it.contains(&Promise::AtLeastOnce)) {
-            self.awaited.borrow_mut().add(record, host);
+            self.promised.borrow_mut().add(record, host);
+            if !is_late {
+                self.awaited.borrow_mut().add(record, host);
+            }
         }
         true
+    }
+
+    pub(super) fn have_all_ended(&self) -> bool {
+        self.duties.iter().all(|duty| duty.get() == Duty::Nothing)
     }
 
     /// Returns the next position among the beginnings and ends of the steps and calls of all hosts.

@@ -159,6 +159,36 @@ fn a_channel_finds_a_message_that_arrives_twice() {
     });
 }
 
+/// A producer adds messages, and a consumer receives them only while it polls.
+fn describe_polling(sim: &mut Sim<Set>, repair: Repair) {
+    let channel = sim.channel("feed", [Promise::AtLeastOnce]);
+    sim.nodes(2, repair);
+    sim.clients("producer", 1, async |client| Ok(client)).step("add", async move |client, step| {
+        channel.record_send(step.id());
+        client.call(Request::Add { element: (step.id() as i64).into() }).await?;
+        channel.record_ack(step.id());
+        Ok(())
+    });
+    sim.clients("consumer", 1, async |client| Ok(client)).eventually(async move |client| {
+        let first_node = client.nodes()[0];
+        if let Response::ReadOk { value } = client.at(first_node).call(Request::Read).await? {
+            for element in value.iter() {
+                channel.record_receipt(element.read().unwrap());
+            }
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn a_consumer_that_polls_also_gets_the_messages_of_the_last_steps() {
+    capture_notes(|| {
+        assert_passes(new_test("polling", |sim| describe_polling(sim, Repair::Periodic)));
+        let broken = new_test("polling-loses", |sim| describe_polling(sim, Repair::WithNextAddition));
+        assert_fails(broken, &["`feed` loses a message"]);
+    });
+}
+
 #[test]
 fn a_check_that_never_holds_fails() {
     capture_notes(|| {

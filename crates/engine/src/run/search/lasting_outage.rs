@@ -12,6 +12,7 @@ use super::shrink::times::storm_end;
 use super::shrink::with_total_topology;
 use crate::base::id::{NodeId, NodeSet, abbreviate_nodes};
 use crate::base::rng::{Key, Stream};
+use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 use crate::run::judging::progress::OUTAGE_OPT_OUT;
@@ -113,6 +114,8 @@ impl LastingOutage {
 
         let symptom = match ProblemKind::of(first) {
             Some(ProblemKind::Invariant) => first.kind.to_string(),
+            // The kinds of the judge of steps have no titles for people.
+            None if self.scenario.has_steps() => printable(&first.text),
             Some(_) | None => first.title().to_owned(),
         };
         Some(UnclaimedFailure::Standstill(Standstill { nodes: self.nodes.clone(), symptom }))
