@@ -5,6 +5,10 @@
 //! absolute path. It runs each test in turns with this one, and must get the same digest. With `tiny`, each
 //! test is short and runs once, and servers run only if they are named; that only shows that the benchmark
 //! works. A row is skipped if its programs are not installed. It needs Linux on x86-64.
+//!
+//! A stop is *futile* if a thread wakes only to find that it must go on waiting. Normally that happens only
+//! when threads wait for file locks, or for more than 64 files at once. Without `pidfd_getfd`, it happens at
+//! every wait for a file. In the manual's table, 3 % of the stops of PostgreSQL were futile, and no others.
 #![expect(clippy::print_stdout, reason = "a benchmark runs programs and prints a table")]
 
 use std::error::Error;

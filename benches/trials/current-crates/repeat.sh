@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests that find the defects of docs/measurements/crates.md, and the programs that repeat them
+# Runs the tests that find the defects of docs/measurements/defects.md, and the programs that repeat them
 # without rumormill. Usage: repeat.sh [CRATE]
 set -euo pipefail
 shopt -s nullglob

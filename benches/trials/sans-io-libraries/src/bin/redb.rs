@@ -1,5 +1,5 @@
 //! A set in unchanged redb, whose storage trait leads to a simulated file.
-//! benches/trials/README.md has the command, and docs/measurements/crates.md the results.
+//! benches/trials/README.md has the command, and docs/measurements/defects.md the results.
 
 use std::error::Error;
 use std::os::unix::fs::FileExt;
