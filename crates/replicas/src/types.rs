@@ -13,6 +13,19 @@
 //!
 //! Every edit is valid at its replica: a position exists, and only what the view has is removed. No character
 //! or value is inserted twice in a run, so a report can name the edit that is lost.
+//!
+//! # Limits
+//!
+//! - These types miss a bug that needs equal characters, values or amounts, as in a library that computes the
+//!   difference of two texts. Only a `LastWriterMap` outside a `ResetMapOf` also puts a key's present value.
+//! - Keys are `"a"`, `"b"` and so on, and the elements of a set begin with 0. Most runs have only a few.
+//! - Values are between 1 and 20,000, and a later one may be smaller.
+//! - Each character is a whole grapheme. A run has at most 62 ASCII characters.
+//! - An edit of a text or list inserts and deletes up to three elements, and rarely 40.
+//! - The view is read before each edit of a text or list, and before each removal. That hides a bug which any
+//!   read repairs.
+//! - For speed, a text or list is compared with the whole result of only the last edit of each replica. Of
+//!   the earlier edits, the neighbours of the inserted elements count.
 
 use std::any::Any;
 use std::fmt::Debug;

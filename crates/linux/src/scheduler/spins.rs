@@ -2,6 +2,16 @@
 //!
 //! Real time decides when a spin is noticed, but not [where its thread rests](crate::ptrace::cycles).
 //! The thread continues when a word changes that its loop touches, or when it gets a signal.
+//!
+//! These loops cannot be parked:
+//!
+//! - A loop that changes something in each round, such as a counter or the heap.
+//! - A loop that uses vectors of more than 128 bits or string instructions, or whose round has more than a
+//!   few thousand instructions outside simple inner loops.
+//! - A loop in a process that has no other thread, no timer and no shared memory, because that is almost
+//!   always a bug.
+//! - Loops that release each other hundreds of times at one instant, because parking a thread takes some
+//!   milliseconds of real time.
 
 use std::collections::BTreeMap;
 use std::io;
