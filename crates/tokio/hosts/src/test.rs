@@ -158,7 +158,7 @@ impl Test {
         match crate::simulation::search::script_driver::check_script(self, script) {
             Ok(notes) => {
                 for note in notes {
-                    rumormill_harness::output::print_masked_note(&note);
+                    rumormill_harness::output::print_note(&note);
                 }
             }
             Err(report) => {
