@@ -379,7 +379,8 @@ impl Examiner<'_> {
         let deadline = limits.stop_at.map(|stop_at| now() + stop_at.saturating_duration_since(now()) / 2);
         let limit = |_| !self.interrupt.is_set() && deadline.is_none_or(|deadline| now() < deadline);
 
-        let mut reduction = Reduction::confirm(self.sorter.subject.protocol, &run.scenario, Verdict::Fail)?;
+        let protocol = hide_known_failures(self.sorter).protocol;
+        let mut reduction = Reduction::confirm(protocol, &run.scenario, Verdict::Fail)?;
         reduction.shorten(run.walk.as_deref(), &limit);
         Some(Scenario { max_events: run.scenario.max_events, ..reduction.scenario().clone() })
     }

@@ -40,7 +40,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
     let body = match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),
-        TraceEvent::Response(.., Err(rejection)) => rejection.describe(),
+        TraceEvent::Response(.., Err(rejection)) => rejection.to_string(),
         TraceEvent::Timer(_, timer) => format!("{timer:?}"),
         TraceEvent::File(_, operation) => operation.to_string(),
         TraceEvent::Wait { waiter, awaited, since, .. } => describe_wait(waiter, awaited, since),

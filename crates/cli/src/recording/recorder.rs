@@ -579,7 +579,7 @@ impl Observer for Recorder {
                     now,
                     *index,
                     outcome,
-                    Some(Response { body: rejection.describe(), list: None }),
+                    Some(Response { body: rejection.to_string(), list: None }),
                 );
             }
             TraceEvent::TimedOut(index, ..) => self.record_outcome(now, *index, Outcome::Info, None),

@@ -97,13 +97,16 @@ impl Rejection {
         }
         (self.code.number(), self.words())
     }
+}
 
-    #[doc(hidden)]
-    pub fn describe(&self) -> String {
+impl std::fmt::Display for Rejection {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (code, text) = self.code_and_text();
-        format!("error {code}: {text}")
+        write!(f, "error {code}: {text}")
     }
 }
+
+impl std::error::Error for Rejection {}
 
 /// The code is [`Timeout`](ErrorCode::Timeout), so the request may or may not have been executed.
 #[cfg(feature = "tokio")]

@@ -5,6 +5,7 @@ use std::error::Error;
 use std::path::Path;
 
 use rumormill_engine::run::read;
+use rumormill_engine::run::search::reduction::StageLimit;
 use rumormill_engine::run::strategy::hosts::{Retest, retest};
 use rumormill_engine::run::testing::examination::{Examination, limit_by_budget};
 use rumormill_engine::run::testing::replay::replay;
@@ -38,14 +39,21 @@ pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, S
     let folder = Path::new(&folder);
     let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
 
+    let limit = limit_by_budget(Allowance::start(budget));
     let mut fixed_count = 0;
     let mut reports = Vec::new();
     let mut obstacle = None;
     for entry in entries {
-        let path =
-            entry.map_err(|UnreadableFolder { path, error }| format!("{}: {error}", path.display()))?;
+        let path = match entry {
+            Ok(path) => path,
+            Err(UnreadableFolder { path, error }) => {
+                obstacle.get_or_insert(format!("{}: {error}", path.display()));
+                continue;
+            }
+        };
+
         let name = path.display();
-        match retest_file(session, &path, budget) {
+        match retest_file(session, &path, &limit) {
             Ok(Retest::Fixed) => fixed_count += 1,
             Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
             Ok(Retest::Fails(report) | Retest::FailsNearby(report)) => reports.push(report),
@@ -101,7 +109,7 @@ fn read_for_test(session: &NodeSession, path: &Path) -> Result<Value, Box<dyn Er
     Ok(file)
 }
 
-fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Retest, Box<dyn Error>> {
+fn retest_file(session: &NodeSession, path: &Path, limit: StageLimit<'_>) -> Result<Retest, Box<dyn Error>> {
     let file = read_for_test(session, path)?;
     if let Some(change) = find_change(session, &file) {
         return Ok(Retest::Outdated(change));
@@ -114,8 +122,7 @@ fn retest_file(session: &NodeSession, path: &Path, budget: Budget) -> Result<Ret
         return Ok(outcome);
     }
 
-    let limit = limit_by_budget(Allowance::start(budget));
-    if let Some(examination) = Examination::resume(session.protocol, path, &text, &limit) {
+    if let Some(examination) = Examination::resume(session.protocol, path, &text, limit) {
         return Ok(Retest::Fails(examination.report()));
     }
 

@@ -4,6 +4,7 @@
 //! All hosts finish a stage before any begins the next, because a further step could repair what a check
 //! should find. This module never gives up: the simulator decides how long it waits.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use rumormill_node::time::Span;
 
 use super::progress::Duty;
 use super::{Process, StepEffect, announce_success, judge_error, perform};
+use crate::judge::delivery::Awaited;
 use crate::judge::workload::{Failure, FailureKind};
 use crate::plan::{Action, DEFAULT_RECOVERY_TIME, EVENTUALLY, RoleKind};
 
@@ -43,7 +45,7 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
         duty.set(Duty::Steps);
     }
 
-    wait_until::<P>(|| progress.awaited.borrow().is_empty()).await;
+    await_messages(&process, &progress.awaited).await;
 
     // A success proves no recovery if it makes a host fail. So the steps are repeated after a restart, and
     // then for as long as new processes fail early.
@@ -59,26 +61,24 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
     process.activity().is_ending.set(false);
 
     if !process.role().checks.is_empty() && !process.plan().channels.is_empty() {
-        fetch_last_messages(&process).await;
+        wait_until::<P>(|| progress.have_all_ended()).await;
+        await_messages(&process, &progress.promised).await;
     }
 }
 
-/// Repeats the checks while a promised message is missing, because a consumer that polls receives only in
-/// those. They have already held, so their errors do not count.
-async fn fetch_last_messages<P: Process>(process: &Rc<P>) {
-    let progress = process.progress();
-    wait_until::<P>(|| progress.have_all_ended()).await;
-
-    while !progress.promised.borrow().is_empty() {
-        // A message that arrives by itself needs no check.
-        P::sleep(MAX_PAUSE).await;
-        for check in &process.role().checks {
-            if !progress.promised.borrow().is_empty()
-                && let Ok(success) = perform(process, check, progress.take_new_id()).await
-            {
-                announce_success(&**process, &success);
+/// Waits until these messages have arrived. If they do not arrive by themselves within seconds, it repeats
+/// the checks, in which a consumer may poll. Those have already held, so their errors do not count.
+async fn await_messages<P: Process>(process: &Rc<P>, messages: &RefCell<Awaited>) {
+    let mut backoff = Backoff(MIN_PAUSE);
+    while !messages.borrow().is_empty() {
+        if backoff.0 == MAX_PAUSE {
+            for check in &process.role().checks {
+                if let Ok(success) = perform(process, check, process.progress().take_new_id()).await {
+                    announce_success(&**process, &success);
+                }
             }
         }
+        backoff.pause::<P>().await;
     }
 }
 

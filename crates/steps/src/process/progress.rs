@@ -73,7 +73,8 @@ pub struct Progress {
     pub is_crowded: bool,
     /// The messages that must arrive before the last steps.
     pub awaited: RefCell<Awaited>,
-    /// All messages that must arrive, including those of the last steps.
+    /// All messages that must arrive, including those of the last steps and of hosts that have gone down.
+    /// They delay no verdict.
     pub(super) promised: RefCell<Awaited>,
     pub counts: RefCell<StepCounts>,
     pub causes: RefCell<Causes>,

@@ -10,6 +10,7 @@ use super::explicit::explicit;
 use super::protocol::Protocol;
 use super::reduction::{FailingRun, Reduction};
 use super::shrink::without_faults;
+use super::unknown_runs::is_lost_to_wipes;
 use crate::base::id::NodeSet;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::identify_failure;
@@ -103,7 +104,8 @@ pub(crate) fn isolate_further_failure(
     let known_needs: BTreeSet<Harm> = alike.iter().flat_map(|known| &known.needs).copied().collect();
     let scenario = without_harms(&explicit(protocol, &failing.scenario), &known_needs);
     let summary = protocol.run_without_digest(&scenario);
-    if summary.verdict != Verdict::Fail {
+    // Without the other faults, its wipes may destroy every copy, which no fix could prevent.
+    if summary.verdict != Verdict::Fail || is_lost_to_wipes(protocol, &scenario, &summary) {
         return None;
     }
 

@@ -110,7 +110,7 @@ impl Observer for QuoteCollector {
                 if let Some(counted) = self.rejections.get_mut(&kind) {
                     counted.count += 1;
                 } else if self.rejections.len() < MAX_KINDS {
-                    let text = to_quote(&rejection.describe());
+                    let text = to_quote(&rejection.to_string());
                     self.rejections.insert(kind, CountedRejection { text, count: 1 });
                 }
             }

@@ -225,10 +225,11 @@ impl Storms {
     }
 
     /// Saves and shrinks a run for as long as the budget allows, and returns its report.
+    /// Returns `None` if it does not fail again.
     ///
     /// # Panics
-    /// If the run does not repeat.
-    fn report(&self, failing: &FailingRun, allowance: Allowance) -> ReportedFailure {
+    /// If the nodes are not deterministic.
+    fn report(&self, failing: &FailingRun, allowance: Allowance) -> Option<ReportedFailure> {
         let Storm { protocol, node_type, defaults, .. } = self.template;
         let _quiet = QuietThread::begin();
 
@@ -237,7 +238,7 @@ impl Storms {
         let limit = limit_by_budget(allowance);
         let Some(examination) = Examination::new(protocol, failing, Some(&title), &limit) else {
             self.assert_deterministic(&failing.scenario);
-            panic!("{}", self.to_storm(&failing.scenario, Some(StormVerdict::Fails)).describe());
+            return None;
         };
 
         let smallest = examination.reduction.scenario().clone();
@@ -245,7 +246,7 @@ impl Storms {
 
         let known = examination.to_known();
         let message = defaults.explain(examination.describe(&node_type(), &limit), &smallest);
-        ReportedFailure { report: FailureMessage { test: None, ..message }.to_string(), known }
+        Some(ReportedFailure { report: FailureMessage { test: None, ..message }.to_string(), known })
     }
 
     /// Returns the storm of a scenario, with its faults written out.

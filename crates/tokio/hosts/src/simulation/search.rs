@@ -1,5 +1,6 @@
 //! The stages of a test: saved failures, runs without faults, the engine's search, and the rules for a pass.
 
+use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
@@ -19,6 +20,7 @@ use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_harness::allowance::Allowance;
+use rumormill_harness::further_failures::{FURTHER_SEARCH_DIVISOR, join_reports};
 use rumormill_harness::thread_pool::lock;
 use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::base::text::format_count;
@@ -74,6 +76,9 @@ pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
         let name = test.name.clone();
         let reports = collect_reports(&name, first, |known| report_further_failure(&mut test, known, budget));
         report = Report::of_failures(reports);
+    } else if let Some((first, later_files)) = report.to_saved_failure() {
+        let reports = [vec![first], report_later_files(&mut test, later_files, budget)].concat();
+        report = Report::of_failures(join_reports(&reports));
     }
     report.seed = Some(seed);
     Err(report)
@@ -119,7 +124,7 @@ fn report_further_failure(
     let search = new_search(&session);
     let error = run_uncaptured(|| {
         run_quietly(|| {
-            let calm_failure = try_calm_runs(&session, &search, allowance);
+            let calm_failure = try_calm_runs(&session, &search, allowance.start_part(FURTHER_SEARCH_DIVISOR));
             plan_search(&session, &search)?;
             Some(examine_failure(&session, &search.find_further_failure(known, calm_failure, allowance)?))
         })
@@ -127,6 +132,23 @@ fn report_further_failure(
 
     waive_broken_promise(test, &session);
     Report::conclude(&session, Err::<(), _>(error)).err()?.to_found_failure()
+}
+
+/// Retests the files after a saved failure, and returns the reports of those that still fail, too.
+/// Each report ends a session, as in [`report_further_failure`].
+fn report_later_files(test: &mut Test, mut files: Vec<PathBuf>, budget: Budget) -> Vec<String> {
+    let mut reports = Vec::new();
+    while !files.is_empty() {
+        let session = Session::open(test.clone());
+        let result = run_uncaptured(|| run_quietly(|| saved::retest_files(&session, &files, budget)));
+        waive_broken_promise(test, &session);
+
+        let failure = Report::conclude(&session, result).err().and_then(|report| report.to_saved_failure());
+        let Some((report, later_files)) = failure else { break };
+        reports.push(report);
+        files = later_files;
+    }
+    reports
 }
 
 /// Lets later sessions ignore the promise that the last run has broken, if any. The judge names only one

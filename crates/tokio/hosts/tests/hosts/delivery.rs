@@ -112,7 +112,7 @@ fn one_broken_promise_does_not_hide_another() {
         "FAIL  `jobs` loses a message: message 2",
     ];
     assert_says(check(test.clone(), 1).as_deref(), &expected);
-    assert_says(check(test, 1).as_deref(), &["these 3 failures"]);
+    assert_says(check(test, 1).as_deref(), &expected);
 }
 
 #[test]

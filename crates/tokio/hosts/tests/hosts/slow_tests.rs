@@ -4,7 +4,8 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill::run::{of, read};
-use rumormill_engine::run::testing::strategy::host_failures::ShrunkRun;
+use rumormill_engine::run::search::reduction::Reduction;
+use rumormill_engine::workload::Verdict;
 use rumormill_hosts::{Budget, Fault, Sim, Test, probes};
 use rumormill_protocols::flood::Flood;
 
@@ -71,11 +72,12 @@ fn ten_excerpts_leave_few_faults_and_a_small_part_of_the_load() {
         "nemesis": { "kinds": ["partition"], "interval": "300ms" }
     }"#;
     let protocol = of::<Flood>();
-    let mut run = ShrunkRun::repeat(protocol, &read(protocol, "the test", LOSSY).unwrap()).unwrap();
+    let mut run =
+        Reduction::confirm(protocol, &read(protocol, "the test", LOSSY).unwrap(), Verdict::Fail).unwrap();
     assert!(run.scenario().faults.len() > 20);
 
     let run_count = Cell::new(0);
-    run.try_excerpts(&|| run_count.replace(run_count.get() + 1) < 10);
+    run.shorten(None, &|_| run_count.replace(run_count.get() + 1) < 10);
     assert!(run.scenario().faults.len() <= 4);
     assert!(run.scenario().operations.as_ref().unwrap().len() < 300);
 }

@@ -16,6 +16,8 @@ use crate::base::text::{format_count, printable};
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::replay::{TestMode, replay_or_skip};
+use crate::run::testing::test_failure::FailureMessage;
+use crate::scenario::Scenario;
 
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
@@ -154,16 +156,20 @@ impl Storms {
 
     /// Returns the message of a test that this case ends. A failure is followed by any further ones.
     fn describe_end(&self, case: JudgedCase, allowance: Allowance) -> String {
-        let verdict = case.verdict;
+        let verdict = Some(case.verdict);
+        let describe_as_found = |scenario: &Scenario| {
+            FailureMessage { test: None, ..self.to_storm(scenario, verdict).describe() }.to_string()
+        };
         let failing = match case.into_failing_run() {
             Ok(failing) => failing,
-            Err(scenario) => return self.to_storm(&scenario, Some(verdict)).describe().to_string(),
+            Err(scenario) => return describe_as_found(&scenario),
+        };
+        let Some(first) = self.report(&failing, allowance) else {
+            return describe_as_found(&failing.scenario);
         };
 
         let name = printable(&self.template.scenario.name);
-        collect_reports(&name, self.report(&failing, allowance), |known| {
-            Some(self.report(&self.search_further(known, allowance)?, allowance))
-        })
+        collect_reports(&name, first, |known| self.report(&self.search_further(known, allowance)?, allowance))
     }
 
     /// Says in one line what a test that has passed has tried and left out. What its runs have tested, and

@@ -24,6 +24,7 @@ const MAX_FURTHER_CASES: u64 = 20;
 
 /// The number of cases with a known failure that count as one. Such a case ends at its first failing walk.
 const KNOWN_CASES_PER_CASE: u32 = 5;
+const _: () = assert!(FURTHER_SEARCH_DIVISOR.is_multiple_of(KNOWN_CASES_PER_CASE));
 
 /// How a case of the search for a further failure has ended.
 enum FurtherCase {

@@ -24,6 +24,11 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 pub(super) enum TestError {
     /// The search has found a failure, and may find others.
     Found(ReportedFailure),
+    /// A saved failure still fails. The later files have not been retested.
+    Saved {
+        report: String,
+        later_files: Vec<PathBuf>,
+    },
     /// Runs have failed. The engine has written their problems, diagrams and files.
     Failure(String),
     /// A run has had this problem, but not when it was repeated.
@@ -89,7 +94,7 @@ impl fmt::Display for TestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             TestError::Found(failure) => f.write_str(&failure.report),
-            TestError::Failure(text) => f.write_str(text),
+            TestError::Saved { report: text, .. } | TestError::Failure(text) => f.write_str(text),
             TestError::UnrepeatedFailure(problem) => write_unrepeated(f, problem),
             TestError::UnrepeatedScript(problem) => {
                 write_unrepeated(f, problem)?;
@@ -200,6 +205,12 @@ impl Report {
     pub(super) fn to_found_failure(&self) -> Option<ReportedFailure> {
         let TestError::Found(failure) = &*self.error else { return None };
         Some(ReportedFailure { report: self.describe_error(), known: failure.known.clone() })
+    }
+
+    /// Returns the report of a saved failure that still fails, with its hints, and the files after it.
+    pub(super) fn to_saved_failure(&self) -> Option<(String, Vec<PathBuf>)> {
+        let TestError::Saved { later_files, .. } = &*self.error else { return None };
+        Some((self.describe_error(), later_files.clone()))
     }
 
     fn describe_error(&self) -> String {

@@ -2,7 +2,7 @@
 //! If the variable `RUMORMILL_REPLAY` names one of them, it only repeats that run.
 
 use std::error::Error;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use rumormill_engine::run::testing::replay::replay;
@@ -12,7 +12,6 @@ use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
-use rumormill_harness::further_failures::join_reports;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
 use rumormill_steps::outline::Outline;
 use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
@@ -34,7 +33,7 @@ const RUNS_PER_CASE: u64 = 10;
 /// With a budget of seconds, all files together get half of that time, but each at least so many runs.
 const MIN_TIMED_RUNS: u64 = 3;
 
-/// Returns the number of failures that are fixed. The error has the reports on all others.
+/// Returns the number of failures that are fixed. The error is for the first one that is not.
 /// A replay always ends its test with an error.
 pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestError> {
     if let Some(request) = ReplayRequest::read().map_err(TestError::Failure)? {
@@ -47,37 +46,32 @@ pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, TestE
         ));
     }
 
+    let folder = std::env::current_dir().unwrap_or_default().join(to_host_folder(&session.test.name));
+    let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
+    let paths: Result<Vec<_>, _> = entries.into_iter().collect();
+    retest_files(session, &paths.map_err(TestError::UnreadableFolder)?, budget)
+}
+
+/// Like [`retest_all`], for these files.
+pub(super) fn retest_files(session: &Session, paths: &[PathBuf], budget: Budget) -> Result<u64, TestError> {
     let started_at = Instant::now();
     let keep_going = |run_count| allows_further_run(budget, run_count, started_at.elapsed());
 
-    let folder = std::env::current_dir().unwrap_or_default().join(to_host_folder(&session.test.name));
-    let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
-
     let mut fixed_count = 0;
-    let mut reports = Vec::new();
-    let mut obstacle = None;
-    for entry in entries {
-        let path = entry.map_err(TestError::UnreadableFolder)?;
+    for (index, path) in paths.iter().cloned().enumerate() {
         match retest_file(session, &path, &keep_going) {
             Ok(Retest::Fixed) => fixed_count += 1,
             Ok(Retest::Untested(reason)) => {
                 print_masked_note(&format!("{} proves nothing: {reason}", path.display()))
             }
-            Ok(Retest::Fails(text) | Retest::FailsNearby(text)) => reports.push(text),
-            // A file that cannot be run matters only once the test does not fail anyway.
-            Ok(Retest::Outdated(reason)) => {
-                obstacle.get_or_insert(TestError::Lack(Lack::Retest { path, reason }));
+            Ok(Retest::Outdated(reason)) => return Err(TestError::Lack(Lack::Retest { path, reason })),
+            Ok(Retest::Fails(report) | Retest::FailsNearby(report)) => {
+                return Err(TestError::Saved { report, later_files: paths[index + 1..].to_vec() });
             }
-            Err(error) => {
-                obstacle.get_or_insert(TestError::InvalidFile { path, error: error.to_string() });
-            }
+            Err(error) => return Err(TestError::InvalidFile { path, error: error.to_string() }),
         }
     }
-
-    if !reports.is_empty() {
-        return Err(TestError::Failure(join_reports(&reports)));
-    }
-    obstacle.map_or(Ok(fixed_count), Err)
+    Ok(fixed_count)
 }
 
 /// Returns whether a retest may go on after so many runs, when all retests have taken this time. They may use
