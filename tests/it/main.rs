@@ -50,7 +50,6 @@ mod followers;
 #[cfg(unix)]
 mod foreign_texts;
 mod forgiven;
-mod front_pages;
 #[cfg(unix)]
 mod growth;
 mod hints;

@@ -1,6 +1,6 @@
 //! Rules for the manual: every code block is tested, and every command is valid.
 //!
-//! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
+//! This runs the first commands of the README. `tests/long/manual.rs` runs the others, and all other pages.
 
 use support::manual::{Block, Comparison, Kind, Session, list_pages, manual_pages, parse_blocks, read};
 use support::{find_usage_error, skip_without};
@@ -31,6 +31,13 @@ fn the_commands_of_the_readme_work() {
     // `cargo test` is what runs this test.
     let cargo = r#"cargo() { [ "$*" = test ] || { [ "$1 $2" = "run --" ] && rumormill "${@:3}"; }; }"#;
     Session::new(cargo).run_page("README.md");
+}
+
+#[test]
+fn the_front_page_of_the_library_has_the_node_of_the_readme() {
+    let blocks = parse_blocks(&read("README.md"));
+    let node = blocks.iter().find(|block| block.text.contains("impl Node")).unwrap();
+    assert!(unindent(&read("src/lib.rs").replace("//!", "")).contains(&unindent(&node.text)));
 }
 
 #[cfg(unix)]

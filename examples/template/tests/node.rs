@@ -1,13 +1,24 @@
-//! Four ways to test a node: a cluster that the test controls, a single node, fixed seeds, and random storms.
+//! The first test searches for bugs. The others control a cluster, test a single node, and test storm.json.
 
 use my_node::{Config, Message, MyNode};
 use rumormill::cluster::{Cluster, ms, secs};
-use rumormill::node::{Effect, Node};
-use rumormill::run::{assert_all_fixed, assert_seeds_pass};
+use rumormill::node::Effect;
+use rumormill::prelude::*;
+use rumormill::run::assert_all_fixed;
 use rumormill::solo::Solo;
-use rumormill::strategy::{Budget, storms};
+use rumormill::strategy::storms;
 use rumormill::workload::broadcast::Request;
-use rumormill::{NodeId, Value};
+
+/// Makes many short runs on all cores, with random requests and faults, and with new seeds each time.
+/// A run that fails is shrunk, and saved in node-failures/. Commit the file: this test begins with it.
+#[test]
+fn every_value_reaches_every_node() {
+    Test::<MyNode>::new("broadcast", |sim| {
+        sim.nodes(5, Config::default());
+        sim.workload();
+    })
+    .assert_pass_within(Budget::Seconds(12));
+}
 
 fn has(node: &MyNode) -> bool {
     node.durable().contains(&Value::from(42))
@@ -47,23 +58,13 @@ fn a_value_survives_a_crash() {
     assert!(has(node.node()));
 }
 
-const STORM: &str = include_str!("../storm.json");
-
-/// If it fails, it prints a diagram of the smallest run that fails for the same reason, and a test that
-/// repeats it.
+/// Tests the network and the faults of a scenario file. A run that fails is saved in failures/.
 #[test]
 fn the_scenario_passes() {
-    assert_seeds_pass::<MyNode>(STORM, 0..10);
+    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Cases(10));
 }
 
-/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
-/// storm.json lists. A run that fails is shrunk, and saved in failures/.
-#[test]
-fn any_storm_passes() {
-    storms::<MyNode>(STORM).assert_pass_within(Budget::Seconds(12));
-}
-
-/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+/// Repeats each failure in failures/, where hunts save theirs, too. Commit the files.
 #[test]
 fn saved_failures_are_fixed() {
     assert_all_fixed::<MyNode>("failures");

@@ -1,36 +1,107 @@
 //! The pages that build a crate.
 
-use support::manual::{Session, parse_blocks, read};
-use support::{root, skip_without};
+use expect_test::expect_file;
+use support::manual::{Comparison, Session, parse_blocks, read};
+use support::{TRACING, root, skip_without};
 
 use super::find_listing;
 use crate::examples::new_crates::{PLAIN_BUILD, SharedFolder};
 
 pub(super) const PAGE: &str = "docs/tutorials/rust.md";
 
+const README: &str = "README.md";
 const INSTALLING: &str = "docs/guides/installing.md";
 
 /// The address that the pages show for the repository.
 const PLACEHOLDER: &str = "https://example.com/rumormill.git";
 
+/// Runs tests with a fixed search, and prints only what a page shows: the report of a failure up to its
+/// files, or the note of a pass. A reader's build notices overflows, so its note does not name them.
+const PRINT_REPORT: &str = r#"
+print_report() {
+    local output
+    output=$(PROPTEST_RNG_SEED=1 command cargo test "$@" 2>&1)
+    local code=$?
+    echo "$(sed -nE '/^FAIL  /,/^  events /{/^  events /q;p}; s/, overflows \(.*//
+        /^note: .* passed /,/^faults that /p; /^warning|^error\[/p' <<< "$output")"
+    return $code
+}"#;
+
 /// Sends the programs of the checkout and of the crate through the stand-in for rumormill.
-/// The stand-in for Maelstrom starts the node as it was told to, and sends it three requests.
-const CARGO: &str = r#"
-export CARGO_NET_OFFLINE=true
+const TUTORIAL_COMMANDS: &str = r#"
 cargo() {
     if [ "$1 $2" = "run --" ] && [ "${PWD##*/}" = checkout ]; then
         rumormill "${@:3}"
     elif [ "$1 $2" = "run --" ]; then
         command cargo build &&
             MANUAL_NAME=target/debug/my-node MANUAL_PROGRAM=$CARGO_TARGET_DIR/debug/my-node rumormill "${@:3}"
+    elif [ "$1" = test ] && [ $# = 2 ]; then
+        PROPTEST_CASES=10 print_report "$2"
     else
-        command cargo "$@"
+        PROPTEST_CASES=2 command cargo "$@"
     fi
+}"#;
+
+/// The README's program is an example of a new crate, so that it shares that crate's build of the simulator.
+/// rumormill takes the options of Maelstrom, and stands in for it.
+const README_COMMANDS: &str = r#"
+example=$CARGO_TARGET_DIR/debug/examples/main
+cargo() {
+    case $* in
+        test) print_report --example main ;;
+        "run -q") command cargo build --example main < /dev/null && "$example" ;;
+        *) false ;;
+    esac
 }
 maelstrom() {
-    [ "$1 $2 $3 $4 $6" = "test -w broadcast --bin --" ] &&
-        head -n 3 ../examples/requests.jsonl | "${5/#target/$CARGO_TARGET_DIR}" "${@:7}" | grep -F '[42]'
+    rumormill "${@/#target\/debug\/my-set/$example}" --virtual | grep '^PASS' > /dev/null
 }"#;
+
+/// Returns a shell that builds crates in the shared folder, and has these stand-ins for commands.
+fn open_session(folder: &SharedFolder, commands: &str) -> Session {
+    let settings = PLAIN_BUILD.map(|(name, value)| format!("{name}={value}")).join(" ");
+    let target = folder.target();
+    let target = target.display();
+    Session::new(&format!(
+        "export {settings} CARGO_NET_OFFLINE=true CARGO_TARGET_DIR='{target}'{PRINT_REPORT}{commands}"
+    ))
+}
+
+/// UPDATE_EXPECT=1 writes today's failure into the README.
+#[test]
+fn the_node_of_the_readme_fails_is_replayed_is_fixed_and_serves() {
+    if skip_without(&["bash", "cargo", "cc", TRACING]) {
+        return;
+    }
+
+    let folder = SharedFolder::lock();
+    let session = open_session(&folder, README_COMMANDS);
+    let run = |command: &str| {
+        let prompt = format!("$ {command}");
+        session.run_console(&prompt, Comparison::Exact)[prompt.len()..].replace("examples/", "src/")
+    };
+    session.run_script("rumormill new --crate my-node; cd my-node; mkdir examples");
+
+    let node = find_block_with(README, "impl Node");
+    session.write("examples/main.rs", &node);
+    let failure = run("cargo test\n");
+    assert!(failure.starts_with("FAIL  "), "{failure}");
+
+    // A replay has the verdict, but no diagram.
+    let replay = run(&find_block_with(README, "RUMORMILL_REPLAY"));
+    assert_eq!(Some(replay.trim_end()), failure.lines().next());
+
+    let fixed_node = node.replace("// ctx.", "ctx.");
+    session.write("examples/main.rs", &(fixed_node + &find_block_with(README, "fn main")));
+    let pass = run("cargo test\n");
+    assert!(pass.contains("it retested") && !pass.contains("warning"), "{pass}");
+
+    let serving = find_block_with(README, "$ maelstrom");
+    assert_eq!(session.run_console(&serving, Comparison::Exact), serving);
+
+    let page = read(README).replace(&find_block_with(README, "FAIL  "), &failure);
+    expect_file![root().join(README)].assert_eq(&page);
+}
 
 #[test]
 fn the_rust_tutorial_works() {
@@ -39,14 +110,9 @@ fn the_rust_tutorial_works() {
     }
 
     let folder = SharedFolder::lock();
-    let settings = PLAIN_BUILD.map(|(name, value)| format!("{name}={value}")).join(" ");
-    let session =
-        Session::new(&format!("export {settings} CARGO_TARGET_DIR='{}'{CARGO}", folder.target().display()));
+    let session = open_session(&folder, TUTORIAL_COMMANDS);
     session.run_script("mkdir checkout; cd checkout");
     session.run_page(PAGE);
-
-    session.run_script("cd ..; rm -r my-node");
-    session.run_script(&find_block_with("README.md", "new --crate"));
 
     session.run_script("mkdir examples");
     session.write("examples/shipped.rs", &find_listing("docs/guides/running-a-node.md", "rust,ignore"));
@@ -68,13 +134,11 @@ fn the_added_dependency_has_the_simulator_but_not_the_commands() {
         return;
     }
 
-    let session = Session::new("export CARGO_NET_OFFLINE=true");
-    session.run_script(&format!("ln -s '{}' rumormill; mkdir -p user/src; cd user", root().display()));
-    session.write("src/lib.rs", "");
-    for page in ["README.md", INSTALLING] {
-        let commands = find_block_with(page, "cargo add");
-        session.write("Cargo.toml", "[package]\nname = 'user'\nedition = '2024'\n[workspace]\n");
-        session.run_script(&commands.replace(&format!("--git {PLACEHOLDER}"), "--path ../rumormill"));
+    for (page, setup) in [(README, ""), (INSTALLING, "cargo new user; cd user")] {
+        let session = Session::new("export CARGO_NET_OFFLINE=true");
+        let path = format!("--path '{}'", root().display());
+        let commands = find_block_with(page, "cargo add").replace(&format!("--git {PLACEHOLDER}"), &path);
+        session.run_script(&format!("{setup}\n{commands}"));
 
         session.run_script("cargo tree > tree; grep rumormill-engine tree; grep rumormill-replicas tree");
         session.run_script("! grep clap tree");

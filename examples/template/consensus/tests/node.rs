@@ -1,12 +1,22 @@
-//! Three ways to test a node: a cluster that the test controls, every combination of a few faults, and random
-//! storms.
+//! The first test searches for bugs. The others control a cluster, and try every combination of a few faults.
 
-use my_node::MyNode;
+use my_node::{Config, MyNode};
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::explore::{Bounds, Kind, explore};
+use rumormill::prelude::*;
 use rumormill::run::{assert_all_fixed, of};
-use rumormill::strategy::{Budget, storms};
 use rumormill::workload::lin_kv::{Request, Response};
+
+/// Makes many short runs on all cores, with random requests and faults, and with new seeds each time.
+/// A run that fails is shrunk, and saved in node-failures/. Commit the file: this test begins with it.
+#[test]
+fn all_responses_are_linearizable() {
+    Test::<MyNode>::new("linearizable", |sim| {
+        sim.nodes(3, Config::default()).tolerates(1);
+        sim.workload();
+    })
+    .assert_pass_within(Budget::Seconds(12));
+}
 
 /// A test that fails with this cluster prints a scenario that repeats the run.
 fn three_nodes() -> Cluster<MyNode> {
@@ -62,14 +72,7 @@ fn a_write_survives_any_two_faults() {
     explore(of::<MyNode>(), &cluster.scenario(), &bounds).assert_survived();
 }
 
-/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
-/// storm.json lists. A run that fails is shrunk, and saved in failures/.
-#[test]
-fn any_storm_passes() {
-    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(12));
-}
-
-/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+/// Repeats each failure that a hunt or `explore` has saved in failures/. Commit the files.
 #[test]
 fn saved_failures_are_fixed() {
     assert_all_fixed::<MyNode>("failures");

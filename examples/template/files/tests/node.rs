@@ -1,12 +1,24 @@
-//! Three ways to test a store: a single node, a cluster that the test controls, and random storms.
+//! The first test searches for bugs. The others test a single node, and control a cluster.
 
 use my_node::{Config, MyNode};
 use rumormill::cluster::{Cluster, ms};
+use rumormill::fs;
+use rumormill::prelude::*;
 use rumormill::run::assert_all_fixed;
 use rumormill::solo::Solo;
-use rumormill::strategy::{Budget, storms};
+use rumormill::test::Fault;
 use rumormill::workload::g_set::Request;
-use rumormill::{NodeId, fs};
+
+/// Makes many short runs on all cores, with random requests and faults, and with new seeds each time.
+/// A run that fails is shrunk, and saved in node-failures/. Commit the file: this test begins with it.
+#[test]
+fn no_acknowledged_element_is_lost() {
+    Test::<MyNode>::new("durable", |sim| {
+        sim.nodes(1, Config { records_per_log: 8 }).with_faults([Fault::FailingDisk, Fault::FullDisk]);
+        sim.workload();
+    })
+    .assert_pass_within(Budget::Seconds(12));
+}
 
 #[test]
 fn a_snapshot_replaces_the_log() {
@@ -35,14 +47,7 @@ fn a_record_that_was_read_after_a_kill_survives_a_power_loss() {
     assert!(cluster.node(0).elements.contains(&42.into()));
 }
 
-/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
-/// storm.json lists. A run that fails is shrunk, and saved in failures/.
-#[test]
-fn any_storm_passes() {
-    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(12));
-}
-
-/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+/// Repeats each failure that a hunt has saved in failures/. Commit the files.
 #[test]
 fn saved_failures_are_fixed() {
     assert_all_fixed::<MyNode>("failures");

@@ -1,4 +1,5 @@
-//! Two ways to test an async node: a cluster that the test controls, and random storms.
+//! Two ways to test an async node: a cluster that the test controls, and a search with the faults of
+//! storm.json. `rumormill::Test` cannot run an async node.
 //! The tests are not async, because the simulator gives each node a runtime of its own.
 
 use my_node::MyNode;
