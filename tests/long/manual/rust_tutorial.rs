@@ -134,13 +134,16 @@ fn the_added_dependency_has_the_simulator_but_not_the_commands() {
         return;
     }
 
-    for (page, setup) in [(README, ""), (INSTALLING, "cargo new user; cd user")] {
+    for (page, setup, check) in [
+        (README, "", "grep rumormill-steps tree"),
+        (INSTALLING, "cargo new user; cd user", "grep rumormill-replicas tree"),
+    ] {
         let session = Session::new("export CARGO_NET_OFFLINE=true");
         let path = format!("--path '{}'", root().display());
         let commands = find_block_with(page, "cargo add").replace(&format!("--git {PLACEHOLDER}"), &path);
         session.run_script(&format!("{setup}\n{commands}"));
 
-        session.run_script("cargo tree > tree; grep rumormill-engine tree; grep rumormill-replicas tree");
+        session.run_script(&format!("cargo tree > tree; grep rumormill-engine tree; {check}"));
         session.run_script("! grep clap tree");
     }
 }
