@@ -13,7 +13,9 @@ use crate::base::hash::{hash_of, mix};
 
 /// An insertion-ordered set with constant-time lookup, 16 bytes inline. A set of one value does not allocate,
 /// which saves memory in very large clusters, where nodes often hold a single value.
-#[derive(Clone, Debug, Default)]
+///
+/// Two sets with the same values are equal, whatever their order. So replicas can be compared by their sets.
+#[derive(Clone, Default)]
 pub struct ValueSet(SetRepr);
 
 #[derive(Clone, Debug, Default)]
@@ -329,7 +331,13 @@ impl<'de> Deserialize<'de> for ValueSet {
 
 impl PartialEq for ValueSet {
     fn eq(&self, other: &ValueSet) -> bool {
-        self.iter().eq(other.iter())
+        self.len() == other.len() && self.iter().all(|value| other.contains(value))
+    }
+}
+
+impl std::fmt::Debug for ValueSet {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_set().entries(self.iter()).finish()
     }
 }
 
@@ -338,8 +346,23 @@ impl Eq for ValueSet {}
 impl Hash for ValueSet {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write_usize(self.len());
-        for value in self.iter() {
-            value.hash(state);
-        }
+        // A sum does not depend on the order.
+        state.write_u64(self.iter().map(hash_of).fold(0, u64::wrapping_add));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_order_of_insertion_changes_neither_equality_nor_the_hash() {
+        let to_set = |values: [i64; 3]| values.into_iter().map(Value::from).collect::<ValueSet>();
+        let [set, reversed, other] = [[1, 2, 3], [3, 2, 1], [1, 2, 4]].map(to_set);
+
+        assert_eq!(set, reversed);
+        assert_eq!(hash_of(&set), hash_of(&reversed));
+        assert_ne!(set, other);
+        assert_eq!(format!("{reversed:?}"), "{3, 2, 1}");
     }
 }
