@@ -86,10 +86,15 @@ impl Scenario {
     /// [`validate_and_fill_defaults`](Scenario::validate_and_fill_defaults).
     #[doc(hidden)]
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
-        let config = parse_config(&self.protocol.to_drawn(self.seed));
+        let config = self.protocol_config::<N>();
         let schedule = self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>());
         // `setup_for` does not know the workload, so `memory`, which creates the clients' state, is set here.
         Setup { memory: N::Workload::memory, ..self.setup_for(config, schedule) }
+    }
+
+    /// Returns the settings that the nodes see.
+    pub(crate) fn protocol_config<N: Node>(&self) -> N::Config {
+        self.protocol.draw_settings(self.seed).expect(ALREADY_VALIDATED).read().expect(ALREADY_VALIDATED)
     }
 
     /// Returns the settings of the workload.
@@ -99,8 +104,7 @@ impl Scenario {
 
     /// Returns what protocol `N` says about its settings.
     pub(crate) fn review_settings<N: Node>(&self) -> SettingsReview {
-        let config = parse_config(&self.protocol.to_drawn(self.seed));
-        SettingsReview::of::<N>(&config, Some(self.members().present_count()))
+        SettingsReview::of::<N>(&self.protocol_config::<N>(), Some(self.members().present_count()))
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.

@@ -5,7 +5,7 @@
 use rumormill_node::base::id::labels::NodeLabels;
 use rumormill_node::node::roles::layout::{RoleLayout, show_to_handlers};
 
-use super::document::{Document, ScenarioError};
+use super::document::ScenarioError;
 use super::{Choice, Scenario};
 use crate::base::id::{NodeId, NodeSet};
 use crate::node::Node;
@@ -17,9 +17,7 @@ pub(crate) fn layout_of<N: Node>(protocol: &Choice) -> Option<RoleLayout> {
         return None;
     }
 
-    let settings = Document::parse("the settings", &protocol.to_drawn(0).config.0).ok()?;
-    let config = settings.root().read().ok()?;
-    RoleLayout::of::<N>(&config)
+    RoleLayout::of::<N>(&protocol.draw_settings(0).ok()?.read().ok()?)
 }
 
 /// Derives the roles from the names of the nodes, and returns each role with its nodes.

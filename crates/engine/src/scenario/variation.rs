@@ -3,7 +3,6 @@
 //! Both are written among the settings of the protocol, so they go wherever those go, and vanish if another
 //! protocol replaces it. Their keys begin with `@`, unlike any field in Rust. The node never sees them.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use rumormill_node::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse};
@@ -154,7 +153,7 @@ fn read_chances(item: &Item) -> Result<RarePathChances, ScenarioError> {
 }
 
 fn parse(settings: &Raw) -> Item {
-    Document::parse("the settings", &settings.0).expect("settings are valid JSON").root().clone()
+    Document::parse("the settings", &settings.0).expect("settings are valid JSON").into_root()
 }
 
 fn list_values(object: &Item) -> &[Item] {
@@ -186,15 +185,17 @@ impl Choice {
         if self.config.0.contains(key) { Some(parse(&self.config)) } else { None }
     }
 
-    /// Returns the protocol with the settings that the nodes of a run see: each `@vary` list is replaced by
-    /// its value for this seed, and the other `@` keys are removed.
-    pub(crate) fn to_drawn(&self, seed: u64) -> Cow<'_, Choice> {
-        let Some(mut settings) = self.parse_if_has("@") else { return Cow::Borrowed(self) };
+    /// Returns the settings that the nodes of a run see: each `@vary` list is replaced by its value for this
+    /// seed, and the other `@` keys are removed.
+    pub(crate) fn draw_settings(&self, seed: u64) -> Result<Item, ScenarioError> {
+        let mut settings = Document::parse("the settings", &self.config.0)?.into_root();
         settings.take_field(RARE_PATHS);
-        for (path, object) in settings.find_objects_with(VARY) {
-            *object = draw_value(object, &path, seed).clone();
+        if self.config.0.contains(VARY) {
+            for (path, object) in settings.find_objects_with(VARY) {
+                *object = draw_value(object, &path, seed).clone();
+            }
         }
-        Cow::Owned(Choice { name: self.name.clone(), config: Raw(settings.json()) })
+        Ok(settings)
     }
 
     /// Returns each setting that has a `@vary` list, with the value that it has for this seed.

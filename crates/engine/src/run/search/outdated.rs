@@ -77,7 +77,7 @@ pub(super) fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Optio
 fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
     let choice: Choice = document.get("protocol")?.ok()?;
     let seed = document.get("seed").and_then(Result::ok).unwrap_or_default();
-    let settings: Json = serde_json::from_str(&choice.to_drawn(seed).config.0).ok()?;
+    let settings: Json = serde_json::from_str(&choice.draw_settings(seed).ok()?.json()).ok()?;
     let nodes: u32 = document.get("nodes")?.ok()?;
     let workload: Choice = document.get("workload")?.ok()?;
 

@@ -97,7 +97,7 @@ impl ScenarioError {
     }
 
     /// Prepends a dotted path to the error's path. The path of the root is "".
-    pub(in crate::scenario) fn under_path(self, path: &str) -> ScenarioError {
+    pub(crate) fn under_path(self, path: &str) -> ScenarioError {
         if path.is_empty() { self } else { self.under_key(path) }
     }
 

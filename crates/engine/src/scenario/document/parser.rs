@@ -1,118 +1,212 @@
-//! Parses JSON text into a tree of items, each with its byte offset for error messages.
-
-use std::fmt;
-
-use serde::de::{self, Visitor};
-use serde::{Deserialize, Deserializer};
-use serde_json::value::RawValue;
+//! Parses strict JSON into a tree of items, each with its byte offset for error messages.
+//!
+//! serde_json has no offsets. Its raw values give them, but then each level of nesting is scanned again, and
+//! a test parses its settings several times for each run. This module does not explain a syntax error.
 
 use super::{Item, ItemKind, ItemOrigin, MAX_NESTING, ScenarioError, json_error_message};
 use crate::base::hash::IndexSet;
 
-pub(super) struct ItemParser<'a> {
-    pub(super) text: &'a str,
+/// The number of an object's first keys with which a new one is compared. Later ones are kept in a set.
+const SCANNED_KEYS: usize = 32;
+
+type ParseResult<T> = Result<T, ScenarioError>;
+
+/// Parses a text with one value. Fails on a syntax error, a duplicate key, and nesting that is too deep.
+pub(super) fn parse_strict(text: &str) -> ParseResult<Item> {
+    let mut parser = ItemParser { text, bytes: text.as_bytes(), offset: 0 };
+    let item = parser.parse_item(0)?;
+    parser.skip_space();
+    if parser.offset == text.len() { Ok(item) } else { Err(to_syntax_error()) }
 }
 
-impl<'a> ItemParser<'a> {
-    /// Returns the byte offset of `slice`, which must be a subslice of `self.text`.
-    fn offset(&self, slice: &str) -> usize {
-        (slice.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
+fn to_syntax_error() -> ScenarioError {
+    ScenarioError::new("not JSON")
+}
+
+struct ItemParser<'a> {
+    text: &'a str,
+    bytes: &'a [u8],
+    offset: usize,
+}
+
+impl ItemParser<'_> {
+    /// Returns the next byte, or 0 at the end. That is valid nowhere.
+    fn peek(&self) -> u8 {
+        if self.offset < self.bytes.len() { self.bytes[self.offset] } else { 0 }
     }
 
-    /// Converts valid JSON into an item, recursively.
-    /// Fails on duplicate keys and on nesting that is too deep.
-    pub(super) fn parse_item(&self, raw: &'a RawValue, depth: usize) -> Result<Item, ScenarioError> {
-        let json = raw.get();
-        let origin = ItemOrigin::Text(self.offset(json));
+    /// Skips the next byte if it is this one, and returns whether it was.
+    fn take(&mut self, byte: u8) -> bool {
+        let is_next = self.peek() == byte;
+        if is_next {
+            self.offset += 1;
+        }
+        is_next
+    }
+
+    fn skip_space(&mut self) {
+        while let b' ' | b'\n' | b'\r' | b'\t' = self.peek() {
+            self.offset += 1;
+        }
+    }
+
+    fn parse_item(&mut self, depth: usize) -> ParseResult<Item> {
+        self.skip_space();
+        let origin = ItemOrigin::Text(self.offset);
         if depth > MAX_NESTING {
             let text = format!("nested deeper than {MAX_NESTING} levels");
             return Err(ScenarioError::new(text).or_origin(&origin));
         }
 
-        let kind = match json.as_bytes()[0] {
-            b'{' => ItemKind::Object(self.parse_fields(json, &origin, depth)?),
-            b'[' => ItemKind::List(self.parse_elements(json, &origin, depth)?),
-            b'"' => ItemKind::Text(from_json(json, &origin)?),
-            b't' => ItemKind::Bool(true),
-            b'f' => ItemKind::Bool(false),
-            b'n' => ItemKind::Null,
-            _ => ItemKind::Number(json.to_owned()),
+        let kind = match self.peek() {
+            b'{' => ItemKind::Object(self.parse_fields(depth)?),
+            b'[' => ItemKind::List(self.parse_elements(depth)?),
+            b'"' => ItemKind::Text(self.parse_string()?),
+            b't' => self.parse_word("true", ItemKind::Bool(true))?,
+            b'f' => self.parse_word("false", ItemKind::Bool(false))?,
+            b'n' => self.parse_word("null", ItemKind::Null)?,
+            _ => ItemKind::Number(self.parse_number()?),
         };
         Ok(Item { origin, kind })
     }
 
-    /// Parses the fields of the object `json`.
-    fn parse_fields(
-        &self,
-        json: &'a str,
-        origin: &ItemOrigin,
-        depth: usize,
-    ) -> Result<Vec<(String, Item)>, ScenarioError> {
-        let RawFields(raw_fields) = from_json(json, origin)?;
-        let mut fields = Vec::with_capacity(raw_fields.len());
-        let mut keys = IndexSet::default();
-        let mut previous_end = self.offset(json) + 1;
-        for (key, raw) in raw_fields {
-            // The key starts at the first quote after the previous value, since only a comma and white space
-            // lie between.
-            let key_offset = previous_end + self.text[previous_end..].find('"').unwrap_or_default();
-            let key_origin = ItemOrigin::Text(key_offset);
-            previous_end = self.offset(raw.get()) + raw.get().len();
-            if !keys.insert(key.clone()) {
-                return Err(ScenarioError::at(key, "the key is given twice").or_origin(&key_origin));
+    /// Skips the opening bracket or the comma before an entry, or else the closing bracket.
+    /// Returns whether an entry follows.
+    fn begin_entry(&mut self, entry_count: usize, closing: u8) -> ParseResult<bool> {
+        if entry_count == 0 {
+            self.offset += 1;
+        }
+
+        self.skip_space();
+        if self.take(closing) {
+            return Ok(false);
+        }
+        if entry_count == 0 || self.take(b',') { Ok(true) } else { Err(to_syntax_error()) }
+    }
+
+    fn parse_fields(&mut self, depth: usize) -> ParseResult<Vec<(String, Item)>> {
+        let mut fields: Vec<(String, Item)> = Vec::new();
+        let mut later_keys: Option<IndexSet<String>> = None;
+        while self.begin_entry(fields.len(), b'}')? {
+            self.skip_space();
+            let origin = ItemOrigin::Text(self.offset);
+            let key = self.parse_string()?;
+            let is_repeated = fields.iter().take(SCANNED_KEYS).any(|(other, _)| *other == key)
+                || (fields.len() >= SCANNED_KEYS && !later_keys.get_or_insert_default().insert(key.clone()));
+            if is_repeated {
+                return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
             }
 
-            let mut item = self.parse_item(raw, depth + 1).map_err(|error| error.under_key(&key))?;
+            self.skip_space();
+            if !self.take(b':') {
+                return Err(to_syntax_error());
+            }
+
             // Errors should point to the key, not to the value.
-            item.origin = key_origin;
-            fields.push((key, item));
+            let Item { kind, .. } = self.parse_item(depth + 1).map_err(|error| error.under_key(&key))?;
+            fields.push((key, Item { origin, kind }));
         }
         Ok(fields)
     }
 
-    /// Parses the elements of the list `json`.
-    fn parse_elements(
-        &self,
-        json: &'a str,
-        origin: &ItemOrigin,
-        depth: usize,
-    ) -> Result<Vec<Item>, ScenarioError> {
-        let elements: Vec<&'a RawValue> = from_json(json, origin)?;
-        let mut items = Vec::with_capacity(elements.len());
-        for (index, raw) in elements.iter().enumerate() {
-            let item = self.parse_item(raw, depth + 1);
-            items.push(item.map_err(|error| error.under_key(&index.to_string()))?);
+    fn parse_elements(&mut self, depth: usize) -> ParseResult<Vec<Item>> {
+        let mut items = Vec::new();
+        while self.begin_entry(items.len(), b']')? {
+            let item = self.parse_item(depth + 1);
+            items.push(item.map_err(|error| error.under_key(&items.len().to_string()))?);
         }
         Ok(items)
     }
-}
 
-/// Deserializes JSON, and attributes an error to `origin`.
-fn from_json<'a, T: Deserialize<'a>>(json: &'a str, origin: &ItemOrigin) -> Result<T, ScenarioError> {
-    serde_json::from_str(json)
-        .map_err(|error| ScenarioError::new(json_error_message(&error)).or_origin(origin))
-}
-
-/// The fields of an object in order, including repeated ones.
-struct RawFields<'a>(Vec<(String, &'a RawValue)>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for RawFields<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<RawFields<'a>, D::Error> {
-        struct FieldsVisitor;
-        impl<'de> Visitor<'de> for FieldsVisitor {
-            type Value = RawFields<'de>;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-            fn visit_map<A: de::MapAccess<'de>>(self, mut map: A) -> Result<RawFields<'de>, A::Error> {
-                let mut fields = Vec::new();
-                while let Some(field) = map.next_entry::<String, &'de RawValue>()? {
-                    fields.push(field);
-                }
-                Ok(RawFields(fields))
-            }
+    fn parse_string(&mut self) -> ParseResult<String> {
+        let start = self.offset;
+        if !self.take(b'"') {
+            return Err(to_syntax_error());
         }
 
-        deserializer.deserialize_map(FieldsVisitor)
+        let mut has_escape = false;
+        loop {
+            match self.peek() {
+                b'"' => break,
+                b'\\' => {
+                    has_escape = true;
+                    self.offset += 2;
+                }
+                0..b' ' => return Err(to_syntax_error()),
+                _ => self.offset += 1,
+            }
+        }
+        self.offset += 1;
+
+        if !has_escape {
+            return Ok(self.text[start + 1..self.offset - 1].to_owned());
+        }
+        serde_json::from_str(&self.text[start..self.offset]).map_err(|error| {
+            ScenarioError::new(json_error_message(&error)).or_origin(&ItemOrigin::Text(start))
+        })
+    }
+
+    fn parse_word(&mut self, word: &str, kind: ItemKind) -> ParseResult<ItemKind> {
+        if word.bytes().all(|byte| self.take(byte)) { Ok(kind) } else { Err(to_syntax_error()) }
+    }
+
+    /// Returns a number as it is written.
+    fn parse_number(&mut self) -> ParseResult<String> {
+        let start = self.offset;
+        self.take(b'-');
+        if !self.take(b'0') {
+            self.skip_digits()?;
+        }
+        if self.take(b'.') {
+            self.skip_digits()?;
+        }
+        if self.take(b'e') || self.take(b'E') {
+            _ = self.take(b'+') || self.take(b'-');
+            self.skip_digits()?;
+        }
+        Ok(self.text[start..self.offset].to_owned())
+    }
+
+    /// Skips at least one digit.
+    fn skip_digits(&mut self) -> ParseResult<()> {
+        let start = self.offset;
+        while self.peek().is_ascii_digit() {
+            self.offset += 1;
+        }
+        if self.offset > start { Ok(()) } else { Err(to_syntax_error()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    #[test]
+    fn it_agrees_with_serde_json_on_each_small_change_of_a_text() {
+        let text =
+            r#" {"a": [0, -1.5e+3, true, null], "é\"": {"c": "\u00e9\n", "d": [], "e": {}}, "f": false}"#;
+        let insertions =
+            ["", ",", ":", "\"", "\\", "0", "-", ".", "e", " ", "\n", "\0", "]", "}", "[", "{", "é"];
+        for (offset, letter) in text.char_indices() {
+            for rest in [&text[offset..], &text[offset + letter.len_utf8()..], ""] {
+                for insertion in insertions {
+                    let changed = format!("{}{insertion}{rest}", &text[..offset]);
+                    let ours = parse_strict(&changed).ok().map(|item| item.json());
+                    let ours = ours.map(|json| serde_json::from_str::<Value>(&json).unwrap());
+                    assert_eq!(ours, serde_json::from_str(&changed).ok(), "{changed}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_repeated_key_is_found_anywhere_in_a_large_object() {
+        let fields: String = (0..3 * SCANNED_KEYS).map(|number| format!("\"{number}\": 0, ")).collect();
+        for number in 0..=3 * SCANNED_KEYS {
+            let result = parse_strict(&format!("{{{fields}\"{number}\": 0}}"));
+            assert_eq!(result.is_ok(), number == 3 * SCANNED_KEYS);
+        }
     }
 }
