@@ -1,6 +1,7 @@
 //! A check that payloads survive serialization: each payload is serialized, parsed again, and compared.
 //! Error messages tell the author of the payload's type how to fix the type.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
@@ -50,11 +51,37 @@ impl NotSerializable {
 /// # Errors
 /// If the payload cannot be serialized or parsed, or the result differs.
 pub fn check_round_trip<T: Data>(payload: &T) -> Result<String, NotSerializable> {
-    let round_trip = RoundTripCheck { payload, hash: hash_of(payload), parse: &parse_and_hash::<T> };
-    round_trip.check(encoded(payload)).map_err(|reason| {
+    check_encoded(payload, hash_of(payload), encoded(payload))
+}
+
+fn check_encoded<T: Data>(
+    payload: &T,
+    hash: u64,
+    encoded: Result<String, serde_json::Error>,
+) -> Result<String, NotSerializable> {
+    RoundTripCheck { payload, hash, parse: &parse_and_hash::<T> }.check(encoded).map_err(|reason| {
         let type_path = variant_path(std::any::type_name::<T>(), &format!("{payload:?}"));
         NotSerializable { type_path, reason }
     })
+}
+
+/// The hash and the body of the latest payload of one type that has passed the check.
+#[derive(Clone, Debug, Default)]
+pub struct LatestRoundTrip(Option<(u64, String)>);
+
+impl LatestRoundTrip {
+    /// Like [`check_round_trip`], but does not parse a body again, such as that of a multicast.
+    ///
+    /// # Errors
+    /// As for that function.
+    pub fn check<T: Data>(&mut self, payload: &T) -> Result<(), NotSerializable> {
+        let hash = hash_of(payload);
+        let encoded = encoded(payload);
+        if !matches!((&self.0, &encoded), (Some(latest), Ok(body)) if latest.0 == hash && latest.1 == *body) {
+            self.0 = Some((hash, check_encoded(payload, hash, encoded)?));
+        }
+        Ok(())
+    }
 }
 
 fn parse_and_hash<T: Data>(tag: &str, body: &str) -> Result<(u64, Box<dyn fmt::Debug>), DecodeError> {
@@ -93,20 +120,15 @@ impl RoundTripCheck<'_> {
             ));
         }
 
-        // Send the body through a complete line.
-        // If the envelope does not come back intact, a field of the payload has overwritten it.
         let mut line = Vec::new();
         write_line(&mut line, Envelope { src: "n0", dest: "n1", in_reply_to: Some(1), msg_id: 2 }, &body);
         let line = String::from_utf8(line).expect("JSON is UTF-8");
-        let parsed = Line::parse(&line).map_err(|_| RESERVED_FIELD_HINT.to_owned())?;
-        let (Ok(tag), Some(1), Some(2)) = (&parsed.tag, parsed.in_reply_to, parsed.msg_id) else {
-            return Err(RESERVED_FIELD_HINT.to_owned());
-        };
+        let (tag, received) = receive_line(&line, &body).ok_or_else(|| RESERVED_FIELD_HINT.to_owned())?;
         if RESERVED_TYPES.contains(&tag.as_ref()) {
             return Err(format!("its type is {tag:?}, which Maelstrom reserves; choose another name"));
         }
 
-        self.check_parsing(tag, parsed.body, &body)?;
+        self.check_parsing(&tag, received, &body)?;
         Ok(body)
     }
 
@@ -136,6 +158,41 @@ impl RoundTripCheck<'_> {
         let passes_alone = (self.parse)(tag, body).is_ok_and(|(hash, _)| hash == self.hash);
         Err(if passes_alone { RESERVED_FIELD_HINT.to_owned() } else { reason })
     }
+}
+
+/// Returns the `type` and the body of the line with a payload, as its receiver sees them. Returns `None` if
+/// the envelope does not come back intact, because a field of the payload has overwritten it.
+fn receive_line<'a>(line: &'a str, payload: &'a str) -> Option<(Cow<'a, str>, &'a str)> {
+    // Parsing the line takes more than half of a check, and most payloads cannot affect the envelope.
+    if let Some(tag) = find_harmless_tag(payload) {
+        let start = line[1..].find('{')? + 1;
+        return Some((tag.into(), line[start..].strip_suffix("}\n")?));
+    }
+
+    let Ok(Line { tag: Ok(tag), body, in_reply_to: Some(1), msg_id: Some(2), .. }) = Line::parse(line) else {
+        return None;
+    };
+    Some((tag, body))
+}
+
+/// Returns the `type` of a flat body that has no escapes, and no further string that is a key of the envelope.
+fn find_harmless_tag(body: &str) -> Option<&str> {
+    let (tag, _) = body.strip_prefix("{\"type\": \"")?.split_once('"')?;
+
+    let mut rest = &body.as_bytes()["{\"type\"".len()..];
+    while let [first, later @ ..] = rest {
+        let is_key = |key: &str| later.starts_with(key.as_bytes());
+        match (first, later) {
+            (b'\\', _) => return None,
+            (b'"', [b't' | b'm' | b'i', ..])
+                if is_key("type\"") || is_key("msg_id\"") || is_key("in_reply_to\"") =>
+            {
+                return None;
+            }
+            _ => rest = later,
+        }
+    }
+    Some(tag)
 }
 
 const RESERVED_FIELD_HINT: &str =
@@ -355,6 +412,20 @@ mod tests {
             More::Long cannot be sent between processes: it has 5000027 bytes, but a line may have at most 4194304; send smaller messages
             More::Error cannot be sent between processes: its type is "error", which Maelstrom reserves; choose another name
         "#]].assert_eq(&(errors.join("\n") + "\n"));
+    }
+
+    #[test]
+    fn a_key_of_the_envelope_may_be_a_value() {
+        for text in ["type", "msg_id", "a \"quoted\" {"] {
+            check_round_trip(&Valid::Wrapped(Inner { deep: vec![Some(text.to_owned())] })).unwrap();
+        }
+    }
+
+    #[test]
+    fn a_payload_with_the_latest_body_but_other_contents_is_checked() {
+        let mut latest = LatestRoundTrip::default();
+        let passes = [0, 0, 2, 2].map(|gone| latest.check(&Odd::Skipped { kept: 1, gone }).is_ok());
+        assert_eq!(passes, [true, true, false, false]);
     }
 
     #[test]
