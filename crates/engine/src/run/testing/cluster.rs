@@ -35,9 +35,8 @@ use crate::node::log::LogQueue;
 use crate::node::{LogLine, Node, RequestOf, ResponseOf, View};
 use crate::run::execution::supervision::Supervision;
 use crate::run::search::protocol::{MissingDurable, of, read};
-use crate::scenario::Scenario;
-use crate::scenario::document::Document;
-use crate::sim::{Digest, Sim};
+use crate::scenario::{MAX_NODES, Scenario};
+use crate::sim::{Digest, Setup, Sim};
 use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, Workload};
 
 mod builder;
@@ -91,6 +90,8 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     sim: Simulation<'static, N>,
     journal: Journal<RequestOf<N>>,
     scenario: Scenario,
+    /// What the scenario has drawn at the start.
+    setup: Setup<N>,
     now: Time,
     /// Indices of the faults that the test began and did not end.
     active_faults: Vec<usize>,
@@ -125,17 +126,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     #[expect(clippy::new_ret_no_self, reason = "a cluster is configured before it starts")]
     pub fn new(nodes: u32) -> Builder<N> {
-        let protocol = kebab(type_name::<N>());
+        assert!((1..=MAX_NODES).contains(&nodes), "a cluster has from 1 to {MAX_NODES} nodes, not {nodes}");
+
         // The empty protocol settings may be invalid if some have no default.
         // They are checked only when the cluster starts.
-        let text = format!(
-            r#"{{ "name": "{protocol}", "nodes": {nodes}, "protocol": {{ "{protocol}": {{}} }},
-                "workload": {{ "{}": {{}} }}, "operations": [] }}"#,
-            N::Workload::NAME
-        );
-        let document = Document::parse("the cluster", &text);
-        let scenario = document.and_then(|document| Scenario::read(&document));
-        Builder::new(or_panic(scenario))
+        let protocol = kebab(type_name::<N>());
+        let scenario = Scenario::with_defaults(&protocol, nodes, &protocol, N::Workload::NAME);
+        Builder::new(Scenario { operations: Some(Vec::new()), ..scenario })
     }
 
     /// Returns a builder for a cluster with the settings, the load and the faults of a scenario file.

@@ -6,6 +6,8 @@ use std::marker::PhantomData;
 
 use rumormill_harness::panics::catch_node_panic;
 use rumormill_node::node::ambient::AmbientKind;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::journal::Journal;
 use super::{Cluster, Simulation, or_panic};
@@ -19,9 +21,9 @@ use crate::node::log::LogQueue;
 use crate::run::execution::supervision::Supervision;
 use crate::run::judging::warnings::DATE_WITHOUT_EFFECT;
 use crate::run::search::explicit::explicit_schedule;
-use crate::run::search::protocol::{of, read};
+use crate::run::search::protocol::{Protocol, of};
 use crate::run::testing::durable::assert_durable;
-use crate::scenario::document::Raw;
+use crate::scenario::document::{Document, Raw, ScenarioError};
 use crate::scenario::groups::NodeGroup;
 use crate::scenario::variation::to_rare_path_switch;
 use crate::scenario::{Scenario, TopologySeed};
@@ -31,7 +33,11 @@ use crate::sim::network::{Latency, LinkOverride};
 use crate::sim::{Setup, Sim, WhenBusy};
 use crate::workload::{Phase, Workload};
 
+/// What errors have in place of a position in a file.
+const NAME_IN_ERRORS: &str = "the cluster";
+
 /// Settings of a [`Cluster`] before it starts. They have the names and defaults of scenario files.
+/// A method panics if such a file could not have its value, such as a duration of centuries.
 #[must_use = "the cluster starts with `start`"]
 pub struct Builder<N> {
     scenario: Scenario,
@@ -58,8 +64,9 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Sets how long a [sync](crate::node::Context::sync) takes: a duration, or a distribution.
     /// The default is 1 ms.
+    #[track_caller]
     pub fn sync_time(mut self, time: impl Into<Latency>) -> Self {
-        self.scenario.disk.sync = time.into();
+        self.scenario.disk.sync = read_back("disk.sync", time.into());
         self
     }
 
@@ -70,33 +77,38 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 
     /// Sets the latency of messages between nodes: a duration, or a distribution.
+    #[track_caller]
     pub fn latency(mut self, latency: impl Into<Latency>) -> Self {
-        self.scenario.network.latency = latency.into();
+        self.scenario.network.latency = read_back("network.latency", latency.into());
         self
     }
 
     /// Sets an extra latency that is drawn once for each pair of nodes, and added to that of every message
     /// between them.
+    #[track_caller]
     pub fn pair_latency(mut self, latency: impl Into<Latency>) -> Self {
-        self.scenario.network.pair_latency = latency.into();
+        self.scenario.network.pair_latency = read_back("network.pair_latency", latency.into());
         self
     }
 
     /// Limits how much nodes and regions can send.
+    #[track_caller]
     pub fn bandwidth(mut self, limits: Bandwidth) -> Self {
-        self.scenario.network.bandwidth = Some(limits);
+        self.scenario.network.bandwidth = Some(read_back("network.bandwidth", limits));
         self
     }
 
     /// Sets the maximum size of a message between nodes. Longer messages are dropped.
+    #[track_caller]
     pub fn longest(mut self, size: ByteSize) -> Self {
-        self.scenario.network.longest = Some(size);
+        self.scenario.network.longest = Some(read_back("network.longest", size));
         self
     }
 
     /// Adds a group of nodes with its own bandwidth and its own share of the [load](Builder::load).
+    #[track_caller]
     pub fn group(mut self, group: NodeGroup) -> Self {
-        self.scenario.groups.push(group);
+        self.scenario.groups.push(read_back("groups", group));
         self
     }
 
@@ -113,8 +125,9 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 
     /// Sets the latency of requests and responses between clients and nodes.
+    #[track_caller]
     pub fn client_latency(mut self, latency: impl Into<Latency>) -> Self {
-        self.scenario.network.client_latency = latency.into();
+        self.scenario.network.client_latency = read_back("network.client_latency", latency.into());
         self
     }
 
@@ -139,20 +152,23 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 
     /// Overrides the latency, loss or duplication of some links for the whole run.
+    #[track_caller]
     pub fn links(mut self, links: LinkOverride) -> Self {
-        self.scenario.network.links.push(links);
+        self.scenario.network.links.push(read_back("network.links", links));
         self
     }
 
     /// Sets the topology that is announced to the nodes. Without it, they form a grid.
+    #[track_caller]
     pub fn topology(mut self, topology: Topology) -> Self {
-        self.scenario.topology = topology;
+        self.scenario.topology = read_back("topology", topology);
         self
     }
 
     /// Sets how long a client waits for a response.
+    #[track_caller]
     pub fn timeout(mut self, timeout: Span) -> Self {
-        self.scenario.timeout = timeout;
+        self.scenario.timeout = read_back("timeout", timeout);
         self
     }
 
@@ -161,7 +177,9 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         // The rare paths are stored in the configuration, so carry them over to the new one.
         let rare_paths = self.scenario.protocol.list_rare_paths();
         self.scenario.protocol.config = Raw::of_config(config);
-        self.scenario.protocol.set_rare_paths(&rare_paths);
+        if !rare_paths.is_empty() {
+            self.scenario.protocol.set_rare_paths(&rare_paths);
+        }
         self
     }
 
@@ -193,8 +211,9 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 
     /// Delays the load and the random faults, for example to let the nodes find each other.
+    #[track_caller]
     pub fn warmup(mut self, length: Span) -> Self {
-        self.scenario.warmup = length;
+        self.scenario.warmup = read_back("warmup", length);
         self
     }
 
@@ -210,8 +229,9 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 
     /// Adds random faults for as long as the load lasts.
+    #[track_caller]
     pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
-        self.scenario.nemesis = Some(nemesis);
+        self.scenario.nemesis = Some(read_back("nemesis", nemesis));
         self
     }
 
@@ -228,20 +248,19 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If a setting is invalid, or if the new nodes break an invariant. The message names it.
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
-        // Writing and reading the scenario validates the settings as those of a file.
-        let text = self.scenario.to_concise_json();
-        let validated = or_panic(read(of::<N>(), "the cluster", &text));
+        let validated = or_panic(validate(of::<N>(), &self.scenario));
         let missing_durable = assert_durable(of::<N>(), &validated);
         let scenario = explicit_schedule(of::<N>(), &validated);
         let names = scenario.show_roles::<N>();
-        let mut sim = build_sim::<N>(&scenario);
+        let setup = draw_setup::<N>(&scenario);
+        let mut sim = build_sim(&scenario, &setup).check_serialization();
         let log = LogQueue::default();
         sim.write_notes_to(&log);
 
         let supervision = Supervision::of_cluster(scenario.seed);
         if AmbientKind::of::<N>() == AmbientKind::Virtual {
             // The start is the only part of the run that is known, and so can be warmed up.
-            let mut discarded = build_sim::<N>(&scenario);
+            let mut discarded = build_sim(&scenario, &setup).check_serialization();
             discarded.report_handlers_to(supervision.status());
             _ = catch_node_panic(|| discarded.start_nodes());
         }
@@ -253,6 +272,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         let cluster = Cluster {
             sim,
             scenario,
+            setup,
             journal: Journal::new(self.checks_determinism),
             now: Time::ZERO,
             active_faults: Vec::new(),
@@ -269,13 +289,44 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 }
 
-/// Creates the simulator for a cluster that a test controls. The workload's final reads are left out.
-pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) -> Simulation<'a, N> {
-    let mut setup: Setup<N> = scenario.setup::<N>();
+/// Writes the value of a key as JSON and reads it again, because some of its limits are checked only then.
+#[track_caller]
+fn read_back<T: Serialize + DeserializeOwned>(key: &str, value: T) -> T {
+    let json = or_panic(serde_json::to_string(&value));
+    let read = Document::parse(NAME_IN_ERRORS, &json).and_then(|document| document.root().read());
+    or_panic(read.map_err(|error| error.under_path(key).with_position(NAME_IN_ERRORS)))
+}
+
+/// Makes the checks that follow the parsing of a file, and returns the scenario with all defaults.
+/// Writing and reading the whole file would take longer than a small test.
+fn validate(protocol: &dyn Protocol, scenario: &Scenario) -> Result<Scenario, ScenarioError> {
+    let result = match scenario.find_error() {
+        Some(error) => Err(error),
+        None => {
+            scenario.to_untyped_parts(NAME_IN_ERRORS).and_then(|parts| protocol.in_full(scenario, &parts))
+        }
+    };
+    result.map_err(|error| error.with_position(NAME_IN_ERRORS))
+}
+
+/// Returns the setup of a cluster that a test controls. The workload's final reads are left out.
+fn draw_setup<N: Node<Workload: Workload>>(scenario: &Scenario) -> Setup<N> {
+    let mut setup = scenario.setup::<N>();
     setup.operations.retain(|operation| operation.phase == Phase::Storm);
     setup.when_busy = WhenBusy::StandIn;
+    setup
+}
+
+/// Creates a simulator with the setup that a scenario has drawn, and with its current deviations.
+pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    drawn: &Setup<N>,
+) -> Simulation<'a, N> {
+    // A clone of the settings might share state with the nodes of another simulator.
+    let config = scenario.protocol_config::<N>();
+    let setup = Setup { config, deviations: scenario.deviations.clone(), ..drawn.clone() };
     let collector = N::Workload::witness(&setup.members);
-    let mut sim = Sim::with_start_date(setup, collector, scenario.start_date).check_serialization();
+    let mut sim = Sim::with_start_date(setup, collector, scenario.start_date);
     // The storm of such a cluster lasts as long as its test.
     sim.set_rare_paths(to_rare_path_switch(scenario, Time::MAX));
     sim
@@ -290,6 +341,28 @@ fn to_chance(probability: f64) -> Chance {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn new_builder() -> Builder<crate::protocol::gossip::Gossip> {
+        Cluster::new(2)
+    }
+
+    #[test]
+    #[should_panic(expected = "the cluster: timeout: ")]
+    fn a_value_that_no_file_can_have_is_refused() {
+        _ = new_builder().timeout(Span::FOREVER);
+    }
+
+    #[test]
+    #[should_panic(expected = "the cluster: network.latency: ")]
+    fn the_start_checks_the_keys_of_the_scenario() {
+        new_builder().latency(Latency::Uniform { min: Span::from_secs(2), max: Span::from_secs(1) }).start();
+    }
+
+    #[test]
+    #[should_panic(expected = "the cluster: workload.broadcast.rate: ")]
+    fn the_start_checks_the_settings_of_the_workload() {
+        new_builder().load(-1.0, Span::from_secs(1)).start();
+    }
 
     #[test]
     fn load_keeps_the_other_settings_of_the_workload() {
