@@ -76,6 +76,8 @@ pub struct Focus {
     pub sentence: String,
     /// The type of the requests that are shown only if they are cited.
     pub(crate) routine_request: Option<&'static str>,
+    /// Whether requests are the steps of clients that have columns, and so have the names of those.
+    pub(crate) has_client_nodes: bool,
 }
 
 impl Focus {

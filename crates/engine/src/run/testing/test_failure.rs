@@ -139,6 +139,7 @@ fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: 
     let _names = show_role_names(protocol, scenario);
     let mut focus = Focus::new(summary.evidence(), &summary.problems);
     focus.routine_request = scenario.is_of_node_test().then_some(END_OF_RUN);
+    focus.has_client_nodes = scenario.is_of_node_test() && scenario.has_steps();
     let (diagram, timeline) = draw(protocol, scenario, &focus);
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
 

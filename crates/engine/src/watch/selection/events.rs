@@ -178,6 +178,12 @@ impl<'a> Events<'a> {
         events
     }
 
+    /// Returns whether a request is none of the user's, and is not cited. It is neither shown nor counted.
+    pub(super) fn is_routine(&self, request: &Request) -> bool {
+        request.role < Role::Cited
+            && self.focus.routine_request == Some(&self.texts.at(request.invoke).label.head)
+    }
+
     /// Returns whether a request gets exactly one row, whatever its role is.
     pub(super) fn must_show(&self, request: &Request) -> bool {
         self.shows_all_writes && request.is_write()

@@ -208,7 +208,8 @@ impl<'a> RowWriter<'a> {
         let series = chosen.iter().flat_map(|candidate| candidate.series());
         let members = series.flat_map(|series| events.repeats.list_members(series));
         let mut shown = Tally::default();
-        shown[RowKind::Request] = calls.request_count;
+        let routine_count = events.requests.iter().filter(|request| events.is_routine(request)).count();
+        shown[RowKind::Request] = calls.request_count + routine_count;
         shown[RowKind::Message] = calls.message_count;
 
         RowWriter {
@@ -511,8 +512,9 @@ impl<'a> RowWriter<'a> {
         let transactions = &self.events.focus.transactions;
         match transactions.iter().position(|operation| *operation == request.operation) {
             Some(index) => format!("T{}: ", index + 1),
-            None if self.names_clients => format!("{}: ", request.client),
-            None => String::new(),
+            None if !self.names_clients => String::new(),
+            None if self.events.focus.has_client_nodes => format!("{}: ", request.node),
+            None => format!("{}: ", request.client),
         }
     }
 

@@ -85,8 +85,7 @@ fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let mut bursts: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     let mut loads: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     for (index, request) in RequestId::enumerate(requests) {
-        let is_routine = events.focus.routine_request == Some(&texts.at(request.invoke).label.head);
-        if is_routine && request.role < Role::Cited {
+        if events.is_routine(request) {
             continue;
         }
 
