@@ -20,6 +20,10 @@ use super::workload::{Event, Events, Execution, History, Reading, Success, Timed
 pub(super) fn judge_registers(history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
     let mut calls = list_calls(history, events);
     calls.extend(list_timed_calls(events));
+    if calls.is_empty() {
+        return Judged::new(Vec::new());
+    }
+
     calls.sort_by_key(|(_, call)| call.invoked);
     let (ids, calls): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
 

@@ -234,6 +234,9 @@ pub struct Failure {
     /// The node that is to blame, if several report the same failure.
     #[serde(skip)]
     pub culprit: Option<NodeId>,
+    /// Whether no node has done anything since the end of the run has begun.
+    #[serde(skip)]
+    pub is_of_idle_nodes: bool,
 }
 
 /// As for [`Success`], the hash has only what is written as JSON.
@@ -303,6 +306,7 @@ impl Failure {
             place: place.to_string(),
             id: None,
             culprit: None,
+            is_of_idle_nodes: false,
         }
     }
 }
@@ -435,6 +439,10 @@ impl Workload for Steps {
     /// The end of a run, which the hosts make themselves, takes its place.
     fn recovery_plan(_: &Settings, _: &History) -> Option<RecoveryPlan<Request, Response>> {
         None
+    }
+
+    fn is_of_idle_nodes(response: &Response) -> bool {
+        matches!(response, Response::NotYet(Failure { is_of_idle_nodes: true, .. }))
     }
 
     fn is_read(request: &Request) -> bool {

@@ -1,6 +1,7 @@
 //! The comparison of the values that all nodes must come to have. This module does not know when it is due.
 
 use std::any::Any;
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::panic::Location;
@@ -47,18 +48,24 @@ impl<N> Convergence<N> {
 
 /// The latest values of some nodes, with one listing for each check.
 #[derive(Default)]
-pub(super) struct NodeValues(BTreeMap<NodeId, Vec<Listing>>);
+pub(super) struct NodeValues {
+    listings: BTreeMap<NodeId, Vec<Listing>>,
+    /// The result of comparing them, which each node asks for.
+    divergence: OnceCell<Option<Divergence>>,
+}
 
 impl NodeValues {
     pub(super) fn update<N>(&mut self, checks: &[Convergence<N>], id: NodeId, node: &N) {
-        self.0.insert(id, checks.iter().map(|check| (check.list)(id, node)).collect());
+        self.listings.insert(id, checks.iter().map(|check| (check.list)(id, node)).collect());
+        self.divergence.take();
     }
 
-    pub(super) fn find_divergence<N>(&self, checks: &[Convergence<N>]) -> Option<Divergence> {
-        checks.iter().enumerate().find_map(|(index, check)| {
-            let listings: Vec<_> = self.0.iter().map(|(id, listings)| (*id, &listings[index])).collect();
+    pub(super) fn find_divergence<N>(&self, checks: &[Convergence<N>]) -> Option<&Divergence> {
+        let compare = |(index, check): (usize, &Convergence<N>)| {
+            let listings: Vec<_> = self.listings.iter().map(|(id, all)| (*id, &all[index])).collect();
             (check.compare)(&listings, check.place)
-        })
+        };
+        self.divergence.get_or_init(|| checks.iter().enumerate().find_map(compare)).as_ref()
     }
 }
 

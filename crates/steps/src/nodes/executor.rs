@@ -92,6 +92,10 @@ impl Executor {
         self.tasks.borrow_mut().push(Task { state: TaskState::default(), future: Box::pin(future) });
     }
 
+    pub(super) fn has_tasks(&self) -> bool {
+        !self.tasks.borrow().is_empty()
+    }
+
     /// Polls the tasks until they all wait, and returns when the earliest sleep ends.
     pub(super) fn run(self: &Rc<Self>, now: Time) -> Option<Time> {
         CURRENT.set(Some(Rc::clone(self)));

@@ -5,7 +5,6 @@ use std::any::Any;
 use std::convert::identity;
 use std::fmt;
 use std::rc::Rc;
-use std::time::Duration;
 
 use rumormill_node::node::hosted::{Embedding, Hosted};
 use rumormill_node::node::invariants::projection::Projection;
@@ -20,13 +19,12 @@ use rumormill_node::{Context, Node, NodeId};
 use serde::Serialize;
 
 use super::client::CallId;
-use super::executor::sleep;
 use super::packet::Packet;
 use super::session::Config;
 use crate::judge::workload::{Request, Response, Steps, Success};
 use crate::plan::END_OF_RUN;
-use crate::process::ending::{REPORT_DELAY, end_run};
-use crate::process::{Process as _, admit, connect_first, find_obstacle, serve};
+use crate::process::ending::REPORT_DELAY;
+use crate::process::{admit, connect_first, find_obstacle, serve};
 
 mod client_process;
 mod run;
@@ -35,7 +33,10 @@ use client_process::RunningClient;
 use run::Run;
 
 /// The time after a final request in which the other nodes usually get theirs.
-const ARRIVAL_TIME: Duration = Duration::from_millis(16);
+const ARRIVAL_TIME: Span = Span::from_millis(16);
+
+/// The time after which a client begins its end of the run. The nodes have usually been compared by then.
+const CLIENT_DELAY: Span = Span::from_millis(17);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Timer<T> {
@@ -110,6 +111,9 @@ impl<N: Node> Machine<N> {
 
     fn call_node(&mut self, ctx: &mut Context<'_, Self>, handler: impl FnOnce(&mut N, &mut Context<'_, N>)) {
         if let Kind::Node(hosted) = &mut self.kind {
+            if self.run.progress.is_ending.get() {
+                self.run.note_busy_node();
+            }
             hosted.call(self.run.surroundings(), ctx, &Self::EMBEDDING, handler);
             self.run.observe(ctx.me(), &hosted.node);
         }
@@ -118,7 +122,7 @@ impl<N: Node> Machine<N> {
     fn run_client(&mut self, ctx: &mut Context<'_, Self>) {
         if let Kind::Client(client) = &mut self.kind {
             client.run_tasks(ctx);
-            self.answer_if_ended(ctx);
+            self.answer_if_decided(ctx);
         }
     }
 
@@ -136,37 +140,39 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// Begins the end of the run. The call gets its answer at once if this machine has ended, and else later.
+    /// Begins the end of the run. The call gets its answer at once if that is decided, and else later.
     fn accept_final_call(&mut self, call: Call, ctx: &mut Context<'_, Self>) {
-        let progress = &self.run.progress;
-        progress.begin_ending();
+        self.run.progress.begin_ending();
         self.final_calls.push(call);
 
-        match &self.kind {
+        self.report_pause = match &self.kind {
             Kind::Node(hosted) => {
                 self.run.admit_node(ctx.me(), &hosted.node);
-                self.report_pause = ARRIVAL_TIME.into();
+                ARRIVAL_TIME
             }
-            Kind::Client(RunningClient { process, executor, .. }) => {
-                if !progress.has_ended(ctx.me()) && !process.activity().is_ending.replace(true) {
-                    let process = Rc::clone(process);
-                    executor.spawn(async move {
-                        sleep(ARRIVAL_TIME).await;
-                        end_run(process).await;
-                    });
-                }
-                self.report_pause = REPORT_DELAY;
-            }
-        }
+            Kind::Client(client) if client.has_begun_ending() => REPORT_DELAY,
+            Kind::Client(_) => CLIENT_DELAY,
+        };
 
-        ctx.set_timer(Timer::Report, self.report_pause);
-        self.run_client(ctx);
-        self.answer_if_ended(ctx);
+        self.answer_if_decided(ctx);
+        if !self.final_calls.is_empty() {
+            ctx.set_timer(Timer::Report, self.report_pause);
+        }
     }
 
-    fn answer_if_ended(&mut self, ctx: &mut Context<'_, Self>) {
+    /// Answers the final requests if this machine has ended, or would only wait for idle nodes that differ.
+    /// It then sets no timer, so the simulator sees whether the cluster is at rest, and need not wait for it.
+    fn answer_if_decided(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.final_calls.is_empty() {
+            return;
+        }
+
         if self.run.progress.has_ended(ctx.me()) {
             self.answer_final_calls(&Response::Ok(Success::default()), ctx);
+        } else if let Some(divergence) = self.run.find_idle_divergence()
+            && !matches!(&self.kind, Kind::Client(client) if client.has_work())
+        {
+            self.answer_final_calls(&Response::NotYet(divergence), ctx);
         }
     }
 
@@ -177,7 +183,8 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// Answers the final requests if this machine has ended, or says why it has not once they have waited.
+    /// Answers the final requests if that is decided, or says why this machine has not ended once they have
+    /// waited. The first look of a client begins its end of the run.
     fn report(&mut self, ctx: &mut Context<'_, Self>) {
         let obstacle = match &self.kind {
             _ if self.run.progress.has_ended(ctx.me()) => None,
@@ -185,10 +192,22 @@ impl<N: Node> Machine<N> {
             Kind::Client(client) => find_obstacle(&*client.process),
         };
 
+        self.answer_if_decided(ctx);
+        if self.final_calls.is_empty() {
+            return;
+        }
+
+        if let Kind::Client(client) = &self.kind
+            && !client.has_begun_ending()
+        {
+            client.begin_ending();
+            self.report_pause = REPORT_DELAY;
+            ctx.set_timer(Timer::Report, self.report_pause);
+            return self.run_client(ctx);
+        }
+
         self.report_pause = self.report_pause + self.report_pause;
-        if self.run.progress.has_ended(ctx.me()) {
-            self.answer_if_ended(ctx);
-        } else if self.report_pause < REPORT_DELAY {
+        if self.report_pause < REPORT_DELAY {
             ctx.set_timer(Timer::Report, self.report_pause);
         } else {
             self.answer_final_calls(&obstacle.map_or(Response::Waiting, Response::NotYet), ctx);
@@ -222,6 +241,9 @@ impl<N: Node> Node for Machine<N> {
     fn start(config: &Config, durable: N::Durable, ctx: &mut Context<'_, Self>) -> Self {
         let run = config.find_run(|session| Run::<N>::new(session, config, ctx.nodes()));
         run.progress.has_late_power_loss.set(run.progress.is_ending.get());
+        if run.progress.is_ending.get() {
+            run.note_busy_node();
+        }
 
         let kind = if run.nodes.contains(ctx.me()) {
             let start = |durable, ctx: &mut Context<'_, N>| N::start(ctx.config(), durable, ctx);
@@ -261,7 +283,10 @@ impl<N: Node> Node for Machine<N> {
 
     fn on_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self>) {
         match timer {
-            Timer::Node(timer) => self.call_node(ctx, |node, ctx| node.on_timer(timer, ctx)),
+            Timer::Node(timer) => {
+                self.run.note_busy_node();
+                self.call_node(ctx, |node, ctx| node.on_timer(timer, ctx));
+            }
             Timer::Wake => {
                 if let Kind::Client(client) = &mut self.kind {
                     client.deadline = None;

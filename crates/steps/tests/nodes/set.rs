@@ -17,6 +17,8 @@ pub(crate) enum Repair {
     Periodic,
     /// Only a later addition repeats what was lost.
     WithNextAddition,
+    /// It is periodic from a minute after an addition on. Until then the nodes are idle.
+    AfterAMinute,
 }
 
 /// It has the name of a request, which must not confuse the check that both can be sent.
@@ -63,8 +65,10 @@ impl Node for Set {
             return ctx.reply(call, Response::ReadOk { value: self.elements.iter().cloned().collect() });
         };
         self.add(element);
-        if *ctx.config() == Repair::WithNextAddition {
-            self.share(ctx);
+        match ctx.config() {
+            Repair::Periodic => {}
+            Repair::WithNextAddition => self.share(ctx),
+            Repair::AfterAMinute => ctx.set_timer((), Span::from_secs(60)),
         }
         ctx.reply(call, Response::AddOk);
     }
@@ -115,7 +119,22 @@ fn a_set_with_periodic_repair_converges() {
 fn the_last_steps_do_not_repair_what_converges_should_find() {
     capture_notes(|| {
         let test = new_test("diverging", |sim| describe(sim, Repair::WithNextAddition));
-        assert_fails(test, &["the nodes do not converge", "has [], but n"]);
+        let message = assert_fails(test, &["the nodes do not converge", "has [], but n", "●  app"]);
+
+        // Nodes at rest cannot change, so the run has not waited for them.
+        assert!(!message.contains("without faults"), "{message}");
+        assert_eq!(message.matches("end-of-run").count(), 1, "{message}");
+        assert!(!message.contains(" requests"), "{message}");
+    });
+}
+
+#[test]
+fn idle_nodes_with_a_pending_timer_get_their_time_to_converge() {
+    capture_notes(|| {
+        let test = new_test("late-repair", |sim| {
+            describe(sim.scenario(r#"{ "nemesis": null }"#), Repair::AfterAMinute);
+        });
+        assert_eq!(check(test, 1), None);
     });
 }
 

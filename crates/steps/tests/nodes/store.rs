@@ -120,7 +120,8 @@ fn a_lost_update_is_shrunk_to_one_node_and_two_clients() {
             assert_fails(test, &["a cas of key", "Put key", "Stored", "`.seed(1)` makes the same runs"]);
 
         let header = message.lines().find(|line| line.trim_start().starts_with('n')).unwrap();
-        assert_eq!(header.split_whitespace().count(), 3, "{message}");
+        let columns = header.split_whitespace().take_while(|word| *word != "●");
+        assert_eq!(columns.count(), 3, "{message}");
         assert!(!message.contains("end-of-run"), "{message}");
     });
 }

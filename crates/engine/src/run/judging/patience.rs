@@ -79,7 +79,8 @@ impl Backlog {
 
         let mut backlog = Backlog::None;
         for entry in history {
-            if entry.completed.at <= first_final.invoked.at.max(entry.invoked.at) {
+            let is_prompt = entry.completed.at <= first_final.invoked.at.max(entry.invoked.at);
+            if is_prompt || matches!(&entry.outcome, Outcome::Ok(response) if W::is_of_idle_nodes(response)) {
                 continue;
             }
             if entry.phase == Phase::Storm

@@ -186,7 +186,7 @@ mod tests {
     #[test]
     fn it_agrees_with_serde_json_on_each_small_change_of_a_text() {
         let text =
-            r#" {"a": [0, -1.5e+3, true, null], "é\"": {"c": "\u00e9\n", "d": [], "e": {}}, "f": false}"#;
+            r#" {"a": [0, -1.5e+3, true, null], "é\"": {"x": "\u00e9\n", "y": [], "z": {}}, "f": false}"#;
         let insertions =
             ["", ",", ":", "\"", "\\", "0", "-", ".", "e", " ", "\n", "\0", "]", "}", "[", "{", "é"];
         for (offset, letter) in text.char_indices() {

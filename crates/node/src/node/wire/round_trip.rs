@@ -175,7 +175,7 @@ fn receive_line<'a>(line: &'a str, payload: &'a str) -> Option<(Cow<'a, str>, &'
     Some((tag, body))
 }
 
-/// Returns the `type` of a flat body that has no escapes, and no further string that is a key of the envelope.
+/// Returns the `type` of a flat body without escapes, unless a later string in it is a key of the envelope.
 fn find_harmless_tag(body: &str) -> Option<&str> {
     let (tag, _) = body.strip_prefix("{\"type\": \"")?.split_once('"')?;
 

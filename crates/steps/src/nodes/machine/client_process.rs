@@ -18,7 +18,8 @@ use crate::nodes::client::Outgoing;
 use crate::nodes::executor::{Executor, Lock, TaskState, sleep, timeout};
 use crate::nodes::packet::Packet;
 use crate::plan::{Plan, State};
-use crate::process::progress::Progress;
+use crate::process::ending::end_run;
+use crate::process::progress::{Duty, Progress};
 use crate::process::{Activity, Process, StepEffect};
 
 /// A client with its tasks.
@@ -44,6 +45,21 @@ impl<N: Node> RunningClient<N> {
         let process =
             ClientProcess { run, me, activity, state: Lock::default(), effects: RefCell::default() };
         RunningClient { process: Rc::new(process), executor: Rc::default(), deadline: None }
+    }
+
+    pub(super) fn has_begun_ending(&self) -> bool {
+        self.process.activity.is_ending.get()
+    }
+
+    pub(super) fn begin_ending(&self) {
+        self.process.activity.is_ending.set(true);
+        self.executor.spawn(end_run(Rc::clone(&self.process)));
+    }
+
+    /// Returns whether it has anything to do before the nodes have converged.
+    pub(super) fn has_work(&self) -> bool {
+        self.executor.has_tasks()
+            || self.process.progress().duties[self.process.me.index()].get() == Duty::Checks
     }
 
     /// Runs the tasks until they all wait, and passes on what they have done.

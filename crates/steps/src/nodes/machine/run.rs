@@ -1,6 +1,6 @@
 //! What the nodes and the clients of one run share.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -33,6 +33,10 @@ pub(super) struct Run<N: Node> {
     /// The network may duplicate a packet, but a node gets each request at most once.
     pub(super) delivered: RefCell<BTreeSet<CallId>>,
     values: RefCell<NodeValues>,
+    /// Whether the nodes may change by themselves: one has had a timer, or any input since the end has begun.
+    are_nodes_busy: Cell<bool>,
+    /// How the nodes differ, if they are not busy. Looking again soon would show nothing new.
+    idle_divergence: RefCell<Option<Failure>>,
 }
 
 impl<N: Node> Run<N> {
@@ -65,11 +69,23 @@ impl<N: Node> Run<N> {
             nodes,
             delivered: RefCell::default(),
             values: RefCell::default(),
+            are_nodes_busy: Cell::new(false),
+            idle_divergence: RefCell::default(),
         }
     }
 
     pub(super) fn surroundings(&self) -> Surroundings<'_, N> {
         Surroundings { config: self.sim.config(), members: &self.nodes, adjacency: &self.adjacency }
+    }
+
+    pub(super) fn note_busy_node(&self) {
+        if !self.are_nodes_busy.replace(true) {
+            self.idle_divergence.take();
+        }
+    }
+
+    pub(super) fn find_idle_divergence(&self) -> Option<Failure> {
+        self.idle_divergence.borrow().clone()
     }
 
     /// Adds a node to those that are compared, because its final request has come.
@@ -79,7 +95,9 @@ impl<N: Node> Run<N> {
         if is_new && !self.sim.convergences.is_empty() {
             self.progress.duties[id.index()].set(Duty::Checks);
         }
-        self.observe(id, node);
+        if is_new || self.are_nodes_busy.get() {
+            self.observe(id, node);
+        }
     }
 
     /// Keeps the values of a node, from its final request until it and all the others have converged.
@@ -102,16 +120,22 @@ impl<N: Node> Run<N> {
             return None;
         }
 
-        let Some(Divergence { node, text, place }) =
-            self.values.borrow().find_divergence(&self.sim.convergences)
-        else {
+        let values = self.values.borrow();
+        let Some(Divergence { node, text, place }) = values.find_divergence(&self.sim.convergences) else {
             for id in self.nodes.iter() {
                 self.progress.duties[id.index()].set(Duty::Nothing);
             }
             return None;
         };
-        let failure = Failure::new(FailureKind::Divergence, "converges", &to_error(text, place));
-        Some(Failure { culprit: Some(node), ..failure })
+
+        // On another network, an answer may take its time, in which a node could become busy.
+        let is_of_idle_nodes = !self.are_nodes_busy.get() && !self.has_unreliable_network;
+        let failure = Failure::new(FailureKind::Divergence, "converges", &to_error(text.clone(), place));
+        let failure = Failure { culprit: Some(*node), is_of_idle_nodes, ..failure };
+        if is_of_idle_nodes {
+            self.idle_divergence.replace(Some(failure.clone()));
+        }
+        Some(failure)
     }
 }
 
