@@ -63,7 +63,9 @@ fn compare_cluster() {
     for _ in 0..TURN_COUNT {
         for (test, micros) in tests.iter().zip(&mut turns) {
             let began = read_cpu_seconds();
-            (0..TESTS_PER_TURN).for_each(|_| test());
+            for _ in 0..TESTS_PER_TURN {
+                test();
+            }
             micros.push((read_cpu_seconds() - began) * 1e6 / f64::from(TESTS_PER_TURN));
         }
     }
