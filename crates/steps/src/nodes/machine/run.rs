@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::id::NodeSet;
 use rumormill_node::base::topology::{Adjacency, Topology};
+use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::hosted::Surroundings;
 use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_node::{Members, Node, NodeId};
@@ -34,6 +35,7 @@ pub(super) struct Run<N: Node> {
     pub(super) delivered: RefCell<BTreeSet<CallId>>,
     values: RefCell<NodeValues>,
     /// Whether the nodes may change by themselves: one has had a timer, or any input since the end has begun.
+    /// With virtual clocks, even a value that is only read may depend on the time.
     are_nodes_busy: Cell<bool>,
     /// How the nodes differ, if they are not busy. Looking again soon would show nothing new.
     idle_divergence: RefCell<Option<Failure>>,
@@ -69,7 +71,7 @@ impl<N: Node> Run<N> {
             nodes,
             delivered: RefCell::default(),
             values: RefCell::default(),
-            are_nodes_busy: Cell::new(false),
+            are_nodes_busy: Cell::new(AmbientKind::of::<N>() == AmbientKind::Virtual),
             idle_divergence: RefCell::default(),
         }
     }
