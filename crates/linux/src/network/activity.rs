@@ -177,17 +177,18 @@ impl SocketEnd for SimulatorEnd {
     }
 
     /// Data for a program that has shut down reading counts as written.
-    fn write(&mut self, data: &[u8]) -> usize {
+    fn write(&mut self, data: &mut Vec<u8>, length: usize) -> usize {
         if !self.events.contains(EventFlags::OUT) {
             return 0;
         }
 
-        let count = match self.stream.write(data) {
+        let count = match self.stream.write(&data[..length]) {
             Ok(count) => count,
             Err(error) if error.kind() == ErrorKind::WouldBlock => 0,
-            Err(_) => data.len(),
+            Err(_) => length,
         };
-        self.events.set(EventFlags::OUT, count == data.len());
+        self.events.set(EventFlags::OUT, count == length);
+        data.drain(..count);
         count
     }
 

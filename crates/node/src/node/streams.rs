@@ -32,6 +32,7 @@ impl SharedStack {
     }
 
     /// Locks the stack even after a panic, because the destructors of tasks then still need it.
+    #[inline]
     pub fn lock(&self) -> MutexGuard<'_, Stack> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

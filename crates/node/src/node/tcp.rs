@@ -78,8 +78,8 @@ pub trait SocketEnd {
     /// Takes the data of one segment from what the program has written.
     fn read(&mut self) -> Written;
 
-    /// Writes as much as fits, and returns the number of bytes.
-    fn write(&mut self, data: &[u8]) -> usize;
+    /// Takes as many of the first `length` bytes out of `data` as fit, and returns their number.
+    fn write(&mut self, data: &mut Vec<u8>, length: usize) -> usize;
 
     /// Lets the program read the end of the stream, after the data that has been written.
     fn finish_writing(&mut self);

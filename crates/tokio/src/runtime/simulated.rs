@@ -1,6 +1,9 @@
 //! A runtime with a paused clock, whose time and choices follow from the handlers of its node.
 //!
 //! It relies on behaviour which tokio does not promise, so each process checks that once.
+//!
+//! What each handler passes is `#[inline]`. So it and the generic code of tokio get the optimisation of
+//! `rumormill-hosts`, which is higher than that of this package in the builds of tests.
 
 use std::cell::Cell;
 use std::future::poll_fn;
@@ -207,6 +210,7 @@ impl Simulated {
     }
 
     /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
+    #[inline]
     pub(crate) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
         SKIPPED_TIME.set(Span::ZERO);
         self.shared.abort_context.lock().output.clear();
@@ -237,6 +241,7 @@ impl Simulated {
 
     /// Calls `begin`, and runs the tasks in a drawn style. Returns the time until there is more work.
     /// If tasks lag instead, it sets `self.lag` and returns `None`.
+    #[inline]
     fn take_turn(&mut self, mut turn: Turn<'_>, begin: &mut dyn FnMut()) -> Option<Duration> {
         if turn.max_lag.is_zero() {
             return self.poll_tasks(Order::Usual, begin);
@@ -294,6 +299,7 @@ impl Simulated {
     /// Returns the styles of which a handler draws one. Disturbances need more polls, so all handlers have
     /// one only while lags are granted. The tasks of one input lag at most twice: first all together,
     /// and then one of them.
+    #[inline]
     fn list_styles(&self, lag: Option<Lag>) -> &'static [Style] {
         use Style::{Gather, Hold, Shuffle, Usual};
         match lag {
@@ -322,6 +328,7 @@ impl Simulated {
 
     /// Calls `begin`, and polls tasks until none can go on, or a millisecond is used up. Returns the time
     /// until there is more work, which is zero while a task is held.
+    #[inline]
     fn poll_tasks(&mut self, order: Order, begin: &mut dyn FnMut()) -> Option<Duration> {
         order.apply();
         let mut poll_count = self.tick(POLLS_PER_MILLISECOND, begin);
@@ -343,6 +350,7 @@ impl Simulated {
     }
 
     /// Runs one batch of tasks, and returns their number. If one panics, so does this, with its text.
+    #[inline]
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
         let turn_count = self.count_turns();
@@ -355,6 +363,7 @@ impl Simulated {
         poll_count
     }
 
+    #[inline]
     fn count_turns(&self) -> u64 {
         self.shared.sockets.as_ref().map_or(0, |sockets| (sockets.count_turns)())
     }
@@ -408,6 +417,7 @@ pub(crate) fn skip_time(length: Span) {
     }
 }
 
+#[inline]
 fn advance_clock(elapsed: Span) {
     if !elapsed.is_zero() {
         // The first poll moves the clock.

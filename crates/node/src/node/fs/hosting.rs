@@ -11,6 +11,7 @@ use super::root::{Root, with_view};
 use crate::base::time::Span;
 
 /// Returns the number of the running handler's calls that its disk has yet to perform.
+#[inline]
 pub fn count_calls() -> usize {
     with_view(|view| view.calls.len()).unwrap_or(0)
 }
@@ -70,11 +71,14 @@ pub fn has_disk_waiters() -> bool {
 }
 
 /// Wakes the tasks whose calls or syncs have finished. Call it when a handler begins.
+#[inline]
 pub fn wake_tasks() {
     let wakers = with_view(|view| {
         let mut wakers = std::mem::take(&mut view.disk_waiters);
-        let synced = view.sync_waiters.extract_if(..=view.finished_syncs, |_, _| true);
-        wakers.extend(synced.map(|(_, waker)| waker));
+        if !view.sync_waiters.is_empty() {
+            let synced = view.sync_waiters.extract_if(..=view.finished_syncs, |_, _| true);
+            wakers.extend(synced.map(|(_, waker)| waker));
+        }
         wakers
     });
     for waker in wakers.unwrap_or_default() {
@@ -83,11 +87,13 @@ pub fn wake_tasks() {
 }
 
 /// Returns whether the node has begun any sync.
+#[inline]
 pub fn has_synced() -> bool {
     with_view(|view| view.begun_syncs > 0).unwrap_or(false)
 }
 
 /// Returns whether a fault has given the process an error lately, after which it may stop.
+#[inline]
 pub fn may_stop() -> bool {
     with_view(|view| view.excuses_panic()).unwrap_or(false)
 }

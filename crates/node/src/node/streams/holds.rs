@@ -41,6 +41,7 @@ impl Holds {
     }
 
     /// Returns the segment if it may leave at once, and otherwise keeps it.
+    #[inline]
     pub(super) fn filter(&mut self, to: NodeId, segment: Segment) -> Option<(NodeId, Segment)> {
         let key = ((segment.packet.from, segment.packet.to), segment.packet.kind);
         let call_count = match self.current.get(&key) {
@@ -52,7 +53,12 @@ impl Holds {
         None
     }
 
+    #[inline]
     pub(super) fn end_handler(&mut self) -> Vec<HeldSegment> {
+        if self.current.is_empty() && self.previous.is_empty() && self.segments.is_empty() {
+            return Vec::new();
+        }
+
         self.previous = take(&mut self.current);
         self.segments.sort_by_key(|held| held.call_count);
         take(&mut self.segments)

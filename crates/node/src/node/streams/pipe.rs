@@ -1,6 +1,7 @@
 //! The two buffers between a task and its connection. The windows of the connection limit their sizes.
 
 use std::collections::VecDeque;
+use std::mem::take;
 
 use crate::node::tcp::{MAX_SEGMENT_BYTES, SocketEnd, Written};
 
@@ -26,6 +27,7 @@ struct Chunk {
 
 impl Pipe {
     /// Adds bytes to the last segment if they fit, so that a diagram has one arrow for consecutive writes.
+    #[inline]
     pub(super) fn append(&mut self, bytes: &[u8], call_count: usize) {
         match self.outgoing.back_mut().filter(|last| last.call_count == call_count) {
             Some(last) if last.bytes.len() + bytes.len() <= MAX_SEGMENT_BYTES => {
@@ -35,11 +37,27 @@ impl Pipe {
         }
     }
 
+    #[inline]
     pub(super) fn begin_segment(&mut self, bytes: &[u8], call_count: usize) {
         self.outgoing.push_back(Chunk { bytes: bytes.to_vec(), call_count });
     }
 
+    /// Removes so many of the bytes that the task has not read. If those are all, it hands over their buffer.
+    #[inline]
+    pub(super) fn take_incoming(&mut self, length: usize) -> Vec<u8> {
+        if length == self.incoming.len() {
+            return take(&mut self.incoming).into();
+        }
+
+        let (front, back) = self.incoming.as_slices();
+        let front = &front[..length.min(front.len())];
+        let bytes = [front, &back[..length - front.len()]].concat();
+        self.incoming.drain(..length);
+        bytes
+    }
+
     /// Returns whether some bytes or the end wait for calls on files.
+    #[inline]
     pub(super) fn is_held(&self) -> bool {
         self.end_call_count > 0 || self.outgoing.back().is_some_and(|last| last.call_count > 0)
     }
@@ -72,10 +90,12 @@ impl Pipe {
 }
 
 impl SocketEnd for Pipe {
+    #[inline]
     fn allow_writes(&mut self) -> bool {
         false
     }
 
+    #[inline]
     fn has_hung_up(&self) -> bool {
         self.is_dropped && !self.is_held()
     }
@@ -88,6 +108,7 @@ impl SocketEnd for Pipe {
         self.outgoing.iter().map(|chunk| chunk.bytes.len()).sum()
     }
 
+    #[inline]
     fn read(&mut self) -> Written {
         if self.outgoing.front().is_some_and(|first| first.call_count > 0) {
             return Written::Nothing;
@@ -99,9 +120,15 @@ impl SocketEnd for Pipe {
         }
     }
 
-    fn write(&mut self, data: &[u8]) -> usize {
-        self.incoming.extend(data);
-        data.len()
+    #[inline]
+    fn write(&mut self, data: &mut Vec<u8>, length: usize) -> usize {
+        if self.incoming.is_empty() && length == data.len() {
+            self.incoming = take(data).into();
+        } else {
+            self.incoming.extend(&data[..length]);
+            data.drain(..length);
+        }
+        length
     }
 
     fn finish_writing(&mut self) {

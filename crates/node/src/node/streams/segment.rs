@@ -90,15 +90,18 @@ impl SegmentBody {
 }
 
 impl Segment {
+    #[inline]
     pub fn new(packet: Packet) -> Segment {
         Segment { packet, is_handled: false, is_discarded: false }
     }
 
+    #[inline]
     pub fn as_packet(&self) -> &Packet {
         &self.packet
     }
 
     /// Returns the packet if it is one of UDP that has not been handled. A stack has no socket for it.
+    #[inline]
     pub fn as_datagram(&self) -> Option<&Packet> {
         let is_udp = self.packet.is_datagram() || self.packet.kind == PacketType::Unreachable;
         (is_udp && !self.is_handled).then_some(&self.packet)

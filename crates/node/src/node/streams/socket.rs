@@ -2,7 +2,7 @@
 //! This module knows no packet.
 
 use std::io::{self, ErrorKind, Read as _};
-use std::task::{Poll, Waker};
+use std::task::{Poll, Waker, ready};
 
 use super::holds::Holds;
 use super::pipe::Pipe;
@@ -123,10 +123,12 @@ pub(super) struct Socket {
     writer: Option<Waker>,
 }
 
+#[inline]
 fn pipe_of(connection: &mut Connection<Pipe>) -> &mut Pipe {
     connection.simulator_end.as_mut().expect("a connection has its pipe until the socket is closed")
 }
 
+#[inline]
 fn flow_of(connection: &mut Connection<Pipe>) -> &mut Flow {
     connection.flow.as_mut().expect("streams have windows")
 }
@@ -151,6 +153,7 @@ impl Socket {
     }
 
     /// Adds the wakers of the tasks that an established connection lets go on.
+    #[inline]
     pub(super) fn follow(&mut self, connection: &Connection<Pipe>, woken: &mut Vec<Waker>) {
         self.was_established = true;
         self.full_since
@@ -215,13 +218,22 @@ impl SocketCall<'_> {
     }
 
     /// Returns the number of bytes that a read could return. They stay even after the stream has failed.
+    #[inline]
     pub fn readable_bytes(&mut self) -> usize {
         self.pipe().incoming.len()
     }
 
     /// Reads into a buffer that is not empty.
     pub fn poll_read(mut self, waker: &Waker, buffer: &mut [u8]) -> Poll<io::Result<usize>> {
-        let mut length = self.readable_bytes().min(buffer.len());
+        let length = ready!(self.begin_read(waker, buffer.len()))?;
+        self.pipe().incoming.read_exact(&mut buffer[..length])?;
+        Poll::Ready(Ok(length))
+    }
+
+    /// Returns how many bytes a read gets, and counts them as read. The caller must take them from the pipe.
+    #[inline]
+    fn begin_read(&mut self, waker: &Waker, max_bytes: usize) -> Poll<io::Result<usize>> {
+        let mut length = self.readable_bytes().min(max_bytes);
         if length == 0 && self.pipe().has_peer_ended {
             self.note_end(&"the end");
             return Poll::Ready(Ok(0));
@@ -235,15 +247,15 @@ impl SocketCall<'_> {
         if let Some(disturbance) = &mut self.disturbance {
             length = disturbance.shorten_read(length, self.socket.peer);
         }
-        self.pipe().incoming.read_exact(&mut buffer[..length])?;
         self.socket.read_bytes += length as u64;
-        if let Some(connection) = self.connection {
+        if let Some(connection) = &mut self.connection {
             flow_of(connection).note_read(length);
         }
         Poll::Ready(Ok(length))
     }
 
     /// Takes bytes at once, as Linux does. They leave after the handler's calls on files so far.
+    #[inline]
     pub fn poll_write(mut self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
         if self.connection.is_none() {
             self.note_failed_write();
@@ -318,6 +330,7 @@ impl SocketCall<'_> {
         }
     }
 
+    #[inline]
     pub(super) fn pipe(&mut self) -> &mut Pipe {
         match &mut self.connection {
             Some(connection) => pipe_of(connection),
@@ -348,8 +361,13 @@ impl SocketCall<'_> {
 }
 
 pub(super) fn wait<T>(slot: &mut Option<Waker>, waker: &Waker) -> Poll<T> {
+    keep_waker(slot, waker);
+    Poll::Pending
+}
+
+#[inline]
+fn keep_waker(slot: &mut Option<Waker>, waker: &Waker) {
     if !slot.as_ref().is_some_and(|old| old.will_wake(waker)) {
         *slot = Some(waker.clone());
     }
-    Poll::Pending
 }

@@ -1,5 +1,8 @@
 //! The sockets, listeners and connections of one node, and the way of packets between them and the network.
 //! All times are those of the node's monotonic clock.
+//!
+//! What each packet passes is `#[inline]`, here and in the TCP. So it gets the optimisation of
+//! `rumormill-hosts`, which is higher than that of this package in the builds of tests.
 
 use core::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::collections::{BTreeMap, VecDeque};
@@ -10,6 +13,7 @@ use std::task::{Poll, Waker};
 use super::holds::{HeldSegment, Holds};
 use super::pipe::Pipe;
 use super::segment::Segment;
+use super::socket::readiness::Readiness;
 use super::socket::{Disturbance, Socket, SocketCall, wait};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
@@ -36,6 +40,8 @@ const MIN_DELAY: Span = Span::from_nanos(1_000);
 
 /// Maximum number of datagrams that wait for a process which does not run. Further ones are dropped.
 const MAX_WAITING_DATAGRAMS: usize = 1_024;
+
+const OPEN: &str = "a socket exists until it is closed";
 
 #[derive(Debug)]
 pub struct Stack {
@@ -92,10 +98,12 @@ pub struct Output {
     pub delay: Option<Span>,
 }
 
+#[inline]
 fn to_address(node: NodeId, port: u16) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::from_bits(node.0), port))
 }
 
+#[inline]
 fn to_node(address: IpAddr) -> NodeId {
     let IpAddr::V4(address) = address else { unreachable!("nodes have addresses of IPv4") };
     NodeId(address.to_bits())
@@ -202,10 +210,19 @@ impl Stack {
         id
     }
 
+    #[inline]
     pub fn call(&mut self, id: SocketId) -> SocketCall<'_> {
-        let socket = self.sockets.get_mut(&id).expect("a socket exists until it is closed");
+        let socket = self.sockets.get_mut(&id).expect(OPEN);
         let connection = socket.slot.map(|slot| self.connections.activate_slot(slot));
         SocketCall { socket, connection, disturbance: self.disturbance.as_mut(), holds: &mut self.holds }
+    }
+
+    /// Returns the state of a socket, and wakes `waker` when that may have changed.
+    /// Unlike a call, this gives the next exchange nothing to do.
+    #[inline]
+    pub fn watch(&mut self, id: SocketId, waker: &Waker) -> Readiness {
+        let socket = self.sockets.get_mut(&id).expect(OPEN);
+        socket.watch(socket.slot.map(|slot| self.connections.get_slot(slot)), waker)
     }
 
     /// Removes a socket. Its connection still delivers what was written, unless bytes are unread.
@@ -266,6 +283,7 @@ impl Stack {
     }
 
     /// Handles a segment, unless it has been handled before. A datagram finds no socket here.
+    #[inline]
     pub fn receive(&mut self, from: NodeId, segment: Segment, now: Time) {
         if let Some(datagram) = segment.as_datagram() {
             self.unreachables.extend(datagram.to_unreachable().map(|report| (from, Segment::new(report))));
@@ -338,6 +356,7 @@ impl Stack {
         segment.is_handled = true;
     }
 
+    #[inline]
     pub fn handle_timer(&mut self, now: Time) {
         self.timer_deadline = None;
         self.exchange(now);
@@ -345,6 +364,7 @@ impl Stack {
 
     /// Sends what the tasks have written, and what else is due, apart from the
     /// [held segments](Stack::take_held_segments).
+    #[inline]
     pub fn flush(&mut self, now: Time) -> Output {
         for (id, port) in std::mem::take(&mut self.unopened) {
             self.open_socket(id, port, now);
@@ -377,11 +397,13 @@ impl Stack {
 
     /// Returns the segments that wait for calls on files, in the order of those calls.
     /// A node with files must call this once in each handler, after [`flush`](Stack::flush).
+    #[inline]
     pub fn take_held_segments(&mut self) -> Vec<HeldSegment> {
         self.holds.end_handler()
     }
 
     /// Drops the acknowledgement of the segment that has just arrived, if a task's reply carries it.
+    #[inline]
     fn drop_needless_ack(&mut self) {
         let Some(ack) = self.outbox.front().filter(|first| first.kind == PacketType::Ack) else { return };
         let is_repeated = self
@@ -395,10 +417,15 @@ impl Stack {
     }
 
     /// Moves data between the connections and their sockets, and finds the tasks that can go on.
+    #[inline]
     fn exchange(&mut self, now: Time) {
         self.faults.break_at_once(&mut self.connections, &mut self.outbox);
 
         self.connections.exchange(now.as_nanos(), &mut self.outbox, &mut self.transitions);
+        if self.transitions.is_empty() {
+            return;
+        }
+
         for transition in self.transitions.drain(..) {
             match transition {
                 Transition::Established(id) => {

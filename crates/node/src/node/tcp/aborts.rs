@@ -30,10 +30,12 @@ impl Aborts {
         self.probes.remove(&endpoints);
     }
 
+    #[inline]
     pub(super) fn deadline(&self) -> Option<u64> {
         (!self.probes.is_empty()).then_some(self.due)
     }
 
+    #[inline]
     pub(super) fn send_due_probes(&mut self, now: u64, outbox: &mut VecDeque<Packet>) {
         if self.due <= now {
             outbox.extend(self.probes.values().cloned());

@@ -106,6 +106,7 @@ pub struct Connection<E> {
     is_ack_pending: bool,
 }
 
+#[inline]
 fn is_within_node((local, remote): Endpoints) -> bool {
     local.ip() == remote.ip() || remote.ip().is_loopback()
 }
@@ -480,10 +481,9 @@ impl<E: SocketEnd> Connection<E> {
 
     /// Writes to the program's socket what fits. Returns whether the socket has changed.
     pub fn flush_undelivered(&mut self) -> bool {
-        let due = &self.undelivered[..self.undelivered_bytes()];
+        let due_bytes = self.undelivered_bytes();
         let Some(simulator_end) = &mut self.simulator_end else { return false };
-        let count = if due.is_empty() { 0 } else { simulator_end.write(due) };
-        self.undelivered.drain(..count);
+        let count = if due_bytes == 0 { 0 } else { simulator_end.write(&mut self.undelivered, due_bytes) };
 
         let delivers_close =
             self.undelivered.is_empty() && self.has_received_close && !self.has_delivered_close;

@@ -65,6 +65,7 @@ pub enum Arrival {
     Stray(Packet),
 }
 
+#[inline]
 fn to_key(endpoints: Endpoints) -> Key {
     (endpoints.0.port(), endpoints)
 }
@@ -344,7 +345,7 @@ mod tests {
         fn read(&mut self) -> Written {
             Written::Nothing
         }
-        fn write(&mut self, _: &[u8]) -> usize {
+        fn write(&mut self, _: &mut Vec<u8>, _: usize) -> usize {
             0
         }
         fn finish_writing(&mut self) {}

@@ -73,6 +73,7 @@ impl ConnectionFaults {
     }
 
     /// Returns whether a packet belongs to a dropped connection. A new one with the same endpoints works.
+    #[inline]
     pub fn drops(&mut self, packet: &Packet, endpoints: Endpoints) -> bool {
         if packet.kind == PacketType::Open {
             self.dropped.remove(&endpoints);

@@ -55,19 +55,23 @@ impl Flow {
     }
 
     /// Returns the number of bytes that the program may write.
+    #[inline]
     pub fn room_bytes(&self) -> usize {
         (MAX_UNREAD_BYTES + self.peer_read_bytes - self.written_bytes) as usize
     }
 
+    #[inline]
     pub fn note_write(&mut self, byte_count: usize) {
         self.written_bytes += byte_count as u64;
     }
 
+    #[inline]
     pub fn note_read(&mut self, byte_count: usize) {
         self.header.read_bytes += byte_count as u64;
     }
 
     /// Returns whether the peer must learn of new room, because it has none or would soon have none.
+    #[inline]
     pub(super) fn needs_report(&self) -> bool {
         let new_room = self.header.read_bytes - self.reported_bytes;
         let is_peer_waiting = self.received_bytes - self.reported_bytes >= MAX_UNREAD_BYTES;
@@ -75,12 +79,14 @@ impl Flow {
     }
 
     /// Returns the header of a packet that is sent now.
+    #[inline]
     pub(super) fn report(&mut self) -> FlowHeader {
         self.reported_bytes = self.header.read_bytes;
         self.header
     }
 
     /// Returns whether a header of the peer has made room.
+    #[inline]
     pub(super) fn take_report(&mut self, header: FlowHeader) -> bool {
         let before = self.peer_read_bytes;
         self.peer_read_bytes = header.read_bytes.clamp(before, self.written_bytes);
@@ -89,6 +95,7 @@ impl Flow {
 
     /// Doubles or halves the bytes in flight in the course of each round trip.
     /// `flight_bytes` includes the `byte_count` that is acknowledged.
+    #[inline]
     pub(super) fn note_acknowledged(&mut self, byte_count: usize, flight_bytes: usize, header: FlowHeader) {
         let round_trip = self.header.sent_at.saturating_sub(header.echo);
         self.min_round_trip_nanos = self.min_round_trip_nanos.min(round_trip);
@@ -105,10 +112,12 @@ impl Flow {
     }
 
     /// Returns the maximum length of the next segment. On a slow link it is short, so that some arrive soon.
+    #[inline]
     pub(super) fn max_segment_bytes(&self) -> usize {
         (self.max_flight_bytes / 4).clamp(MIN_FLIGHT_BYTES, MAX_SEGMENT_BYTES)
     }
 
+    #[inline]
     fn limit_flight(&mut self, byte_count: usize) {
         self.max_flight_bytes = byte_count.clamp(MIN_FLIGHT_BYTES, MAX_UNREAD_BYTES as usize);
     }

@@ -44,6 +44,7 @@ impl Packet {
         Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, flow: FlowHeader::default(), data }
     }
 
+    #[inline]
     pub fn is_datagram(&self) -> bool {
         matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp | PacketType::GroupUdp)
     }

@@ -42,6 +42,7 @@ pub(super) struct Split {
 
 impl Split {
     /// Notes that data has arrived.
+    #[inline]
     pub(super) fn add(&mut self, data: &[u8], now: u64) {
         let count = data.len();
         if self.held_bytes > 0 {
@@ -53,6 +54,7 @@ impl Split {
 
     /// Releases the held bytes if they are due. One time in three they are cut again. They are the end of
     /// `undelivered`.
+    #[inline]
     pub(super) fn expire(&mut self, undelivered: &[u8], now: u64) {
         if self.deadline.take_if(|deadline| *deadline <= now).is_none() {
             return;

@@ -37,6 +37,7 @@ pub struct Timeouts {
 
 impl Timeouts {
     /// Returns the first retransmission timeout.
+    #[inline]
     pub(super) fn first_retransmit(&self) -> u64 {
         self.silence.map_or(INITIAL_RETRANSMIT_NANOS, |limit| INITIAL_RETRANSMIT_NANOS.min(limit / 10))
     }
@@ -91,6 +92,7 @@ pub(super) struct Timers {
 }
 
 impl Timers {
+    #[inline]
     pub(super) fn on_packet(&mut self, now: u64) {
         self.silent_nanos = 0;
         self.idle_since = now;
@@ -98,6 +100,7 @@ impl Timers {
     }
 
     /// Stops the retransmission timer after a new acknowledgement. Returns whether it had expired.
+    #[inline]
     pub(super) fn on_progress(&mut self) -> bool {
         self.retransmission = None;
         self.stalled_nanos = 0;
@@ -105,6 +108,7 @@ impl Timers {
     }
 
     /// Returns the next deadline. Starts the retransmission timer if it is needed and does not run.
+    #[inline]
     pub(super) fn arm(&mut self, awaited: Awaited, timeouts: &Timeouts, now: u64) -> Option<u64> {
         match awaited {
             Awaited::Nothing => None,
@@ -122,6 +126,7 @@ impl Timers {
     }
 
     /// Returns what to do if the deadline has passed.
+    #[inline]
     pub(super) fn expire(&mut self, awaited: Awaited, timeouts: &Timeouts, now: u64) -> Option<Expiry> {
         self.arm(awaited, timeouts, now).filter(|deadline| *deadline <= now)?;
         if let Some((_, length)) = self.retransmission.take() {
@@ -151,6 +156,7 @@ impl Timers {
     }
 
     /// Returns how much longer the connection retransmits.
+    #[inline]
     fn nanos_left(&self, awaited: Awaited, timeouts: &Timeouts) -> u64 {
         // A peer that answers probes but never gets the data is not silent.
         let stall_limit = timeouts.silence.map(|limit| limit.saturating_mul(STALL_FACTOR));

@@ -5,7 +5,7 @@
 
 use std::cell::Cell;
 
-use rumormill_node::node::AmbientValues;
+use rumormill_node::node::{Ambient, AmbientValues};
 
 pub mod clock_loops;
 mod hash_keys;
@@ -13,6 +13,12 @@ pub mod libc_functions;
 mod thread_rngs;
 
 use hash_keys::HashKeys;
+
+/// Like [`VIRTUAL`](crate::VIRTUAL), for a node whose handlers often run no code that could use `rand`.
+///
+/// Seeding its generators is most of the cost of a switch. So this leaves them as they are: the node calls
+/// [`seed_generators`] before it runs such code, and [`randomize_generators`] after its run.
+pub const SEEDED_ON_DEMAND: Ambient = Ambient::new(enter_unseeded, leave_seeded);
 
 /// What the functions of the C library return on a thread.
 #[derive(Clone, Copy)]
@@ -37,6 +43,8 @@ struct Prepared {
 thread_local! {
     static SOURCE: Cell<Source> = const { Cell::new(Source::Real) };
     static PREPARED: Cell<Option<Prepared>> = const { Cell::new(None) };
+    /// Whether a scope is open, and has not seeded the generators.
+    static LACKS_SEEDS: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Gives the calling thread these clocks and random numbers.
@@ -44,6 +52,11 @@ thread_local! {
 /// # Panics
 /// If a scope is open. Scopes cannot be nested, because the generators of `rand` cannot be saved.
 pub fn enter(values: AmbientValues) {
+    enter_unseeded(values);
+    seed_generators();
+}
+
+fn enter_unseeded(values: AmbientValues) {
     assert!(
         virtual_values().is_none(),
         "a simulation has begun inside a handler of another one, and their clocks and random numbers would mix. \
@@ -60,7 +73,14 @@ pub fn enter(values: AmbientValues) {
 
     clock_loops::begin_handler();
     SOURCE.set(Source::Virtual(values_with_seed(values, seed)));
-    thread_rngs::reseed();
+    LACKS_SEEDS.set(true);
+}
+
+/// Seeds the generators of `rand` from the open scope, unless there is none, or it has done so.
+pub fn seed_generators() {
+    if LACKS_SEEDS.replace(false) {
+        thread_rngs::reseed();
+    }
 }
 
 /// Sets the clocks of the open scope, whose random numbers go on. Returns its previous values, or `None` if
@@ -73,12 +93,24 @@ pub fn replace_clocks(clocks: AmbientValues) -> Option<AmbientValues> {
 }
 
 pub(crate) fn leave() {
+    leave_seeded();
+    randomize_generators();
+}
+
+fn leave_seeded() {
     let prepared = PREPARED.get().expect("a scope has begun");
     prepared.hash_keys.replace(prepared.real_keys);
-
-    SOURCE.set(Source::Secret);
-    thread_rngs::reseed();
+    LACKS_SEEDS.set(false);
     SOURCE.set(Source::Real);
+}
+
+/// Makes the generators of `rand` unpredictable again, unless a scope is open.
+pub fn randomize_generators() {
+    if PREPARED.get().is_some() && virtual_values().is_none() {
+        SOURCE.set(Source::Secret);
+        thread_rngs::reseed();
+        SOURCE.set(Source::Real);
+    }
 }
 
 /// Does what a thread does only once, so that its first handler draws like all others.
@@ -89,6 +121,7 @@ fn prepare() -> Prepared {
     Prepared { hash_keys: HashKeys::find(), real_keys: [0; 2], secret }
 }
 
+#[inline]
 fn values_with_seed(mut values: AmbientValues, seed: u64) -> AmbientValues {
     values.seed = seed;
     values
@@ -137,6 +170,7 @@ fn fill_with_words(bytes: &mut [u8], mut draw: impl FnMut() -> u64) {
 }
 
 /// Returns the next number of SplitMix64.
+#[inline]
 fn next_word(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
     let word = (*state ^ (*state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);

@@ -38,6 +38,7 @@ mod outside_threads;
 mod panics;
 mod path_functions;
 mod races;
+mod random_numbers;
 mod real_changes;
 mod real_files;
 mod refusals;

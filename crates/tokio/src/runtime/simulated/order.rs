@@ -46,6 +46,7 @@ impl Order {
     }
 
     /// Lets the next polls of this thread follow this order.
+    #[inline]
     pub(super) fn apply(self) {
         ORDER.set(self);
     }
@@ -87,11 +88,13 @@ pub(super) fn end_poll(id: Id) {
     });
 }
 
+#[inline]
 pub(super) fn find_held_task() -> Option<Id> {
     ORDER.with_borrow(|order| if let Order::Holding { task, .. } = order { Some(*task) } else { None })
 }
 
 /// Returns whether a task is held, and no other has been polled since the last call.
+#[inline]
 pub(super) fn take_standstill() -> bool {
     ORDER.with_borrow_mut(|order| match order {
         Order::Holding { has_other_run, .. } => !std::mem::take(has_other_run),

@@ -1,10 +1,11 @@
-//! What the sockets of `rumormill-hosts` need besides reads and writes: their state, a peek, and options.
+//! What the sockets of `rumormill-hosts` need beyond those of async nodes: their state, a read without a
+//! copy, a peek, and options.
 
-use std::io::ErrorKind;
-use std::task::Waker;
+use std::io::{self, ErrorKind};
+use std::task::{Poll, Waker};
 
-use super::{SocketCall, flow_of};
-use crate::node::tcp::Settings;
+use super::{Pipe, Socket, SocketCall, keep_waker};
+use crate::node::tcp::{Connection, Settings};
 
 /// The state of a socket, as poll(2) would report it.
 #[derive(Clone, Copy, Debug)]
@@ -20,27 +21,41 @@ pub struct Readiness {
     pub has_failed: bool,
 }
 
-impl SocketCall<'_> {
-    /// Returns the state of the socket, and wakes `waker` when that may have changed.
-    pub fn watch(&mut self, waker: &Waker) -> Readiness {
-        let has_room = self.socket.was_established
-            && self.socket.full_since.is_none()
-            && self.connection.as_mut().is_some_and(|connection| flow_of(connection).room_bytes() > 0);
+impl Socket {
+    #[inline]
+    pub(in super::super) fn watch(
+        &mut self,
+        connection: Option<&Connection<Pipe>>,
+        waker: &Waker,
+    ) -> Readiness {
+        let flow = connection.and_then(|connection| connection.flow.as_ref());
+        let has_room = self.was_established
+            && self.full_since.is_none()
+            && flow.is_some_and(|flow| flow.room_bytes() > 0);
 
-        self.socket.reader = Some(waker.clone());
+        keep_waker(&mut self.reader, waker);
         if !has_room {
-            self.socket.writer = Some(waker.clone());
+            keep_waker(&mut self.writer, waker);
         }
 
+        let pipe = connection.and_then(|connection| connection.simulator_end.as_ref()).unwrap_or(&self.rest);
         Readiness {
-            was_established: self.socket.was_established,
-            readable_bytes: self.readable_bytes(),
+            was_established: self.was_established,
+            readable_bytes: pipe.incoming.len(),
             has_room,
-            has_peer_ended: self.pipe().has_peer_ended,
-            is_shut_down: self.pipe().is_shut_down,
-            error: self.socket.error,
-            has_failed: self.socket.has_failed,
+            has_peer_ended: pipe.has_peer_ended,
+            is_shut_down: pipe.is_shut_down,
+            error: self.error,
+            has_failed: self.has_failed,
         }
+    }
+}
+
+impl SocketCall<'_> {
+    /// Reads at most so many bytes, which must not be 0. A read of all that has arrived copies nothing.
+    #[inline]
+    pub fn poll_take(&mut self, waker: &Waker, max_bytes: usize) -> Poll<io::Result<Vec<u8>>> {
+        self.begin_read(waker, max_bytes).map_ok(|length| self.pipe().take_incoming(length))
     }
 
     /// Returns the next bytes without taking them.

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
+use rumormill_ambient::scope::{SEEDED_ON_DEMAND, seed_generators};
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::base::text::printable;
@@ -22,6 +23,7 @@ use rumormill_steps::error::{text_of, to_error};
 use rumormill_steps::judge::causes::{FLOOD_STEPS, FLOOD_TIME};
 use rumormill_steps::judge::delivery::to_event;
 use rumormill_steps::judge::workload::{Request, Response, Steps, Success};
+use rumormill_steps::outline::RoleOutline;
 use rumormill_steps::plan::END_OF_RUN;
 use rumormill_steps::process::ending::{REPORT_DELAY, end_run};
 use rumormill_steps::process::{Process as _, StepEffect, admit, find_obstacle, serve};
@@ -142,18 +144,24 @@ impl Machine {
     /// Passes on the datagrams and the effects of the tasks, each after the calls on files that precede it.
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(program) = &self.program else { return };
-        let mut effects = Vec::new();
         let mut kernel = lock(&program.kernel);
+        let packets = kernel.take_outbox();
+        if packets.is_empty() && kernel.records.is_empty() && program.process.effects.borrow().is_empty() {
+            pin_calls(ctx, None);
+            return;
+        }
+
+        let mut effects = Vec::new();
         for (call_count, record) in kernel.records.drain(..) {
             if self.admit_record(record, ctx.me()) {
                 effects.push((call_count, Effect::OfStep(StepEffect::Emit(to_event(record)))));
             }
         }
-        for (call_count, (to, segment)) in kernel.take_outbox() {
+        for (call_count, (to, segment)) in packets {
             effects.push((call_count, Effect::Send(to, Packet::new(segment))));
         }
         drop(kernel);
-        effects.extend(program.process.effects.take());
+        effects.append(&mut program.process.effects.borrow_mut());
         effects.sort_by_key(|(call_count, _)| *call_count);
 
         for (call_count, effect) in effects {
@@ -321,13 +329,12 @@ fn list_roles(config: &Config) -> RoleLayout {
     let is_script = test.script.is_some();
     // A script has one seed, so a random loss could spare an unsynced write for good.
     let loss = if is_script { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
-    let hosts = outline.hosts.iter().map(|host| {
-        let role = &outline.roles[host.role];
+    let to_faults = |role: &RoleOutline| {
         let allows = |fault| role.allows(fault, &config.syncing_roles);
         // A test that does not ask for power losses has not claimed more than ext4 demands.
         let asks_for_loss = [Fault::Crash, Fault::FailingDisk].iter().any(|it| role.faults.contains(it));
         let usual_files = if allows(Fault::Crash) && !asks_for_loss { Files::EXT4 } else { Files::STRICT };
-        let faults = HostFaults {
+        HostFaults {
             pause: allows(Fault::Pause),
             kill: allows(Fault::Kill),
             crash: allows(Fault::Crash).then_some(loss),
@@ -341,14 +348,15 @@ fn list_roles(config: &Config) -> RoleLayout {
             disk: allows(Fault::FailingDisk),
             full_disk: allows(Fault::FullDisk),
             others: false,
-        };
-        (host.name, faults)
-    });
-    to_host_layout(hosts)
+        }
+    };
+
+    let faults: Vec<_> = outline.roles.iter().map(to_faults).collect();
+    to_host_layout(outline.hosts.iter().map(|host| (host.name, faults[host.role])))
 }
 
 impl Node for Machine {
-    const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
+    const AMBIENT: Ambient = SEEDED_ON_DEMAND;
     const FILES: Files = Files::STRICT;
     const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
@@ -362,6 +370,7 @@ impl Node for Machine {
 
     fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Machine {
         install_hooks();
+        seed_generators();
 
         let mut machine = Machine {
             run: config.find_run(),

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
+use rumormill_ambient::scope::seed_generators;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::base::rounded::format_span;
@@ -64,6 +65,7 @@ impl Program {
     /// Calls `spawn` inside the runtime, runs the tasks and the threads, and sets the timer for their next
     /// turn.
     pub(super) fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
+        seed_generators();
         let max_lag = if self.process.run.has_plain_order { Span::ZERO } else { self.process.find_max_lag() };
         self.begin_handler(max_lag, ctx);
 

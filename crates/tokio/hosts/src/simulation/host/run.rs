@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use rumormill_ambient::scope::clock_loops::report_clock_loops_with;
 use rumormill_ambient::scope::libc_functions::route_system_calls_with;
+use rumormill_ambient::scope::randomize_generators;
 use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
@@ -241,6 +242,7 @@ impl Drop for Config {
         if let Some(run) = self.run.0.get() {
             lock(&run.session.findings.counts).add_run(&run.progress.counts.borrow());
             run.time_meter.borrow_mut().report(&run.session);
+            randomize_generators();
         }
     }
 }

@@ -24,18 +24,38 @@ pub(crate) fn note_foreign_removal(fd: RawFd) {
 #[derive(Default)]
 pub(super) struct Events {
     /// The sockets whose state may have changed.
-    changed: Arc<Mutex<BTreeSet<SocketKey>>>,
+    changed: Arc<Mutex<SocketSet>>,
     /// The sockets with an event that has not been reported.
-    ready: BTreeSet<SocketKey>,
+    ready: SocketSet,
+}
+
+/// Sockets, the newest first. It mostly has one or none, for which a `BTreeSet` takes several times as long.
+#[derive(Default)]
+struct SocketSet(Vec<SocketKey>);
+
+impl SocketSet {
+    fn insert(&mut self, key: SocketKey) {
+        if let Err(index) = self.0.binary_search_by(|other| key.cmp(other)) {
+            self.0.insert(index, key);
+        }
+    }
+
+    fn pop_oldest(&mut self) -> Option<SocketKey> {
+        self.0.pop()
+    }
 }
 
 struct SocketWaker {
     key: SocketKey,
-    changed: Arc<Mutex<BTreeSet<SocketKey>>>,
+    changed: Arc<Mutex<SocketSet>>,
 }
 
 impl Wake for SocketWaker {
     fn wake(self: Arc<Self>) {
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
         lock(&self.changed).insert(self.key);
     }
 }
@@ -135,14 +155,17 @@ impl Kernel {
             return false;
         }
 
-        for waker in self.stack.lock().woken.drain(..) {
+        let mut stack = self.stack.lock();
+        while let Some(waker) = stack.woken.pop() {
             waker.wake();
         }
+        drop(stack);
+
         loop {
-            let Some(key) = lock(&self.events.changed).pop_first() else { break };
+            let Some(key) = lock(&self.events.changed).pop_oldest() else { break };
             self.look_at(key);
         }
-        !self.events.ready.is_empty()
+        !self.events.ready.0.is_empty()
     }
 
     fn look_at(&mut self, key: SocketKey) {
@@ -179,7 +202,8 @@ impl Kernel {
             return taken;
         }
 
-        let mut keys: Vec<_> = std::mem::take(&mut self.events.ready).into_iter().collect();
+        let SocketSet(mut keys) = std::mem::take(&mut self.events.ready);
+        keys.reverse();
         self.rng.shuffle(&mut keys);
         for key in keys {
             let Some(watch) = self.sockets.get(&key).map(|socket| &socket.watch) else { continue };

@@ -74,15 +74,21 @@ impl Connection {
     }
 }
 
+impl Socket {
+    fn connection(&self) -> Connection {
+        let State::Connected(connection) = self.state else { unreachable!("it is connected") };
+        connection
+    }
+}
+
 impl Kernel {
     fn connection_of(&self, key: SocketKey) -> Connection {
-        let State::Connected(connection) = self.sockets[&key].state else { unreachable!("it is connected") };
-        connection
+        self.sockets[&key].connection()
     }
 
     pub(super) fn watch_tcp(&self, key: SocketKey) -> Readiness {
-        let waker = &self.sockets[&key].watch.waker;
-        self.stack.lock().call(self.connection_of(key).id).watch(waker)
+        let socket = &self.sockets[&key];
+        self.stack.lock().watch(socket.connection().id, &socket.watch.waker)
     }
 
     pub(super) fn is_established(&self, key: SocketKey) -> bool {
@@ -278,9 +284,11 @@ impl Kernel {
             return Err(EAGAIN);
         }
 
+        let waker = &self.sockets[&key].watch.waker;
+        let mut stack = self.stack.lock();
         let mut sent_bytes = 0;
         for chunk in data.chunks(MAX_SEGMENT_BYTES) {
-            let result = self.stack.lock().call(id).poll_write(&self.sockets[&key].watch.waker, chunk);
+            let result = stack.call(id).poll_write(waker, chunk);
             let Poll::Ready(Ok(length)) = result else { break };
             sent_bytes += length;
             if length < chunk.len() {
@@ -311,19 +319,18 @@ impl Kernel {
             return Ok(Received { data: call.peek(length), ..Received::default() });
         }
 
-        let mut data = vec![0; length.max(1)];
-        let result = call.poll_read(&self.sockets[&key].watch.waker, &mut data);
+        let result = call.poll_take(&self.sockets[&key].watch.waker, length.max(1));
         drop(stack);
 
-        if matches!(result, Poll::Ready(Ok(0))) {
+        if matches!(&result, Poll::Ready(Ok(data)) if data.is_empty()) {
             self.connection_ended_at = Some(self.now);
         }
-        data.truncate(match result {
-            Poll::Ready(Ok(length)) => length,
-            Poll::Ready(Err(_)) => self.take_error(key).map_or(Ok(0), Err)?,
-            Poll::Pending if connection.is_reading_shut_down => 0,
+        let data = match result {
+            Poll::Ready(Ok(data)) => data,
+            Poll::Ready(Err(_)) => self.take_error(key).map_or(Ok(Vec::new()), Err)?,
+            Poll::Pending if connection.is_reading_shut_down => Vec::new(),
             Poll::Pending => return Err(EAGAIN),
-        });
+        };
         Ok(Received { data, ..Received::default() })
     }
 

@@ -4,6 +4,7 @@
 //! Each function needs pointers that are null, or valid for the given lengths. Buffers and addresses may be
 //! unaligned. A buffer for a result may be uninitialised, so it never becomes a slice.
 
+use std::borrow::Cow;
 use std::ffi::{CStr, OsStr, c_char, c_void};
 use std::mem::MaybeUninit;
 use std::net::SocketAddr;
@@ -96,13 +97,19 @@ pub(super) unsafe fn has_control(header: &msghdr, level: i32) -> Errno<bool> {
     Ok(false)
 }
 
-/// Returns the first bytes of some buffers, as many as one call can send.
-pub(super) unsafe fn gather(parts: &[iovec]) -> Errno<Vec<u8>> {
-    let mut data = Vec::new();
+/// Returns the first bytes of some buffers, as many as one call can send. They are borrowed if one buffer has
+/// them all, and must then not change while the call lasts.
+pub(super) unsafe fn gather<'a>(parts: &[iovec]) -> Errno<Cow<'a, [u8]>> {
+    let mut data = Cow::Borrowed(&[][..]);
     for part in parts {
         let length = part.iov_len.min(MAX_SEND_BYTES - data.len());
         // SAFETY: the part has at least this length.
-        data.extend_from_slice(unsafe { as_slice(part.iov_base.cast::<u8>(), length) }?);
+        let bytes = unsafe { as_slice(part.iov_base.cast::<u8>(), length) }?;
+        if data.is_empty() {
+            data = Cow::Borrowed(bytes);
+        } else if !bytes.is_empty() {
+            data.to_mut().extend_from_slice(bytes);
+        }
     }
     Ok(data)
 }
