@@ -14,7 +14,7 @@ import subprocess
 RAFT_BUGS = "early-ack,no-prev-term,short-log-wins,old-term-commit,forgotten-vote,always-truncate"
 
 # What `--costs` asks a program to repeat, and how often.
-COST_COUNTS = {"ping": 10_000, "idle": 100}
+COST_COUNTS = {"ping": 10_000, "echo": 50, "idle": 100}
 COST_REPETITIONS = 3
 
 

@@ -1,5 +1,5 @@
 //! What a user of turmoil or madsim writes by hand: clients, a judge of registers, and random faults.
-//! Its numbers were chosen before the first run, and never tuned.
+//! Its numbers were never tuned, but the pace and the second restart were chosen with the bugs in mind.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -86,10 +86,24 @@ pub enum Fault {
     Restart(usize),
 }
 
-/// Returns the next fault, and the time before it.
-pub fn draw_fault(random: &mut Random) -> (Duration, Fault) {
+/// Returns the number by which a run divides the times between its faults.
+pub fn draw_pace(random: &mut Random) -> u32 {
+    [1, 1, 2, 4][random.below(4) as usize]
+}
+
+/// Returns the time before the next fault, and that fault. Half of them come together with a restart.
+pub fn draw_faults(pace: u32, random: &mut Random) -> (Duration, Vec<Fault>) {
+    let mut faults = vec![draw_fault(random)];
+    let wait = Duration::from_millis(100 + random.below(900)) / pace;
+    if random.below(2) == 0 {
+        faults.push(Fault::Restart(random.below(NODE_COUNT as u64) as usize));
+    }
+    (wait, faults)
+}
+
+fn draw_fault(random: &mut Random) -> Fault {
     let node = random.below(NODE_COUNT as u64) as usize;
-    let fault = match random.below(5) {
+    match random.below(5) {
         0 => Fault::Partition(Vec::new()),
         1 | 2 => Fault::Partition(
             (0..NODE_COUNT).filter(|other| *other != node).map(|other| (node, other)).collect(),
@@ -100,8 +114,7 @@ pub fn draw_fault(random: &mut Random) -> (Duration, Fault) {
             Fault::Partition(list_pairs().filter(|&(a, b)| side_of(a) != side_of(b)).collect())
         }
         _ => Fault::Restart(node),
-    };
-    (Duration::from_millis(100 + random.below(900)), fault)
+    }
 }
 
 /// Returns each pair of hosts once.

@@ -13,7 +13,7 @@ pub const KEY_COUNT: u64 = 2;
 
 /// Returns the two arguments of each program.
 pub fn read_arguments() -> (String, u64) {
-    const USAGE: &str = "the arguments are `ping ROUND_TRIPS`, `idle SECONDS` or `BUG SEED`";
+    const USAGE: &str = "the arguments are `ping ROUND_TRIPS`, `echo BLOCKS`, `idle SECONDS` or `BUG SEED`";
 
     let mut arguments = std::env::args().skip(1);
     let mode = arguments.next().expect(USAGE);

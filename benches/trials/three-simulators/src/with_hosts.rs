@@ -10,7 +10,7 @@ mod system;
 
 use system::client::Client;
 use system::node::run_node;
-use system::wire::{ping, pong};
+use system::wire::{echo_blocks, ping, pong, send_blocks};
 use system::world::{Bug, World};
 use system::{CLIENT_COUNT, KEY_COUNT, NODE_COUNT, read_arguments};
 
@@ -71,6 +71,12 @@ fn main() -> Result {
             sim.warmup(Duration::from_millis(10 * number));
             sim.hosts("node", 2, async move |me| {
                 Ok(if me == 0 { pong().await } else { ping(number).await }?)
+            });
+        })),
+        "echo" => probes::run_calmly(Test::new("echo", move |sim| {
+            sim.warmup(Duration::from_secs(number));
+            sim.hosts("node", 2, async move |me| {
+                Ok(if me == 0 { echo_blocks().await } else { send_blocks(number).await }?)
             });
         })),
         "idle" => probes::run_calmly(Test::new("idle", move |sim| {

@@ -8,10 +8,10 @@ use turmoil::Sim;
 mod by_hand;
 mod system;
 
-use by_hand::{Fault, HOST_COUNT, Judge, RUN_LENGTH, check, draw_fault, list_pairs, run_client};
+use by_hand::{Fault, HOST_COUNT, Judge, RUN_LENGTH, check, draw_faults, draw_pace, list_pairs, run_client};
 use system::node::run_node;
 use system::random::Random;
-use system::wire::{ping, pong};
+use system::wire::{echo_blocks, ping, pong, send_blocks};
 use system::world::{Bug, World, lock};
 use system::{NODE_COUNT, read_arguments};
 
@@ -94,11 +94,14 @@ fn inject(fault: Fault, sim: &mut Sim) {
 fn run_with_faults(world: &Arc<World>, random: &mut Random) -> turmoil::Result {
     let mut sim = new_sim(random.below(u64::MAX));
     let judge = add_hosts(&mut sim, HOST_COUNT, world, random);
+    let pace = draw_pace(random);
     while sim.elapsed() < RUN_LENGTH {
-        let (wait, fault) = draw_fault(random);
+        let (wait, faults) = draw_faults(pace, random);
         pass_time(&mut sim, wait)?;
         check(world, &judge)?;
-        inject(fault, &mut sim);
+        for fault in faults {
+            inject(fault, &mut sim);
+        }
     }
     Ok(())
 }
@@ -111,6 +114,12 @@ fn main() -> turmoil::Result {
             let mut sim = new_sim(0);
             sim.host("n0", async || Ok(pong().await?));
             sim.client("c0", async move { Ok(ping(number).await?) });
+            sim.run()
+        }
+        "echo" => {
+            let mut sim = new_sim(0);
+            sim.host("n0", async || Ok(echo_blocks().await?));
+            sim.client("c0", async move { Ok(send_blocks(number).await?) });
             sim.run()
         }
         "idle" => {

@@ -1,5 +1,6 @@
 //! The system under madsim. It exits with 1 at the first failure.
 
+use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -14,11 +15,11 @@ mod shared {
     pub mod system;
 }
 
-use by_hand::{Fault, HOST_COUNT, Judge, RUN_LENGTH, check, draw_fault, list_pairs, run_client};
+use by_hand::{Fault, HOST_COUNT, Judge, RUN_LENGTH, check, draw_faults, draw_pace, list_pairs, run_client};
 use shared::{by_hand, system};
 use system::node::run_node;
 use system::random::Random;
-use system::wire::{ping, pong};
+use system::wire::{echo_blocks, ping, pong, send_blocks};
 use system::world::{Bug, World};
 use system::{NODE_COUNT, read_arguments};
 
@@ -95,25 +96,34 @@ async fn run_with_faults(world: Arc<World>, mut random: Random) -> Result<(), &'
     let judge = Arc::default();
     let hosts = add_hosts(HOST_COUNT, &world, &judge);
     let began = runtime::Instant::now();
+    let pace = draw_pace(&mut random);
     while began.elapsed() < RUN_LENGTH {
-        let (wait, fault) = draw_fault(&mut random);
+        let (wait, faults) = draw_faults(pace, &mut random);
         runtime::sleep(wait).await;
         check(&world, &judge)?;
-        inject(fault, &hosts);
+        for fault in faults {
+            inject(fault, &hosts);
+        }
     }
     Ok(())
+}
+
+/// Runs a server and its client on two hosts, until the client returns.
+fn run_pair(
+    server: impl Future<Output = io::Result<()>> + Send + 'static,
+    client: impl Future<Output = io::Result<()>> + Send + 'static,
+) -> io::Result<()> {
+    let simulator = new_runtime(0);
+    let hosts = [0, 1].map(|host| simulator.create_node().ip(runtime::address(host).ip()).build());
+    hosts[0].spawn(server);
+    simulator.block_on(hosts[1].spawn(client))?
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (mode, number) = read_arguments();
     match &*mode {
-        "ping" => {
-            let simulator = new_runtime(0);
-            let [server, client] =
-                [0, 1].map(|host| simulator.create_node().ip(runtime::address(host).ip()).build());
-            server.spawn(pong());
-            simulator.block_on(client.spawn(ping(number)))??;
-        }
+        "ping" => run_pair(pong(), ping(number))?,
+        "echo" => run_pair(echo_blocks(), send_blocks(number))?,
         "idle" => new_runtime(0).block_on(async {
             add_hosts(NODE_COUNT, &World::new(Bug::None), &Arc::default());
             runtime::sleep(Duration::from_secs(number)).await;

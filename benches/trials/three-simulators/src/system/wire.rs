@@ -12,6 +12,8 @@ pub const EXECUTE: u64 = 0;
 pub const VOTE: u64 = 1;
 pub const APPEND: u64 = 2;
 
+const BLOCK_BYTES: usize = 1_000_000;
+
 /// A connection that carries lists of numbers.
 pub struct Wire(BufReader<Stream>);
 
@@ -54,6 +56,31 @@ pub async fn ping(count: u64) -> io::Result<()> {
     for number in 0..count {
         wire.send(&[number]).await?;
         assert_eq!(wire.receive().await?, [number]);
+    }
+    Ok(())
+}
+
+/// Echoes the blocks that one client sends, each once it has arrived whole.
+pub async fn echo_blocks() -> io::Result<()> {
+    let mut listener = listen(0).await?;
+    let mut stream = accept(&mut listener).await?;
+    let mut block = vec![0; BLOCK_BYTES];
+    while stream.read_exact(&mut block).await.is_ok() {
+        stream.write_all(&block).await?;
+        stream.flush().await?;
+    }
+    Ok(())
+}
+
+/// Makes so many round trips to [`echo_blocks`].
+pub async fn send_blocks(count: u64) -> io::Result<()> {
+    sleep(Duration::from_millis(10)).await;
+    let mut stream = connect(0).await?;
+    let mut block = vec![1; BLOCK_BYTES];
+    for _ in 0..count {
+        stream.write_all(&block).await?;
+        stream.flush().await?;
+        stream.read_exact(&mut block).await?;
     }
     Ok(())
 }
