@@ -115,5 +115,6 @@ mod test_defaults;
 mod unknown_runs;
 mod user_files;
 mod variation;
+mod variety;
 mod walks;
 mod why;

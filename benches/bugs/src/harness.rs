@@ -163,7 +163,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
 
         if draw >= of_messages {
             let node = NodeId(self.rng.below(self.nodes.len() as u64) as u32);
-            return self.fire_timers(node, Time::MAX).then_some(node);
+            return self.fire_timers(node).then_some(node);
         }
 
         let index = (draw / per_message) as usize;
@@ -177,10 +177,10 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         to
     }
 
-    /// Advances the clock of a node to its next timer, if that is due before `limit`. Returns whether it was.
-    fn fire_timers(&mut self, node: NodeId, limit: Time) -> bool {
+    /// Advances the clock of a node to its next timer. Returns whether it has one.
+    fn fire_timers(&mut self, node: NodeId) -> bool {
         let index = node.index();
-        let Some(due) = self.nodes[index].next_timer().filter(|due| *due < limit) else { return false };
+        let Some(due) = self.nodes[index].next_timer().filter(|due| *due < Time::MAX) else { return false };
         self.clocks[index] = self.clocks[index].max(due);
         self.nodes[index].fire_timers(self.clocks[index]);
         true
@@ -196,22 +196,33 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         self.history.push(Entry { client, node, request, phase, invoked, completed: invoked, outcome });
     }
 
-    /// Delivers all messages and fires timers in turns, until each node has spent [`SETTLE`].
+    /// Delivers all messages at once, and fires the timers in the order in which they are due, until
+    /// [`SETTLE`] has passed. All clocks advance together, or else followers would keep deposing their leader.
     fn settle(&mut self) {
-        let limits: Vec<_> = self.clocks.iter().map(|clock| *clock + SETTLE).collect();
-        let mut has_fired = true;
-        while has_fired || !self.bag.is_empty() {
-            for sent in std::mem::take(&mut self.bag) {
-                let node = self.deliver(sent);
-                self.perform(node, u64::MAX);
+        let mut remaining = SETTLE;
+        loop {
+            while !self.bag.is_empty() {
+                for sent in std::mem::take(&mut self.bag) {
+                    let node = self.deliver(sent);
+                    self.perform(node, u64::MAX);
+                }
             }
 
-            has_fired = false;
-            for node in self.setup.members.iter() {
-                has_fired |= self.fire_timers(node, limits[node.index()]);
-                self.perform(node, u64::MAX);
+            let waits = self.setup.members.iter().filter_map(|node| Some((self.find_wait(node)?, node)));
+            let Some((wait, node)) = waits.min().filter(|(wait, _)| *wait < remaining) else { return };
+            remaining = Span::from_nanos(remaining.as_nanos() - wait.as_nanos());
+            for clock in &mut self.clocks {
+                *clock = *clock + wait;
             }
+            self.fire_timers(node);
+            self.perform(node, u64::MAX);
         }
+    }
+
+    /// Returns the time until the next timer of a node is due.
+    fn find_wait(&self, node: NodeId) -> Option<Span> {
+        let now = self.clocks[node.index()];
+        Some(self.nodes[node.index()].next_timer()?.max(now).since(now))
     }
 
     fn perform(&mut self, node: NodeId, max_actions: u64) {

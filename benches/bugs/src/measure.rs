@@ -27,8 +27,9 @@ pub(crate) struct Measurement {
     /// Measure only these bugs, or the bugs of these scenarios. `none` stands for the correct protocols.
     /// The bugs of files are measured only if they are named.
     bugs: Vec<String>,
-    /// The columns: hunt, test, harness, the PATH of a program that hunts, or test:PATH for the property
-    /// test of another build. Ratios compare with the first.
+    /// The columns: hunt, test, start, harness, the PATH of a program that hunts, or test:PATH and start:PATH
+    /// for the property test of another build. `start` includes the start of each test, and ends it at its
+    /// first failure. Ratios compare with the first.
     #[arg(long, value_delimiter = ',', default_value = "hunt,test,harness")]
     columns: Vec<Column>,
     /// The most seeds of a cell.

@@ -1,12 +1,14 @@
 //! Runs the search of a column in a child process, which may be another build.
 
+use std::io::{BufRead as _, BufReader};
 use std::ops::Range;
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::str::FromStr;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use tempfile::TempDir;
 
 use super::Row;
 use super::rates::Sample;
@@ -25,6 +27,8 @@ enum Search {
     Hunt,
     Test,
     Harness,
+    /// Property tests from their start to their first failure.
+    Start,
 }
 
 /// The keys of a hunt's JSON that a measurement needs.
@@ -45,12 +49,14 @@ impl FromStr for Column {
     type Err = std::io::Error;
 
     fn from_str(name: &str) -> std::io::Result<Column> {
-        let (search, program) = match (name, name.strip_prefix("test:")) {
+        let (search, program) = match (name, name.split_once(':')) {
             ("hunt", _) => (Search::Hunt, std::env::current_exe()?),
             ("test", _) => (Search::Test, std::env::current_exe()?),
             ("harness", _) => (Search::Harness, std::env::current_exe()?),
-            (_, Some(path)) => (Search::Test, std::fs::canonicalize(path)?),
-            (path, None) => (Search::Hunt, std::fs::canonicalize(path)?),
+            ("start", _) => (Search::Start, std::env::current_exe()?),
+            (_, Some(("test", path))) => (Search::Test, std::fs::canonicalize(path)?),
+            (_, Some(("start", path))) => (Search::Start, std::fs::canonicalize(path)?),
+            (path, _) => (Search::Hunt, std::fs::canonicalize(path)?),
         };
         Ok(Column { name: name.to_owned(), search, program })
     }
@@ -61,12 +67,28 @@ impl Column {
     pub(super) fn take_sample(&self, row: &Row, seeds: Range<u64>) -> Result<Option<Sample>> {
         let search = match self.search {
             Search::Hunt => return self.sample_hunt(row, seeds),
+            Search::Start => return self.sample_start(row, seeds).map(Some),
             Search::Test => "test",
             Search::Harness => "harness",
         };
         let arguments =
             format!("sample {search} {} scenario.json {} {}", row.subject, seeds.start, seeds.end);
         self.run(row, &arguments).map(Some)
+    }
+
+    /// Starts a property test with a case for each seed, and stops it when it begins to shrink a failure.
+    fn sample_start(&self, row: &Row, seeds: Range<u64>) -> Result<Sample> {
+        let arguments = format!("sample whole {} scenario.json {} {}", row.subject, seeds.start, seeds.end);
+        let (mut command, _folder) = self.to_command(row, &arguments)?;
+        command.env("PROPTEST_RNG_SEED", seeds.start.to_string()).stdout(Stdio::null());
+
+        let start = read_child_seconds()?;
+        let mut child = command.stderr(Stdio::piped()).spawn()?;
+        let mut notes = BufReader::new(child.stderr.take().expect("stderr is a pipe")).lines();
+        let has_failed = notes.any(|note| note.is_ok_and(|note| note.contains("is shrinking a failure")));
+        child.kill()?;
+        child.wait()?;
+        Ok(Sample { finds: has_failed.into(), seconds: read_child_seconds()? - start })
     }
 
     fn sample_hunt(&self, row: &Row, seeds: Range<u64>) -> Result<Option<Sample>> {
@@ -99,11 +121,19 @@ impl Column {
         Ok((result, read_child_seconds()? - start))
     }
 
-    /// Runs the program in a new folder with the row's scenario.json, and parses its output.
-    fn run<T: DeserializeOwned>(&self, row: &Row, arguments: &str) -> Result<T> {
+    /// Prepares the program to run in a new folder with the row's scenario.json.
+    fn to_command(&self, row: &Row, arguments: &str) -> Result<(Command, TempDir)> {
         let folder = tempfile::tempdir()?;
         std::fs::write(folder.path().join("scenario.json"), &row.scenario_text)?;
-        let output = Command::new(&self.program).args(arguments.split(' ')).current_dir(&folder).output()?;
+        let mut command = Command::new(&self.program);
+        command.args(arguments.split(' ')).current_dir(&folder).env_remove("CARGO_MANIFEST_DIR");
+        Ok((command, folder))
+    }
+
+    /// Runs the program, and parses its output.
+    fn run<T: DeserializeOwned>(&self, row: &Row, arguments: &str) -> Result<T> {
+        let (mut command, _folder) = self.to_command(row, arguments)?;
+        let output = command.output()?;
         serde_json::from_slice(&output.stdout).map_err(|_| {
             let stderr = String::from_utf8_lossy(&output.stderr);
             format!("the column {} has no result for {}: {stderr}", self.name, row.subject).into()

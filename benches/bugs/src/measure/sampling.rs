@@ -1,12 +1,14 @@
 //! The searches that run in this process: the property test and the harness.
 //! They use only released calls, so that earlier versions of rumormill can be measured, too.
 
+use std::panic::catch_unwind;
 use std::path::PathBuf;
 
 use clap::{Parser, ValueEnum};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use rumormill::run::read;
+use rumormill::strategy::Budget;
 use rumormill::workload::Verdict;
 use rumormill_harness::panics::QuietPanics;
 use rustix::time::{ClockId, clock_gettime};
@@ -32,6 +34,9 @@ pub(crate) struct Sampling {
 enum LocalSearch {
     Test,
     Harness,
+    /// The whole property test, up to its report. It has a case for each seed, and takes its first seed from
+    /// `PROPTEST_RNG_SEED`.
+    Whole,
 }
 
 impl Sampling {
@@ -42,6 +47,7 @@ impl Sampling {
 
         let _quiet = QuietPanics::begin();
         let sample = match self.search {
+            LocalSearch::Whole => self.run_whole_test(&subject, &scenario_text)?,
             LocalSearch::Test => self.test_property(&subject, &scenario_text)?,
             LocalSearch::Harness => self.run_harness(&subject, &scenario_text)?,
         };
@@ -65,6 +71,14 @@ impl Sampling {
             sample.finds += u64::from(tree.current().run().verdict == Verdict::Fail);
         }
         Ok(sample)
+    }
+
+    fn run_whole_test(&self, subject: &Subject, scenario_text: &str) -> Result<Sample> {
+        let budget = Budget::Cases((self.end_seed - self.first_seed).try_into()?);
+        let storms = subject.storms;
+        let start = read_cpu_seconds();
+        let has_failed = catch_unwind(|| storms(scenario_text).assert_pass_within(budget)).is_err();
+        Ok(Sample { finds: has_failed.into(), seconds: read_cpu_seconds() - start })
     }
 
     fn run_harness(&self, subject: &Subject, scenario_text: &str) -> Result<Sample> {

@@ -303,6 +303,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// The outbox is passed by value, so that its messages can be borrowed while `self` is mutated.
     #[inline(always)]
     pub(super) fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
+        if self.late_messages.is_some() {
+            self.announce_sends(id, &outbox);
+        }
+
         // The receivers of all multicasts are in one list, in the order of their effects.
         let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {

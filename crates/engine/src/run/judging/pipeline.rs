@@ -29,6 +29,8 @@ pub(crate) enum Need<'a> {
     Screening,
     /// The right verdict, and a summary only if the run does not pass.
     Verdict,
+    /// A summary that is right if the run fails before the check of recovery, which is left out.
+    EarlyFailure,
     /// A summary of every run, with these figures. `None` asks for all figures.
     Summary(Option<&'a [&'a str]>),
 }
@@ -135,7 +137,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         Need::Verdict if scenario.expect.bounds.is_empty() && screen(run) == Verdict::Pass => {
             return Outcome::Verdict(confirm_pass(run.cluster(), scenario));
         }
-        Need::Verdict => None,
+        Need::Verdict | Need::EarlyFailure => None,
         Need::Summary(figures) => figures,
     };
 
@@ -156,6 +158,10 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
             Some(limit) => summary.name_limit(limit, scenario),
             None => recovery = Wait { cluster, scenario, figures }.extend_settling(&mut summary, unmet),
         }
+    }
+
+    if matches!(need, Need::EarlyFailure) && summary.verdict != Verdict::Fail {
+        return Outcome::Summary(Box::new(summary), Box::new(recovery));
     }
 
     // The write of the check must not make a `sometimes` condition hold.

@@ -31,6 +31,7 @@ pub mod omissions;
 pub mod pace;
 mod scenario_trials;
 pub mod trials;
+pub(crate) mod variety;
 
 use deal::Turn;
 use loads::find_time_limit;
@@ -45,6 +46,8 @@ pub struct Plan {
     protocol: &'static dyn Protocol,
     scenarios: Scenarios,
     mix: Mix,
+    /// The number of nodes that some seeds have in place of the usual one.
+    larger_count: Option<u32>,
     /// The runs that have measured the nodes, if the search must count them.
     pub(crate) counted_trials: Vec<(Scenario, Summary)>,
 }
@@ -127,7 +130,18 @@ impl Plan {
     pub fn from_scenarios(protocol: &'static dyn Protocol, mut scenarios: Scenarios) -> Plan {
         loads::vary_sizes(&mut scenarios);
         loads::favour_few_keys(&mut scenarios);
-        Plan { protocol, mix: Mix::new(protocol, &scenarios), scenarios, counted_trials: Vec::new() }
+        Plan {
+            protocol,
+            mix: Mix::new(protocol, &scenarios),
+            scenarios,
+            larger_count: None,
+            counted_trials: Vec::new(),
+        }
+    }
+
+    /// Returns the plan in which some seeds have this number of nodes, if there is one.
+    pub(crate) fn with_larger_count(self, larger_count: Option<u32>) -> Plan {
+        Plan { larger_count, ..self }
     }
 
     /// Returns why no seed has a strategy, or `None` if some have it.
@@ -158,7 +172,9 @@ impl Plan {
     fn draw_variant(&self, seed: u64) -> Scenario {
         let Scenarios { usual, variants, .. } = &self.scenarios;
         let index = Key::new(seed, "variant").stream().below(variants.len().max(1) as u64);
-        with_seed(variants.get(index as usize).unwrap_or(usual), seed)
+        let mut variant = with_seed(variants.get(index as usize).unwrap_or(usual), seed);
+        variety::vary(&mut variant, self.larger_count);
+        variant
     }
 
     /// Leaves long outages to the walks, because a run whose length the plan chooses is too short for one.

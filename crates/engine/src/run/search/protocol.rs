@@ -160,6 +160,12 @@ impl dyn Protocol + '_ {
         self.run_with(scenario, RunOptions::default().with_detail(Detail::NoDigest))
     }
 
+    /// Like [`run_without_digest`](Self::run_without_digest), but may omit the checks of recovery and order.
+    /// So a run that does not fail here may still fail in them.
+    pub(crate) fn run_until_final_requests(&self, scenario: &Scenario) -> Summary {
+        self.run_with(scenario, RunOptions::default().with_detail(Detail::UntilFinalRequests))
+    }
+
     /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the
     /// counters and the named figures. The rest of the summary may be missing or wrong.
     ///

@@ -4,9 +4,9 @@
 //! that looks wrong is repeated as an ordinary scenario, with its whole settling and recovery, and only that
 //! run can fail. A batch of walks depends on nothing but its scenario, the seed in it, and its number.
 //!
-//! `size`, `style` and `leader_change_plan` draw what a walk is like, `walker` and `moves` choose its
-//! faults, and `cluster` carries them out. `shortening` reduces a walk that fails. A screening does not
-//! write, so a bug that only the write of the recovery shows is found in one walk of each batch.
+//! `size`, `style`, `race_plan` and `leader_change_plan` draw what a walk is like, `walker` and `moves`
+//! choose its faults, and `cluster` carries them out. `shortening` reduces a walk that fails. A screening
+//! does not write, so a bug that only the write of the recovery shows is found in one walk of each batch.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -22,9 +22,9 @@ use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::scenario::{ExplicitOperation, Scenario};
-use crate::sim::deviations::Deviation;
+use crate::sim::deviations::{Deviation, Late};
 use crate::sim::fault::{Fault, NemesisKind};
-use crate::sim::late_messages::{Lateness, MessagePlace};
+use crate::sim::late_messages::{LateChange, Lateness, MessagePlace};
 use crate::sim::script::scale;
 use crate::workload::Verdict;
 use crate::workload::forgiven::Forgiven;
@@ -34,6 +34,7 @@ mod habits;
 mod leader_change_plan;
 mod moves;
 mod omissions;
+mod race_plan;
 mod rarity;
 mod shortening;
 pub(crate) mod size;
@@ -112,6 +113,9 @@ pub(crate) struct Walk {
     last_file_user: Option<NodeId>,
     /// Whether its replicas have exchanged data over TCP or UDP.
     has_packets: bool,
+    /// Whether it had no requests and no faults, and its nodes have talked all the same.
+    has_idle_talk: bool,
+    has_final_reads: bool,
 }
 
 /// The scenario of a batch with its load drawn. Walks share it, as drawing can take longer than a walk.
@@ -337,7 +341,11 @@ impl Walks {
 
         while counts.events < self.size.batch_events(self.idle_cost) {
             let key = Key::new(self.scenario.seed, "walk").with(counts.walks);
-            let guide = Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX };
+            let guide = if counts.walks == 0 && self.allows_races() {
+                Guide::Idle
+            } else {
+                Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX }
+            };
             let mut walker = Walker::new(&walks, key, guide);
             let screening = runs.screen_walk(&mut walker)?;
             if has_abandoned_run() {
@@ -379,6 +387,25 @@ impl Walks {
         self.habits.learn(screening);
         *self.habits.uses_packets.get_or_insert_default() |= walk.has_packets;
         self.habits.uses_files |= walk.last_file_user.is_some();
+        self.habits.talks_when_idle |= walk.has_idle_talk;
+        self.habits.has_final_reads = walk.has_final_reads;
+    }
+
+    /// Returns whether some walks of the batch may be [races](race_plan).
+    /// On TCP and UDP the number of packets that a step sends says nothing, so hosts get none.
+    fn allows_races(&self) -> bool {
+        let is_short = matches!(self.size, WalkSize::Small { .. } | WalkSize::Usual);
+        let may_disturb_rounds = !self.latenesses.is_empty() || self.moves.contains(&Move::Split);
+        is_short
+            && may_disturb_rounds
+            && self.replicas.len() > 1
+            && !self.scenario.is_of_hosts()
+            && !self.uses_packets()
+    }
+
+    /// Returns the first allowed move that restarts one node.
+    fn find_single_restart(&self) -> Option<Move> {
+        self.moves.iter().copied().find(|allowed| matches!(allowed, Move::Restart(_)))
     }
 
     /// Returns whether replicas talk over TCP or UDP. Until a walk has shown that, busy hosts are assumed to.
@@ -437,12 +464,17 @@ impl Walk {
         }
     }
 
-    /// Adds the deviation of a late message, in place of an earlier one of that message.
-    fn set_deviation(&mut self, deviation: Deviation) {
-        let message = deviation.injection_point();
-        match self.deviations.iter_mut().find(|other| other.injection_point() == message) {
-            Some(earlier) => *earlier = deviation,
-            None => self.deviations.push(deviation),
+    /// Moves these changes into its deviations.
+    fn apply_late_changes(&mut self, changes: &mut Vec<LateChange>) {
+        for change in changes.drain(..) {
+            match change {
+                LateChange::Add(deviation) => self.deviations.push(deviation),
+                LateChange::Release(late) => {
+                    let kept = Deviation::Delay(Late { until: Time::MAX, ..late });
+                    let deviation = self.deviations.iter_mut().rfind(|other| **other == kept);
+                    *deviation.expect("a released message was kept") = Deviation::Delay(late);
+                }
+            }
         }
     }
 

@@ -20,9 +20,12 @@ use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::plan::Plan;
 use crate::run::search::plan::loads::find_open_settings;
+use crate::run::search::plan::variety::OpenCluster;
+use crate::run::search::protocol::of;
 use crate::run::search::retest::expect_pass;
 use crate::run::search::walks::OpenSettings;
 use crate::scenario::Scenario;
+use crate::scenario::document::Document;
 use crate::scenario::expect::Expect;
 use crate::workload::{FaultClass, Verdict, Workload};
 
@@ -60,6 +63,8 @@ pub struct Storms {
     /// The scenario before its random choices are made.
     template: Storm,
     open: OpenSettings,
+    /// The second number of nodes, if the scenario leaves that open.
+    larger_count: Option<u32>,
     survives: Vec<FaultClass>,
     /// The scenario as it was written, if it has bounds. They apply only to that run.
     bounded: Option<Scenario>,
@@ -82,13 +87,18 @@ type DrawFurtherRuns = fn(&Scenario, u64) -> Vec<Scenario>;
 /// to 4,096 different values, unless the scenario sets `load_ranges.key_count`. If it has bounds in `expect`,
 /// the test begins with the scenario's own run, to which they apply.
 ///
+/// A scenario that names no node may leave out `nodes`. A search then tries three and five, or more if it
+/// `tolerates` the loss of several.
+///
 /// # Panics
 /// If the text is not a valid scenario for the node.
 /// The message contains the error with its position, as from `rumormill check`.
 /// Also if its faults need a durable state for which the node has no method.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
-    let mut template = Storm::from_scenario::<N>(scenario);
+    let document = or_panic(Document::parse("the scenario", scenario));
+    let cluster = OpenCluster::find(of::<N>(), &document);
+    let mut template = Storm::from_document::<N>(cluster.as_ref().map_or(&document, |open| &open.document));
     let open = find_open_settings(scenario, &template.scenario);
     let has_bounds = !expect_pass(&template.scenario.expect).bounds.is_empty();
     let bounded = has_bounds.then(|| template.scenario.clone());
@@ -97,6 +107,7 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     template.defaults = Defaults::add_to(&mut template.scenario, scenario, template.protocol, &traits, open);
     Storms {
         open,
+        larger_count: cluster.and_then(|open| open.larger_count),
         template,
         survives: traits.survives,
         bounded,
@@ -130,7 +141,8 @@ impl Storms {
         self.plan.get_or_init(|| {
             let _quiet = QuietThread::begin();
             let Storm { protocol, scenario, .. } = &self.template;
-            Plan::new(*protocol, &Scenario { expect: Expect::default(), ..scenario.clone() }, self.open)
+            let scenario = Scenario { expect: Expect::default(), ..scenario.clone() };
+            Plan::new(*protocol, &scenario, self.open).with_larger_count(self.larger_count)
         })
     }
 

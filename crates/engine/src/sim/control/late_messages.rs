@@ -3,16 +3,18 @@
 //! A message from an earlier round does harm when its receiver expects another of its type, and no delay that
 //! is drawn in advance meets that moment. Each late message is recorded as a [`Deviation`], so the scenario
 //! that lists those has the same run. This module knows the types of messages, but not their contents.
+//!
+//! [`Stragglers`] are late, too, but wait for no other message.
 
 use crate::base::hash::{IndexMap, hash_of};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::wire::type_of;
-use crate::node::{EventOf, Node};
-use crate::sim::deviations::{Deviation, Late};
+use crate::node::{Effect, EventOf, Node, Outbox, QueuedEffect};
+use crate::sim::deviations::{Deviation, Late, Sent};
 use crate::sim::network::Delivery;
-use crate::sim::{Envelope, Sim};
+use crate::sim::{Cause, Envelope, Sim};
 use crate::workload::EventCollector;
 
 /// The number of tickets, of which each message draws one.
@@ -36,10 +38,56 @@ const MAX_DISTANCE_NANOS: u64 = 50_000;
 pub(crate) struct LatePlan {
     pub(crate) key: Key,
     pub(crate) choice: LateChoice,
-    pub(crate) lateness: Lateness,
+    /// `None` if only stragglers are late.
+    pub(crate) lateness: Option<Lateness>,
     pub(crate) similarity: Similarity,
     /// The longest time for which an original is kept before it waits for a similar one.
     pub(crate) max_age: Span,
+    pub(crate) stragglers: Option<Stragglers>,
+}
+
+/// Messages that are far slower than the others, or are lost, so that rounds succeed with bare majorities.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stragglers {
+    /// The shares of the multicasts of which half of the messages straggle, and of which all do.
+    pub(crate) minority_percent: u64,
+    pub(crate) everybody_percent: u64,
+    /// The share of the other messages that straggle.
+    pub(crate) single_percent: u64,
+    /// The share of all stragglers that never arrive.
+    pub(crate) lost_percent: u64,
+    pub(crate) max_delay: Span,
+}
+
+impl Stragglers {
+    /// Draws which of the `count` messages of a handler straggle, with one bit for each.
+    /// Of more than 64 messages, the later ones repeat the pattern.
+    fn draw_mask(self, count: u32, stream: &mut Stream) -> u64 {
+        let percent = stream.below(100);
+        if count == 1 {
+            return u64::from(percent < self.single_percent);
+        }
+        if percent < self.everybody_percent {
+            return u64::MAX;
+        }
+
+        let mut mask = 0_u64;
+        if percent < self.everybody_percent + self.minority_percent {
+            let count = count.min(u64::BITS);
+            while mask.count_ones() < count / 2 {
+                mask |= 1 << stream.below(count.into());
+            }
+        }
+        mask
+    }
+}
+
+/// A change of the deviations that describe the late messages of a run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum LateChange {
+    Add(Deviation),
+    /// An original that was kept has its time of arrival. Until then, its delay lasts until [`Time::MAX`].
+    Release(Late),
 }
 
 /// The messages that are kept back, or are met by a copy.
@@ -52,7 +100,8 @@ pub(crate) enum LateChoice {
 /// The place of a message among those of its type. Unlike its time, that means something in a changed run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct MessagePlace {
-    /// A hash of the type. For the copy that may arrive when the faults end, it is that of the series.
+    /// A hash of the type, which is inverted for a straggler. For the copy that may arrive when the faults
+    /// end, it is that of the series.
     group: u64,
     /// It counts from 1, and is 0 for that copy.
     pub(crate) number: u64,
@@ -103,13 +152,17 @@ pub(in crate::sim) struct LateMessages {
     /// The number of messages so far, by a hash of their type.
     type_counts: IndexMap<u64, u64>,
     chosen: Vec<MessagePlace>,
-    /// The deviations that have changed since the caller last took them.
-    changes: Vec<Deviation>,
+    /// The changes since the caller last took them.
+    changes: Vec<LateChange>,
+    /// Whether each remaining message of the current handler straggles, from the lowest bit on.
+    straggler_mask: u64,
+    straggler_stream: Stream,
 }
 
 /// A message that is sent now, with its draws.
 struct Sending {
     late: Late,
+    lateness: Lateness,
     series: u64,
     is_chosen: bool,
     stream: Stream,
@@ -128,8 +181,7 @@ impl LateMessages {
         is_chosen
     }
 
-    fn count_in_type(&mut self, name: Option<&str>) -> MessagePlace {
-        let group = hash_of(&name);
+    fn count_in_group(&mut self, group: u64) -> MessagePlace {
         let count = self.type_counts.entry(group).or_default();
         *count += 1;
         MessagePlace { group, number: *count }
@@ -143,16 +195,11 @@ impl LateMessages {
         *count
     }
 
-    /// Counts a message in its series, and draws its ticket. Returns `None` if the plan does not apply to it.
-    ///
-    /// The draws do not depend on the time, so they mostly stay the same if faults are removed from the run.
-    fn begin_sending(
-        &mut self,
-        envelope: Envelope,
-        planned: Delivery,
-        name: Option<&str>,
-    ) -> Option<Sending> {
+    /// Names a message that is sent now, with the time at which it is due.
+    /// Returns `None` if the plan does not apply to it.
+    fn identify(&mut self, envelope: Envelope, planned: Delivery) -> Option<Late> {
         let Envelope { src, dst, sent } = envelope;
+        self.straggler_mask = self.straggler_mask.rotate_right(1);
         if sent < self.start {
             return None;
         }
@@ -160,9 +207,39 @@ impl LateMessages {
         let nth = self.count_in_instant(envelope);
         // A deviation would replace a copy that the network has drawn.
         let Delivery::Once(due) = planned else { return None };
+        Some(Late { from: src, to: dst, at: sent, nth, until: due })
+    }
+
+    /// Returns the delivery of the message that was identified last, and records it, if that straggles.
+    fn straggle(&mut self, late: Late, name: Option<&str>) -> Option<Delivery> {
+        let stragglers = self.plan.stragglers?;
+        // The message's bit has been rotated to the top. It stands for the best ticket, or for the worst.
+        let ticket = if self.straggler_mask.leading_ones() > 0 { 0 } else { u64::MAX };
+        let place = self.count_in_group(!hash_of(&name));
+        if self.chosen.len() >= MAX_LATE_MESSAGES || !self.choose(place, ticket) {
+            return None;
+        }
+
+        let stream = &mut self.plan.key.with(place.group).with(place.number).stream();
+        if stream.below(100) < stragglers.lost_percent {
+            let Late { from, to, at, nth, .. } = late;
+            self.changes.push(LateChange::Add(Deviation::Lose(Sent { from, to, at, nth })));
+            return Some(Delivery::Lost);
+        }
+
+        let until = late.until + Span::from_nanos(1) + stream.span(Span::ZERO, stragglers.max_delay);
+        self.changes.push(LateChange::Add(Deviation::Delay(Late { until, ..late })));
+        Some(Delivery::Once(until))
+    }
+
+    /// Counts a message in its series, and draws its ticket. Returns `None` if only stragglers are late.
+    ///
+    /// The draws do not depend on the time, so they mostly stay the same if faults are removed from the run.
+    fn begin_sending(&mut self, late: Late, name: Option<&str>) -> Option<Sending> {
+        let lateness = self.plan.lateness?;
         let series = match self.plan.similarity {
-            Similarity::TypeAndSender => hash_of(&(name, dst, src)),
-            Similarity::Type => hash_of(&(name, dst)),
+            Similarity::TypeAndSender => hash_of(&(name, late.to, late.from)),
+            Similarity::Type => hash_of(&(name, late.to)),
         };
         let count = &mut self.series.entry(series).or_default().count;
         *count += 1;
@@ -170,14 +247,9 @@ impl LateMessages {
         // Tickets grow with the count, so that heartbeats do not crowd out the rare types.
         let mut stream = self.plan.key.with(series).with(*count).stream();
         let ticket = stream.below(TICKET_COUNT + TICKET_COUNT * *count / HALVING_COUNT);
-        let place = self.count_in_type(name);
+        let place = self.count_in_group(hash_of(&name));
         let is_chosen = self.chosen.len() < MAX_LATE_MESSAGES && self.choose(place, ticket);
-        Some(Sending {
-            late: Late { from: src, to: dst, at: sent, nth, until: due },
-            series,
-            is_chosen,
-            stream,
-        })
+        Some(Sending { late, lateness, series, is_chosen, stream })
     }
 
     /// Releases a ripe message that is similar to the one that is sent.
@@ -185,7 +257,7 @@ impl LateMessages {
     fn release_similar(&mut self, sending: &mut Sending) -> Option<(u32, Time)> {
         let Late { at: now, until: due, .. } = sending.late;
         let stored = &mut self.series[&sending.series].stored;
-        let index = match self.plan.lateness {
+        let index = match sending.lateness {
             Lateness::Original => stored.iter().position(|message| message.ripe_at <= now)?,
             Lateness::Copy if !sending.is_chosen || stored.is_empty() => return None,
             Lateness::Copy => sending.stream.below(stored.len() as u64) as usize,
@@ -207,7 +279,7 @@ impl LateMessages {
 
     /// Draws whether a message is stored. Copies are an even sample of their series.
     fn wants_to_store(&self, sending: &mut Sending) -> bool {
-        match self.plan.lateness {
+        match sending.lateness {
             Lateness::Original => sending.is_chosen,
             Lateness::Copy => sending.stream.below(self.series[&sending.series].count) < MAX_COPIES,
         }
@@ -217,10 +289,10 @@ impl LateMessages {
     fn store(&mut self, slot: u32, mut sending: Sending) -> Option<u32> {
         let late = sending.late;
         let stored = &mut self.series[&sending.series].stored;
-        if self.plan.lateness == Lateness::Original {
+        if sending.lateness == Lateness::Original {
             let ripe_at = late.until + sending.stream.span(Span::from_nanos(1), self.plan.max_age);
             stored.push(StoredMessage { slot, late, ripe_at });
-            self.record(Late { until: Time::MAX, ..late });
+            self.changes.push(LateChange::Add(Deviation::Delay(Late { until: Time::MAX, ..late })));
             return None;
         }
 
@@ -238,7 +310,7 @@ impl LateMessages {
         let mut released = Vec::new();
         for (series, Series { mut stored, .. }) in std::mem::take(&mut self.series) {
             let stream = &mut self.plan.key.with(series).stream();
-            if self.plan.lateness == Lateness::Copy {
+            if self.plan.lateness == Some(Lateness::Copy) {
                 let is_chosen =
                     self.choose(MessagePlace { group: series, number: 0 }, stream.below(TICKET_COUNT));
                 stream.shuffle(&mut stored);
@@ -254,10 +326,13 @@ impl LateMessages {
         released
     }
 
+    /// Records the time at which a stored message arrives.
     fn record(&mut self, late: Late) {
-        self.changes.push(match self.plan.lateness {
-            Lateness::Original => Deviation::Delay(late),
-            Lateness::Copy => Deviation::Duplicate(late),
+        let is_copy = self.plan.lateness == Some(Lateness::Copy);
+        self.changes.push(if is_copy {
+            LateChange::Add(Deviation::Duplicate(late))
+        } else {
+            LateChange::Release(late)
         });
     }
 }
@@ -273,6 +348,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(crate) fn begin_late_messages(&mut self, plan: LatePlan, start: Time) {
         self.adjusts_deliveries = true;
         self.late_messages = Some(Box::new(LateMessages {
+            straggler_mask: 0,
+            straggler_stream: plan.key.stream(),
             plan,
             start,
             series: IndexMap::default(),
@@ -291,10 +368,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the deviations of the messages that were kept or released since the last call.
-    /// An original has one that lasts until [`Time::MAX`] when it is kept, and later its final one.
-    pub(crate) fn take_late_messages(&mut self) -> Vec<Deviation> {
-        self.late_messages.as_mut().map_or_else(Vec::new, |messages| std::mem::take(&mut messages.changes))
+    /// Returns the changes of the late messages that the caller has not drained yet, if there are any.
+    #[inline]
+    pub(crate) fn find_late_changes(&mut self) -> Option<&mut Vec<LateChange>> {
+        let changes = &mut self.late_messages.as_mut()?.changes;
+        if changes.is_empty() { None } else { Some(changes) }
+    }
+
+    /// Draws which of the messages straggle that a node is about to send.
+    pub(in crate::sim) fn announce_sends(&mut self, id: NodeId, outbox: &Outbox<N>) {
+        let Some(messages) = &mut self.late_messages else { return };
+        let Some(stragglers) = messages.plan.stragglers else { return };
+
+        let mut count = outbox.receivers.len() as u32;
+        for effect in &outbox.effects {
+            count +=
+                u32::from(matches!(effect, QueuedEffect::Effect(Some(Effect::Send(to, _))) if *to != id));
+        }
+        if count > 0 {
+            messages.straggler_mask = stragglers.draw_mask(count, &mut messages.straggler_stream);
+        }
     }
 
     /// Returns the messages that the plan has chosen so far.
@@ -302,8 +395,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.late_messages.as_ref().map_or_else(Vec::new, |messages| messages.chosen.clone())
     }
 
-    /// Lets a message that is sent now release a similar one, and perhaps keeps it or a copy.
-    /// Returns whether the original is kept, and so must not be delivered as planned.
+    /// Lets a message that is sent now straggle. Or lets it release a similar one, and perhaps keeps it or a
+    /// copy. Returns whether the original is late or lost, and so must not be delivered as planned.
     pub(in crate::sim) fn keep_back(
         &mut self,
         envelope: Envelope,
@@ -311,10 +404,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         message: &N::Message,
     ) -> bool {
         let Some(messages) = &mut self.late_messages else { return false };
-        let Some(mut sending) = messages.begin_sending(envelope, planned, type_of(message)) else {
-            return false;
-        };
-        let is_kept = sending.is_chosen && messages.plan.lateness == Lateness::Original;
+        let Some(late) = messages.identify(envelope, planned) else { return false };
+        let name = type_of(message);
+        if let Some(delivery) = messages.straggle(late, name) {
+            if delivery == Delivery::Lost {
+                self.drop_message(envelope, Cause::Loss, message);
+            } else {
+                let slot = self.in_flight.insert((envelope, message.clone()));
+                self.schedule_slot(slot, delivery);
+            }
+            return true;
+        }
+
+        let Some(mut sending) = messages.begin_sending(late, name) else { return false };
+        let is_kept = sending.is_chosen && sending.lateness == Lateness::Original;
 
         let is_cut = self.network.cutting_fault(envelope.src, envelope.dst).is_some();
         let released = if is_cut { None } else { messages.release_similar(&mut sending) };

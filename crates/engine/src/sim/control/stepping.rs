@@ -25,12 +25,21 @@ pub(crate) struct HandledStep {
     /// A hash of the type of that input, and of whether the node has sent, synced or answered.
     pub(crate) kind: u64,
     pub(crate) is_timer: bool,
-    /// Whether the node has sent several messages, as a leader does.
-    pub(crate) is_multicast: bool,
+    pub(crate) sent: SentCount,
     /// Whether the node has used its files. The kind then depends on its last and its next call, too.
     pub(crate) uses_files: bool,
     /// `Some` if the input is a packet of TCP or UDP.
     pub(crate) packet: Option<PacketContent>,
+}
+
+/// How many messages a node has sent in a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SentCount {
+    None,
+    /// A voter does so.
+    One,
+    /// A leader does so.
+    Several,
 }
 
 /// Whether a packet has bytes of a node, or only concerns its kernel.
@@ -127,12 +136,16 @@ impl Stepper {
     /// `before` has the counters from before the step.
     #[inline(always)]
     fn to_step(&self, node: NodeId, input: Option<InputKind>, before: ActivityCounters) -> HandledStep {
-        let sent = self.activity.sent - before.sent;
+        let sent = match self.activity.sent - before.sent {
+            0 => SentCount::None,
+            1 => SentCount::One,
+            _ => SentCount::Several,
+        };
         let has_answered = self.activity.answers > before.answers;
         let has_synced = self.activity.syncs > before.syncs;
 
         // Two bits for none, one or several messages, and one bit for each other fact.
-        let effects = sent.min(2) << 3
+        let effects = (sent as u64) << 3
             | u64::from(has_answered) << 2
             | u64::from(has_synced) << 1
             | u64::from(input.is_some());
@@ -144,7 +157,7 @@ impl Stepper {
             sender,
             kind: hash_of(&(input_type, effects)),
             is_timer: input == Some(InputKind::Timer),
-            is_multicast: sent > 1,
+            sent,
             uses_files: false,
             packet: None,
         }

@@ -6,6 +6,10 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::base::distribution::{Distribution, allow_string};
 use crate::base::rng::Stream;
 use crate::base::time::Span;
+use crate::sim::script::scale;
+
+/// The lower quartile of the standard normal distribution.
+const LOWER_QUARTILE: f64 = -0.674;
 
 /// Time from the sending of a message until its arrival.
 /// A duration without a distribution means a constant latency.
@@ -63,6 +67,17 @@ impl Latency {
             Latency::Exponential { mean } => mean,
             Latency::Lognormal { median, .. } => median,
         }
+    }
+
+    /// Returns the constant latency that about a quarter of the drawn ones stay below.
+    /// The mean would not do: timeouts may be so short that only lucky messages meet them.
+    pub(crate) fn to_steady(self) -> Latency {
+        Latency::Constant(match self {
+            Latency::Constant(latency) => latency,
+            Latency::Uniform { min, max } => min + Span::from_nanos((max.as_nanos() - min.as_nanos()) / 4),
+            Latency::Exponential { mean } => Span::from_nanos(mean.as_nanos() / 4),
+            Latency::Lognormal { median, sigma } => scale(median, libm::exp(LOWER_QUARTILE * sigma)),
+        })
     }
 
     pub(in crate::sim) fn is_zero(&self) -> bool {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
+use crate::run::judging::pipeline::Need;
 use crate::scenario::Scenario;
 use crate::sim::Observer;
 use crate::sim::reactive::steering::Steering;
@@ -100,6 +101,8 @@ pub(crate) enum Detail<'a> {
     Everything,
     /// Everything except the digest.
     NoDigest,
+    /// The same, but without the checks that follow the final requests. So only a failure is certain.
+    UntilFinalRequests,
     /// Only the verdict, the problems, the warnings, the counters and these figures.
     Figures(&'a [&'a str]),
 }
@@ -109,8 +112,11 @@ impl<'a> Detail<'a> {
         matches!(self, Detail::Everything)
     }
 
-    /// Returns the figures that the caller needs, or `None` if it needs all.
-    pub(crate) fn figures(self) -> Option<&'a [&'a str]> {
-        if let Detail::Figures(figures) = self { Some(figures) } else { None }
+    pub(crate) fn to_need(self) -> Need<'a> {
+        match self {
+            Detail::Everything | Detail::NoDigest => Need::Summary(None),
+            Detail::UntilFinalRequests => Need::EarlyFailure,
+            Detail::Figures(figures) => Need::Summary(Some(figures)),
+        }
     }
 }

@@ -201,7 +201,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     let load = scenario.workload_config::<N::Workload>();
     let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim, &supervision);
     cluster.next_observer = after_end.as_observer();
-    let outcome = cluster.judge(Need::Summary(detail.figures()));
+    let outcome = cluster.judge(detail.to_need());
     drop(cluster);
     let Outcome::Summary(summary, recovery) = outcome else { unreachable!("a summary was asked for") };
 

@@ -55,6 +55,14 @@ pub(super) struct Symptom {
     skips_order: bool,
 }
 
+/// How far a candidate is run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RunExtent {
+    /// Without the check of recovery, which takes about half of the time of a short run that passes.
+    UntilFinalRequests,
+    Whole,
+}
+
 impl Symptom {
     /// Returns the symptom of a run, or `None` if the run passes.
     pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Option<Symptom> {
@@ -111,10 +119,13 @@ impl Symptom {
         protocol: &dyn Protocol,
         candidate: &Scenario,
         anchors: &[AnchoredFault],
+        extent: RunExtent,
     ) -> (Summary, Clues) {
         let mut recorder = RunRecorder::default();
         let mut played_faults = None;
-        let summary = if candidate.program.is_none() {
+        let summary = if extent == RunExtent::UntilFinalRequests {
+            protocol.run_until_final_requests(&self.with_event_limit(candidate))
+        } else if candidate.program.is_none() {
             self.run(protocol, candidate)
         } else if anchors.is_empty() {
             protocol.run(&self.with_event_limit(candidate), None, Some(&mut recorder))

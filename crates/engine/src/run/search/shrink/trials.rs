@@ -9,8 +9,9 @@ use rumormill_harness::thread_pool::{lock, run_in_order};
 use super::aims::Candidate;
 use super::clues::Clues;
 use super::controls::has_faults;
-use super::reason::{Symptom, lost_after_wipes};
+use super::reason::{RunExtent, Symptom, lost_after_wipes};
 use super::solvable::{is_connected, is_tolerated};
+use super::{TINY_SCENARIO, step_count};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
@@ -69,6 +70,9 @@ pub(super) struct CandidateRunner<'a> {
     /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to
     /// settle.
     short_settle: Option<Span>,
+    /// How far candidates are run that are not tiny. In tiny ones, the requests of the check of recovery may
+    /// take the place of their own.
+    extent: RunExtent,
 }
 
 impl<'a> Trials<'a> {
@@ -89,6 +93,7 @@ impl<'a> Trials<'a> {
             is_connected: is_connected(failing),
             is_tolerated: is_tolerated(protocol, failing),
             short_settle,
+            extent: choose_extent(protocol, symptom, failing),
         };
 
         Trials { runner, outcomes: IndexMap::default() }
@@ -149,15 +154,20 @@ impl CandidateRunner<'_> {
         }
 
         let shortened = self.short_settle.map(|settle| Scenario { settle, ..scenario.clone() });
+        let extent = if step_count(scenario) > TINY_SCENARIO { self.extent } else { RunExtent::Whole };
         let mut failed = None;
         for _ in 0..self.required_failures {
-            let (summary, clues) =
-                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(scenario), anchors);
+            let (summary, clues) = self.symptom.run_with_clues(
+                self.protocol,
+                shortened.as_ref().unwrap_or(scenario),
+                anchors,
+                extent,
+            );
             if is_interrupted(&summary) || has_abandoned_run() {
                 return None;
             }
             // A full run without faults can later serve as the control of other candidates.
-            if shortened.is_none() && !has_faults(scenario) {
+            if shortened.is_none() && extent == RunExtent::Whole && !has_faults(scenario) {
                 lock(self.fault_free).insert(key, self.symptom.is_absent_from(scenario, &summary));
             }
 
@@ -171,6 +181,16 @@ impl CandidateRunner<'_> {
         }
         Some(failed)
     }
+}
+
+/// Returns how far candidates must be run to show the failure. To find out costs a run, which programs and
+/// hosts cannot spare.
+fn choose_extent(protocol: &dyn Protocol, symptom: &Symptom, failing: &Scenario) -> RunExtent {
+    let is_early = failing.program.is_none()
+        && !failing.is_of_hosts()
+        && step_count(failing) > TINY_SCENARIO
+        && symptom.is_shown_by(failing, &protocol.run_until_final_requests(failing));
+    if is_early { RunExtent::UntilFinalRequests } else { RunExtent::Whole }
 }
 
 /// Returns a time to settle that is enough to show the failure, or `None` if it may need the whole time.

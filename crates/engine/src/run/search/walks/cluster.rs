@@ -79,6 +79,9 @@ pub(super) trait WalkedCluster {
 
     fn has_clients(&self, node: NodeId) -> bool;
 
+    /// Returns whether the workload reads all nodes in the end.
+    fn has_final_reads(&self) -> bool;
+
     /// Returns false for a request that would have to wait for its client.
     fn may_send(&self, index: usize) -> bool;
 
@@ -405,8 +408,8 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
 
     /// Adds the new late messages to the walk at once, because the next handler may not return.
     fn record_late_messages(&mut self) {
-        for deviation in self.cluster.sim.take_late_messages() {
-            lock(&self.walk).set_deviation(deviation);
+        if let Some(changes) = self.cluster.sim.find_late_changes() {
+            lock(&self.walk).apply_late_changes(changes);
         }
     }
 
@@ -474,6 +477,10 @@ impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
 
     fn has_clients(&self, node: NodeId) -> bool {
         !self.shared.excused.contains(&node)
+    }
+
+    fn has_final_reads(&self) -> bool {
+        !self.shared.final_reads.is_empty()
     }
 
     /// Returns whether the request's client is idle. In the ideal profile, any request may be sent.

@@ -16,6 +16,9 @@ pub(super) struct Habits {
     pub(super) uses_files: bool,
     /// Whether replicas have talked over TCP or UDP. `None` before the first walk.
     pub(super) uses_packets: Option<bool>,
+    /// Whether nodes send messages without requests and faults, as with heartbeats.
+    pub(super) talks_when_idle: bool,
+    pub(super) has_final_reads: bool,
     silent: UsualCount,
     unserved: UsualCount,
 }

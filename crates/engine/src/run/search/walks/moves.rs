@@ -274,6 +274,15 @@ pub(super) fn draw_background(walks: &Walks, stream: &mut Stream) -> Vec<FaultKi
     faults
 }
 
+/// Draws for a few races a latency that is as long as their timers may be. Other lasting faults would only
+/// slow their rounds down.
+pub(super) fn draw_race_background(walks: &Walks, stream: &mut Stream) -> Option<FaultKind> {
+    let mean = scale(walks.unit, 0.03).min(scale(walks.max_latency, 0.1));
+    let latency = Some(Latency::Exponential { mean });
+    let is_slow = walks.moves.contains(&Move::Delay) && stream.below(6) == 0;
+    is_slow.then(|| FaultKind::Link(LinkOverride { latency, ..LinkOverride::default() }))
+}
+
 /// Draws whether a fault like that of the move `needed` lasts for the whole walk.
 /// Returns `false` if the scenario does not allow that move.
 fn has_background(walks: &Walks, needed: Move, stream: &mut Stream) -> bool {

@@ -34,6 +34,11 @@ const MAX_EVENTS: u64 = 30_000_000;
 /// Each removal changes the rest of the run, so the failure must be found again.
 const LATE_PATIENCE_EVENTS: u64 = 1_500_000;
 
+/// The events after which it gives up on a race, for each fault and at most.
+/// Stragglers wait for no other message, so the removal of one changes less.
+const RACE_PATIENCE_EVENTS: u64 = 30_000;
+const MAX_RACE_PATIENCE_EVENTS: u64 = 400_000;
+
 /// A walk whose whole run fails.
 #[derive(Clone, Debug)]
 pub struct FailingWalk {
@@ -77,7 +82,9 @@ impl FailingWalk {
         while event_count < MAX_EVENTS.min(improved_at + to_patience_events(&best_recipe, best_count))
             && keep_going()
         {
-            let is_new = best_count > MANY_FAULTS && stream.below(3) > 0;
+            // Most stragglers of a race are needless, so its variations gain more than new walks.
+            let variation_thirds = if best_recipe.has_stragglers() { 2 } else { 1 };
+            let is_new = best_count > MANY_FAULTS && stream.below(3) >= variation_thirds;
             let candidate;
             let (key, guide) = if is_new {
                 let guide = Guide::Rarity { rarity: &mut rarity, max_turns: best_count };
@@ -136,6 +143,7 @@ impl FailingWalk {
             0..3 => candidate.turns = remove_turns(&best.turns, stream),
             3 if stream.below(3) == 0 => places.clear(),
             3 => _ = places.drain(draw_range(places.len(), stream)),
+            5 | 6 if best.has_stragglers() => _ = places.drain(draw_range(places.len(), stream)),
             4 => {
                 let range = draw_range(best.turns.len(), stream);
                 replace_by_requests(&mut candidate.turns[range]);
@@ -163,11 +171,20 @@ impl FailingWalk {
     }
 }
 
+impl Recipe {
+    fn has_stragglers(&self) -> bool {
+        self.late_messages.as_ref().is_some_and(|plan| plan.stragglers.is_some())
+    }
+}
+
 /// Returns the events without a gain after which the search ends, if the best recipe has this many faults.
 fn to_patience_events(best: &Recipe, fault_count: usize) -> u64 {
     let events = PATIENCE_EVENTS * fault_count as u64;
     match best.late_messages {
         None if fault_count <= FEW_FAULTS => 0,
+        Some(_) if best.has_stragglers() => {
+            MAX_RACE_PATIENCE_EVENTS.min(RACE_PATIENCE_EVENTS * fault_count as u64)
+        }
         Some(_) if fault_count > 1 => events.max(LATE_PATIENCE_EVENTS),
         Some(_) | None => events,
     }

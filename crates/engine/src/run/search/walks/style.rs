@@ -9,13 +9,19 @@
 use super::Walks;
 use super::leader_change_plan::LeaderChangePlan;
 use super::moves::{MIN_VOTERS, Move};
+use super::race_plan::{RacePlan, draw_stragglers};
 use super::size::{IdleCost, WalkSize};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::sim::fault::NemesisKind;
-use crate::sim::late_messages::{LateChoice, LatePlan, Similarity, TICKET_COUNT};
+use crate::sim::late_messages::{LateChoice, LatePlan, Lateness, Similarity, TICKET_COUNT};
 use crate::sim::script::scale;
+
+/// The share of the short walks that are races. It is lower for a workload with final reads, because its
+/// nodes mostly spread data without votes.
+const RACE_SHARE: f64 = 0.5;
+const FINAL_READ_RACE_SHARE: f64 = 0.1;
 
 /// The share of walks that have late messages, if the scenario allows them.
 const LATE_SHARE: f64 = 0.35;
@@ -75,8 +81,9 @@ pub(super) struct Style {
     pub(super) burst_size: u64,
     /// The mean time after which a turn no longer waits for a step.
     pub(super) patience: Span,
-    /// Only this node loses its disk, because no protocol survives the loss of all copies.
-    pub(super) wiped: NodeId,
+    /// Only this node loses its disk, because no protocol survives the loss of all copies. In some races, only
+    /// it restarts after its votes.
+    pub(super) victim: NodeId,
     pub(super) late_messages: Option<LatePlan>,
     /// The numbers of the steps from which the next turn has a stretch, the first one last.
     pub(super) stretch_steps: Vec<u32>,
@@ -93,6 +100,7 @@ pub(super) struct Style {
     pub(super) spare_nodes: NodeSet,
     /// `Some` if all its turns are leader changes.
     pub(super) leader_changes: Option<LeaderChangePlan>,
+    pub(super) race: Option<RacePlan>,
 }
 
 impl Style {
@@ -102,6 +110,11 @@ impl Style {
         let style = Style::draw_dense(walks, stream);
         if let Some(plan) = draw_leader_change_plan(walks, stream) {
             return style.into_leader_changes(plan, walks, stream);
+        }
+
+        let race_share = if walks.habits.has_final_reads { FINAL_READ_RACE_SHARE } else { RACE_SHARE };
+        if walks.allows_races() && draw_share(stream) < race_share {
+            return style.into_race(walks, stream);
         }
 
         let is_small = matches!(walks.size, WalkSize::Small { .. });
@@ -152,7 +165,7 @@ impl Style {
             asks_leader: draw_share(stream) < 0.75,
             burst_size: stream.pick_one(&[1, 1, 3, 10]),
             patience: scale(walks.unit, draw_between(0.1, 2.0, stream)),
-            wiped: stream.pick_one(&walks.nodes),
+            victim: stream.pick_one(&walks.nodes),
             late_messages: draw_late_messages(walks, stream),
             stretch_steps: draw_stretch_steps(walks.size, step_count, stream),
             max_requests: if is_small { MAX_SMALL_REQUESTS } else { usize::MAX },
@@ -161,7 +174,56 @@ impl Style {
             has_clock_jumps: false,
             has_failover: false,
             leader_changes: None,
+            race: None,
             has_last_restart: walks.habits.uses_files && stream.below(2) == 0,
+        }
+    }
+
+    /// Returns the style without requests and faults.
+    pub(super) fn into_idle(self, walks: &Walks) -> Style {
+        Style {
+            start: walks.period.start,
+            max_requests: 0,
+            late_messages: None,
+            has_background: false,
+            ..self
+        }
+    }
+
+    /// Returns the style of a [race](super::race_plan), with a steady load at all nodes and few other faults.
+    fn into_race(self, walks: &Walks, stream: &mut Stream) -> Style {
+        let has_leader = walks.habits.talks_when_idle;
+        let step_counts: &[f64] = if has_leader { &[300.0, 600.0, 900.0] } else { &[250.0, 500.0] };
+
+        // Each move is listed once for each percent of the steps that it follows.
+        let mut moves = Vec::new();
+        if let Some(restart) = walks.find_single_restart()
+            && stream.below(5) == 0
+        {
+            moves.extend([restart; 2]);
+        }
+        if has_leader && walks.moves.contains(&Move::Split) && stream.below(2) == 0 {
+            moves.extend([Move::Split; 5]);
+        }
+        let turn_chance = moves.len() as f64 / 100.0;
+        moves.push(Move::Burst);
+
+        Style {
+            moves,
+            deferred_moves: Vec::new(),
+            step_count: (to_size_factor(walks) * stream.pick_one(step_counts)) as u32,
+            turn_chance,
+            request_chance: 0.0,
+            end_chance: 0.5,
+            request_gap: scale(walks.unit, stream.pick_one(&[0.04, 0.1, 0.25])),
+            asks_leader: false,
+            burst_size: 1,
+            patience: walks.unit,
+            late_messages: draw_late_messages_of_race(walks, stream),
+            max_requests: usize::MAX,
+            spare_nodes: NodeSet::default(),
+            race: Some(RacePlan::draw(walks, stream)),
+            ..self
         }
     }
 
@@ -299,13 +361,37 @@ fn draw_late_messages(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {
         _ if walks.size == WalkSize::Loaded => scale(walks.unit, draw_between(1.0, 30.0, stream)),
         _ => scale(walks.unit, draw_between(0.05, 5.0, stream)),
     };
+    Some(draw_late_plan(walks, 0.05, max_age, stream))
+}
+
+/// Draws stragglers, and for most races also messages that wait for a similar one.
+fn draw_late_messages_of_race(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {
+    if walks.latenesses.is_empty() {
+        return None;
+    }
+
+    let max_units = stream.pick_one(&[0.04, 0.1, 0.3]);
+    let lateness =
+        stream.pick_one(&[None, None, Some(Lateness::Original), Some(Lateness::Copy), Some(Lateness::Copy)]);
     Some(LatePlan {
+        lateness: lateness.filter(|wanted| walks.latenesses.contains(wanted)),
+        stragglers: Some(draw_stragglers(walks, max_units, stream)),
+        ..draw_late_plan(walks, 0.1, scale(walks.unit, max_units), stream)
+    })
+}
+
+/// Draws a plan without stragglers, which chooses at least this share of the first messages of each type.
+fn draw_late_plan(walks: &Walks, least_share: f64, max_age: Span, stream: &mut Stream) -> LatePlan {
+    LatePlan {
         key: Key::new(stream.next_word(), "late"),
-        choice: LateChoice::TicketsBelow((TICKET_COUNT as f64 * draw_between(0.05, 0.7, stream)) as u64),
-        lateness: stream.pick_one(walks.latenesses),
+        choice: LateChoice::TicketsBelow(
+            (TICKET_COUNT as f64 * draw_between(least_share, 0.7, stream)) as u64,
+        ),
+        lateness: Some(stream.pick_one(walks.latenesses)),
         similarity: if stream.below(3) == 0 { Similarity::Type } else { Similarity::TypeAndSender },
         max_age: max_age.max(Span::from_nanos(1)),
-    })
+        stragglers: None,
+    }
 }
 
 /// Draws where the one or two stretches of a long walk are.

@@ -14,6 +14,7 @@ use crate::workload::echo::{Echo, Request, Response};
 
 mod habits;
 mod leaders;
+mod races;
 mod verdicts;
 
 thread_local! {
@@ -156,7 +157,7 @@ fn the_scenario_of_a_walk_of_any_size_has_the_same_inputs() {
             assert_eq!(walked, INPUTS.take()[..walked.len()], "seed {seed} of {changes}");
         }
     }
-    assert_eq!(late_kinds, BTreeSet::from(["delay", "duplicate"]));
+    assert_eq!(late_kinds, BTreeSet::from(["delay", "duplicate", "lose"]));
 }
 
 #[test]

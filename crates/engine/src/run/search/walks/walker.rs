@@ -7,7 +7,7 @@ use rumormill_harness::thread_pool::lock;
 
 use super::cluster::WalkedCluster;
 use super::habits::Habits;
-use super::moves::{Ending, MIN_VOTERS, Move, Targets, draw_background};
+use super::moves::{Ending, MIN_VOTERS, Move, Targets, draw_background, draw_race_background};
 use super::rarity::Rarity;
 use super::size::{IdleCost, WalkSize};
 use super::style::{Style, draw_share};
@@ -20,11 +20,14 @@ use crate::run::search::shrink::times::round_up;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
-use crate::sim::stepping::{HandledStep, PacketContent};
+use crate::sim::stepping::{HandledStep, PacketContent, SentCount};
 
 mod leader_changes;
 mod leaders;
+mod races;
 mod stretches;
+
+use races::Succession;
 
 /// The time without faults that a scenario gains at its end, as a share of its stretches.
 /// Nodes that have backed off during an outage need it.
@@ -43,6 +46,9 @@ const REQUEST_LOOKAHEAD: usize = 64;
 /// instant, but here it would follow them. So it must not meet the times of constant latencies and timers.
 const MAX_REQUEST_JITTER_NANOS: u64 = 20_000;
 
+/// The number of steps from which nodes without requests and faults count as talking.
+const IDLE_TALK_STEPS: usize = 40;
+
 const INSTANT: Span = Span::from_nanos(1);
 
 /// What chooses the turns of a walk.
@@ -51,6 +57,8 @@ pub(super) enum Guide<'a> {
     Rarity { rarity: &'a mut Rarity, max_turns: usize },
     /// They are those of an earlier walk with the same key.
     Recipe(&'a Recipe),
+    /// There are none, and no requests either. That shows whether the nodes talk anyway.
+    Idle,
 }
 
 /// What repeats a walk, also after parts of it were removed.
@@ -76,7 +84,7 @@ pub(super) struct Turn {
 }
 
 /// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over), a
-/// [leader change](leader_changes) or a restart replaces it.
+/// [leader change](leader_changes), a restart or a turn of a [race](races) replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TurnKind {
     Short,
@@ -84,6 +92,12 @@ pub(super) enum TurnKind {
     Failover,
     LeaderChange,
     Restart,
+    /// The node of the step restarts.
+    Amnesia,
+    /// The node of the step is taken away.
+    Unseating,
+    /// That node returns.
+    Return,
 }
 
 /// What a turn has followed.
@@ -125,6 +139,7 @@ struct Course<'a> {
     steps: Vec<HandledStep>,
     /// The replica that has last sent several messages at once, other than packets.
     multicaster: Option<NodeId>,
+    succession: Succession,
     traffic: Traffic,
     /// The data between replicas that the last step has received, if any.
     exchange: Option<Exchange>,
@@ -144,9 +159,13 @@ struct Course<'a> {
 impl<'a> Walker<'a> {
     pub(super) fn new(walks: &'a Walks, key: Key, guide: Guide<'a>) -> Walker<'a> {
         let mut style = Style::draw(walks, &mut key.stream());
-        if let Guide::Recipe(recipe) = &guide {
-            style.late_messages.clone_from(&recipe.late_messages);
-            style.has_background = recipe.has_background;
+        match &guide {
+            Guide::Rarity { .. } => {}
+            Guide::Recipe(recipe) => {
+                style.late_messages.clone_from(&recipe.late_messages);
+                style.has_background = recipe.has_background;
+            }
+            Guide::Idle => style = style.into_idle(walks),
         }
 
         let max_stretched =
@@ -161,6 +180,7 @@ impl<'a> Walker<'a> {
             turns: Vec::new(),
             steps: Vec::new(),
             multicaster: None,
+            succession: Succession::default(),
             traffic: Traffic::default(),
             exchange: None,
             expects_successor: walks.replicas.len() >= MIN_VOTERS,
@@ -200,6 +220,7 @@ impl<'a> Walker<'a> {
         let course = &mut self.course;
         course.begin(cluster);
         match (&mut self.guide, course.style.leader_changes.clone()) {
+            (Guide::Idle, _) => course.watch_idle_nodes(cluster),
             (Guide::Rarity { rarity, max_turns }, None) => course.draw_turns(rarity, *max_turns, cluster),
             (Guide::Recipe(recipe), None) => {
                 course.repeat_turns(&recipe.turns, cluster);
@@ -212,6 +233,7 @@ impl<'a> Walker<'a> {
             (Guide::Recipe(recipe), Some(plan)) => course.run_leader_changes(&plan, &recipe.turns, cluster),
         }
         lock(&course.walk).has_packets = course.traffic.has_replica_data();
+        lock(&course.walk).has_final_reads = cluster.has_final_reads();
 
         let end = course.next_instant(cluster);
         course.end_faults(end, cluster, &|_| true);
@@ -286,13 +308,23 @@ impl Course<'_> {
 
     /// Begins the faults that last for the whole walk, and crashes the spare nodes.
     fn begin_background(&mut self, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
-        for fault in draw_background(self.walks, stream) {
+        let faults = match self.style.race {
+            Some(_) => draw_race_background(self.walks, stream).into_iter().collect(),
+            None => draw_background(self.walks, stream),
+        };
+        for fault in faults {
             self.begin_fault(self.last_turn, fault, None, 0, cluster);
         }
         if !self.style.spare_nodes.is_empty() {
             let crash = FaultKind::Crash(self.style.spare_nodes.clone());
             self.begin_fault(self.last_turn, crash, None, 0, cluster);
         }
+    }
+
+    /// Runs the cluster until it has made a few dozen steps, and notes whether it has.
+    fn watch_idle_nodes(&mut self, cluster: &mut dyn WalkedCluster) {
+        while self.steps.len() < IDLE_TALK_STEPS && self.next_step(self.period_end(), cluster).is_some() {}
+        lock(&self.walk).has_idle_talk = self.steps.len() == IDLE_TALK_STEPS && self.multicaster.is_some();
     }
 
     /// Runs the cluster and takes turns at random, up to `max_turns` and the style's number of steps.
@@ -320,7 +352,18 @@ impl Course<'_> {
                 break;
             }
 
+            if let Some(step) = step
+                && let Some(kind) = self.choose_race_turn(step, stream)
+            {
+                self.take_turn(self.to_cue(step), stream.next_word(), kind, cluster);
+                if kind != TurnKind::Amnesia {
+                    forced_turn = self.clock + patience;
+                }
+                continue;
+            }
+
             let cue = match step {
+                Some(_) if turn_chance == 0.0 => continue,
                 Some(step) => {
                     let chance = MAX_TURN_CHANCE.min(turn_chance * rarity.weigh(step.kind));
                     let has_turn = draw_share(stream) < chance;
@@ -449,7 +492,9 @@ impl Course<'_> {
         self.exchange = None;
         match step.packet {
             Some(PacketContent::Data) => self.exchange = self.traffic.add(step.sender, step.node, now),
-            None if step.is_multicast && self.walks.replicas.binary_search(&step.node).is_ok() => {
+            None if step.sent == SentCount::Several
+                && self.walks.replicas.binary_search(&step.node).is_ok() =>
+            {
                 self.multicaster = Some(step.node)
             }
             Some(PacketContent::Control) | None => {}
@@ -487,7 +532,7 @@ impl Course<'_> {
     }
 
     /// Takes a turn of this kind, and records it for later repeats. All its choices are drawn from `key`.
-    /// With `Cue::Request`, the turn only sends one request.
+    /// With `Cue::Request`, the turn only sends requests.
     fn take_turn(&mut self, cue: Cue, key: u64, kind: TurnKind, cluster: &mut dyn WalkedCluster) {
         let at = self.next_instant(cluster);
         self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key, kind });
@@ -496,7 +541,7 @@ impl Course<'_> {
 
         let stream = &mut Key::new(key, "turn").stream();
         if matches!(cue, Cue::Request) {
-            self.send_request(self.preferred_node(), cluster, stream);
+            self.send_volley(cluster, stream);
             return;
         }
 
@@ -509,6 +554,10 @@ impl Course<'_> {
             TurnKind::Failover => self.fail_over(at, key, cluster, stream),
             TurnKind::LeaderChange => self.change_leader(at, key, cluster, stream),
             TurnKind::Restart => self.restart_file_user(at, cue, key, cluster, stream),
+            TurnKind::Amnesia | TurnKind::Unseating => {
+                self.take_race_turn(at, cue, key, kind, cluster, stream)
+            }
+            TurnKind::Return => self.end_faults_of_turns(at, cluster),
         }
     }
 
@@ -575,7 +624,7 @@ impl Course<'_> {
             targets = targets.aim_at(step.node);
         }
         if chosen == Move::Wipe {
-            targets.node = self.style.wiped;
+            targets.node = self.style.victim;
         }
         (chosen, targets)
     }
@@ -674,6 +723,11 @@ impl Course<'_> {
             let fault = &mut lock(&self.walk).faults[ended.index];
             fault.lasts = Some(at.since(fault.at));
         }
+    }
+
+    /// Ends all faults but those that last for the whole walk.
+    fn end_faults_of_turns(&mut self, at: Time, cluster: &mut dyn WalkedCluster) {
+        self.end_faults(at, cluster, &|fault| fault.cause.is_some());
     }
 
     /// Sends one of the next drawn requests, preferably one for `node`.

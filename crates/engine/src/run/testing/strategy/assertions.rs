@@ -12,6 +12,7 @@ use rumormill_harness::variables::draw_first_seed;
 use super::Storms;
 use super::verdicts::{JudgedCase, StormVerdict};
 use crate::base::text::{format_count, printable};
+use crate::run::search::plan::variety::describe_clusters;
 use crate::run::search::walks::SMALL_BATCH_COUNT;
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::replay::{TestMode, replay_or_skip};
@@ -175,6 +176,7 @@ impl Storms {
         let name = printable(&self.template.scenario.name);
         let mut text = format!("`{name}` passed {}", format_count(cases.tally.runs, "case"));
         text += &format!(" with {}", format_count(cases.walk_count, "short run"));
+        text += &format!(" on {}", describe_clusters(&self.template.scenario, self.larger_count));
 
         if cases.tally.unknown > 0 {
             text += &format!(", but {} had no verdict", format_count(cases.tally.unknown, "case"));
@@ -251,6 +253,23 @@ mod tests {
             "{note}"
         );
         assert!(lines[2].starts_with("faults that took effect: ") && !lines[2].ends_with("none"), "{note}");
+    }
+
+    #[test]
+    fn a_pass_names_the_nodes_and_a_fixed_latency() {
+        let describe = |keys: &str| {
+            let rest = r#""name": "x", "protocol": { "gossip": {} }, "workload": { "broadcast": {} }"#;
+            storms::<Gossip>(&format!("{{ {keys} {rest} }}")).describe_pass()
+        };
+
+        for (keys, words) in [
+            ("", "on 3 and 5 nodes without latency"),
+            (r#""tolerates": 2,"#, "on 5 and 7 nodes without"),
+            (r#""nodes": 2, "network": { "latency": "20ms" },"#, "on 2 nodes with a constant latency of 20"),
+        ] {
+            let note = describe(keys);
+            assert!(note.contains(words), "{note}");
+        }
     }
 
     #[test]

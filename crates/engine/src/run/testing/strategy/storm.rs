@@ -14,7 +14,7 @@ use crate::node::Node;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::run::judging::summary::is_failure;
-use crate::run::search::protocol::{Protocol, of, read};
+use crate::run::search::protocol::{Protocol, of, read_file};
 use crate::run::testing::cluster::or_panic;
 use crate::run::testing::durable::assert_durable;
 use crate::run::testing::replay::save_for_replay;
@@ -23,6 +23,7 @@ use crate::run::testing::test_failure::{
 };
 use crate::run::testing::unshrunk_file::UnshrunkFile;
 use crate::scenario::Scenario;
+use crate::scenario::document::Document;
 use crate::scenario::test_source::to_property_test;
 use crate::workload::{Verdict, Workload};
 
@@ -61,7 +62,12 @@ impl Storm {
     /// If the text is not a valid scenario for the node.
     #[track_caller]
     pub fn from_scenario<N: Node<Workload: Workload>>(scenario: &str) -> Storm {
-        let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+        Storm::from_document::<N>(&or_panic(Document::parse("the scenario", scenario)))
+    }
+
+    #[track_caller]
+    pub(super) fn from_document<N: Node<Workload: Workload>>(document: &Document) -> Storm {
+        let scenario = or_panic(read_file(of::<N>(), document)).scenario;
         assert_durable(of::<N>(), &scenario);
         Storm {
             scenario,

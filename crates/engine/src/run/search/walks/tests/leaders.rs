@@ -8,7 +8,7 @@ use crate::sim::fault::{Group, Partition};
 fn list_walks(has_style: fn(&Style) -> bool) -> Vec<Scenario> {
     let changes =
         json!({ "nodes": 5, "groups": [{ "nodes": ["n0..n2"], "clients": 0 }, { "nodes": "rest" }] });
-    let batches = (0..100).map(|seed| to_walks(seed, &changes));
+    let batches = (0..200).map(|seed| to_walks(seed, &changes));
     let chosen = batches
         .filter(|walks| has_style(&Style::draw(walks, &mut Key::new(walks.scenario.seed, "walk").stream())));
     let scenarios: Vec<_> = chosen.take(4).map(|walks| walk_once(&walks).0).collect();

@@ -107,7 +107,7 @@ impl Course<'_> {
         };
 
         // Take that replica away.
-        self.end_faults(at, cluster, &|fault| fault.cause.is_some());
+        self.end_faults_of_turns(at, cluster);
         self.traffic.clear_window();
         let targets = Targets { node: absent, peer: stream.pick_one(&self.list_other_replicas(absent)) };
         self.begin_absence(at, stream.pick_one(&plan.absences), targets, key, cluster, stream);
@@ -156,7 +156,7 @@ impl Course<'_> {
         stream: &mut Stream,
     ) {
         let at = self.next_instant(cluster);
-        self.end_faults(at, cluster, &|fault| fault.cause.is_some());
+        self.end_faults_of_turns(at, cluster);
         self.run_load_between(failovers, cluster, stream);
     }
 

@@ -65,7 +65,7 @@ impl Course<'_> {
     ) {
         let Some(leader) = self.multicaster else { return };
         let Some(partition) = to_partition(self.walks, draw_side(leader, cluster, stream)) else { return };
-        self.end_faults(at, cluster, &|fault| fault.cause.is_some());
+        self.end_faults_of_turns(at, cluster);
         self.begin_fault(at, partition, Some(Move::Isolate), key, cluster);
 
         let gap = scale(self.failover_length(), 1.0 / f64::from(REQUEST_COUNT));

@@ -49,7 +49,7 @@ impl Course<'_> {
         let at = self.next_instant(cluster);
         // Several faults together mostly stop a cluster, and then no node gets ahead of another.
         if stream.below(3) > 0 {
-            self.end_faults(at, cluster, &|fault| fault.cause.is_some());
+            self.end_faults_of_turns(at, cluster);
         }
 
         let targets = self.draw_targets(cue, stream);
