@@ -394,9 +394,8 @@ impl Walks {
     /// Returns whether some walks of the batch may be [races](race_plan).
     /// On TCP and UDP the number of packets that a step sends says nothing, so hosts get none.
     fn allows_races(&self) -> bool {
-        let is_short = matches!(self.size, WalkSize::Small { .. } | WalkSize::Usual);
         let may_disturb_rounds = !self.latenesses.is_empty() || self.moves.contains(&Move::Split);
-        is_short
+        self.size.allows_races()
             && may_disturb_rounds
             && self.replicas.len() > 1
             && !self.scenario.is_of_hosts()

@@ -93,7 +93,7 @@ impl<'a> Trials<'a> {
             is_connected: is_connected(failing),
             is_tolerated: is_tolerated(protocol, failing),
             short_settle,
-            extent: choose_extent(protocol, symptom, failing),
+            extent: choose_extent(failing, summary),
         };
 
         Trials { runner, outcomes: IndexMap::default() }
@@ -183,14 +183,15 @@ impl CandidateRunner<'_> {
     }
 }
 
-/// Returns how far candidates must be run to show the failure. To find out costs a run, which programs and
-/// hosts cannot spare.
-fn choose_extent(protocol: &dyn Protocol, symptom: &Symptom, failing: &Scenario) -> RunExtent {
-    let is_early = failing.program.is_none()
-        && !failing.is_of_hosts()
-        && step_count(failing) > TINY_SCENARIO
-        && symptom.is_shown_by(failing, &protocol.run_until_final_requests(failing));
-    if is_early { RunExtent::UntilFinalRequests } else { RunExtent::Whole }
+/// Returns how far candidates must be run to show the failure. One that is certain before the load ends does
+/// not need the check of recovery. Programs and hosts have checks of their own.
+fn choose_extent(failing: &Scenario, summary: &Summary) -> RunExtent {
+    let is_of_nodes = failing.program.is_none() && !failing.is_of_hosts();
+    // The check of the order comes last, but its evidence is the last update.
+    let is_early = summary.verdict == Verdict::Fail
+        && summary.worst_kind() != Some(ProblemKind::OrderDependence)
+        && summary.evidence().is_some_and(|evidence| evidence.certain_at < summary.storm_end);
+    if is_of_nodes && is_early { RunExtent::UntilFinalRequests } else { RunExtent::Whole }
 }
 
 /// Returns a time to settle that is enough to show the failure, or `None` if it may need the whole time.

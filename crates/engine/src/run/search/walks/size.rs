@@ -97,6 +97,16 @@ impl WalkSize {
         }
     }
 
+    /// Returns whether walks of this size may be races. The first batch has none, because a shallow bug shows
+    /// sooner among a few requests, and slow nodes may get no further.
+    pub(super) fn allows_races(self) -> bool {
+        match self {
+            WalkSize::Small { batch_events } => batch_events > SMALL_BATCH_EVENTS[0],
+            WalkSize::Usual => true,
+            WalkSize::Waiting | WalkSize::Loaded => false,
+        }
+    }
+
     pub(super) fn batch_events(self, idle_cost: IdleCost) -> u64 {
         let most = match idle_cost {
             IdleCost::Low => BATCH_EVENTS,
