@@ -4,7 +4,7 @@ use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
 use rumormill::prelude::*;
 use rumormill::scenario::Scenario;
-use rumormill::strategy::storms;
+use rumormill::strategy::{Budget, storms};
 use rumormill::workload::Verdict;
 use rumormill::workload::echo::{Echo, Request, Response};
 use serde_json::{Value, json};
@@ -106,6 +106,22 @@ fn a_retry_that_only_jitter_frees_fails_although_the_latency_is_random() {
         assert!(problem.contains("n0 has its answer"), "{problem}");
         let file: Value = serde_json::from_str(&failing.to_concise_json()).unwrap();
         assert!(file["network"]["latency"].to_string().contains("5ms"), "{file}");
+    });
+}
+
+#[test]
+fn a_failure_that_needs_the_steady_latency_names_a_remedy_that_works() {
+    support::capture_notes(|| {
+        let mut scenario = to_scenario(true, 2);
+        scenario["nodes"] = json!(2);
+        let run_with = |scenario: &Value| {
+            let test = || storms::<Peer>(&scenario.to_string()).assert_pass_within(Budget::Cases(300));
+            std::panic::catch_unwind(test).err().map(|panic| *panic.downcast::<String>().unwrap())
+        };
+        assert!(run_with(&scenario).unwrap().contains(r#""links": [{ "latency": ... }]"#));
+
+        scenario["network"] = json!({ "links": [{ "latency": scenario["network"]["latency"] }] });
+        assert!(find_failure(&scenario, 30).is_none());
     });
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use rumormill_engine::run::read;
 use rumormill_engine::run::search::reduction::StageLimit;
-use rumormill_engine::run::strategy::hosts::{Retest, retest};
+use rumormill_engine::run::strategy::test_search::{Retest, retest};
 use rumormill_engine::run::testing::examination::{Examination, limit_by_budget};
 use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, NODE_TEST_PROTOCOL, to_node_test_folder};

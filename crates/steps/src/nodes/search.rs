@@ -3,7 +3,7 @@
 
 use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::run::strategy::further_failures::collect_reports;
-use rumormill_engine::run::strategy::hosts::{HostSearch, SearchEnd};
+use rumormill_engine::run::strategy::test_search::{SearchEnd, TestSearch};
 use rumormill_engine::run::testing::examination::{Examination, ReportedFailure, limit_by_budget};
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::allowance::{Allowance, Budget};
@@ -29,8 +29,8 @@ const MIN_RUNS_FOR_UPGRADE: u64 = 100;
 ///
 /// # Panics
 /// If its scenario is not valid, or the nodes have no method for their durable state.
-pub(super) fn prepare(session: &NodeSession) -> HostSearch {
-    let search = HostSearch::of_nodes((session.to_storms)(&to_usual_text(session)));
+pub(super) fn prepare(session: &NodeSession) -> TestSearch {
+    let search = TestSearch::of_nodes((session.to_storms)(&to_usual_text(session)));
     if session.workload.is_none() {
         search.plan(to_plan(session));
     }
@@ -40,7 +40,7 @@ pub(super) fn prepare(session: &NodeSession) -> HostSearch {
 /// Takes a test through its stages. Returns the note of its pass, or its report.
 pub(super) fn check(
     session: &NodeSession,
-    search: &HostSearch,
+    search: &TestSearch,
     budget: Budget,
     seed: u64,
 ) -> Result<String, String> {
@@ -54,7 +54,7 @@ pub(super) fn check(
 
 fn search_runs(
     session: &NodeSession,
-    search: &HostSearch,
+    search: &TestSearch,
     allowance: Allowance,
     seed: u64,
 ) -> Result<(), String> {
@@ -91,7 +91,7 @@ fn search_runs(
 /// Returns the report of a run that has failed, and those of any further bugs.
 fn report_failures(
     session: &NodeSession,
-    search: &HostSearch,
+    search: &TestSearch,
     failing: &FailingRun,
     allowance: Allowance,
 ) -> String {
@@ -108,7 +108,7 @@ fn report_failures(
 /// Saves, shrinks and reports a run. Returns `None` if it does not fail again.
 fn examine_failure(
     session: &NodeSession,
-    search: &HostSearch,
+    search: &TestSearch,
     failing: &FailingRun,
     allowance: Allowance,
 ) -> Option<ReportedFailure> {
@@ -125,7 +125,7 @@ fn examine_failure(
 }
 
 /// Returns the report on a search in which too many runs are like this one, which has no verdict.
-fn examine_unknown(session: &NodeSession, search: &HostSearch, scenario: &Scenario) -> String {
+fn examine_unknown(session: &NodeSession, search: &TestSearch, scenario: &Scenario) -> String {
     let _quiet = QuietThread::begin();
     let problems = session.protocol.run_for(scenario, &[]).problems;
     let cause = match (session.workload, problems.first()) {
@@ -138,12 +138,12 @@ fn examine_unknown(session: &NodeSession, search: &HostSearch, scenario: &Scenar
 }
 
 /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
-fn describe_runs(session: &NodeSession, search: &HostSearch) -> String {
+fn describe_runs(session: &NodeSession, search: &TestSearch) -> String {
     format_count(search.count_runs(), "run") + &lock(&session.findings.counts).describe()
 }
 
 /// Says what a test that has passed has tried and left out.
-fn describe_pass(session: &NodeSession, search: &HostSearch, seed: u64, fixed_count: u64) -> String {
+fn describe_pass(session: &NodeSession, search: &TestSearch, seed: u64, fixed_count: u64) -> String {
     let mut text =
         format!("`{}` with the seed {seed} passed {}", session.name, describe_runs(session, search));
     if fixed_count > 0 {

@@ -341,7 +341,8 @@ impl Walks {
 
         while counts.events < self.size.batch_events(self.idle_cost) {
             let key = Key::new(self.scenario.seed, "walk").with(counts.walks);
-            let guide = if counts.walks == 0 && self.allows_races() {
+            let is_idle = counts.walks == 0 && self.allows_races();
+            let guide = if is_idle {
                 Guide::Idle
             } else {
                 Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX }
@@ -375,7 +376,8 @@ impl Walks {
             };
 
             walks.learn_habits(&walk, &screening);
-            best.consider(walk, &screening, verdict, forgiven);
+            // The pass of a walk without requests and faults must not stand for its batch.
+            best.consider(walk, &screening, if is_idle { Verdict::Unknown } else { verdict }, forgiven);
         }
 
         let scenario = best.walk.to_scenario(protocol, &self.scenario);

@@ -35,15 +35,15 @@ use crate::workload::{FaultClass, Verdict, Workload};
 mod assertions;
 mod defaults;
 pub mod further_failures;
-pub mod hosts;
 #[cfg(feature = "proptest")]
 mod properties;
 mod storm;
+pub mod test_search;
 mod verdicts;
 #[cfg(feature = "proptest")]
 mod without_walks;
 
-use defaults::{Defaults, NodeTraits};
+use defaults::{Defaults, NodeTraits, STEADY_NOTE};
 #[cfg(feature = "proptest")]
 pub use properties::StormTree;
 pub use rumormill_harness::allowance::Budget;
@@ -257,8 +257,19 @@ impl Storms {
         self.assert_deterministic(&smallest);
 
         let known = examination.to_known();
-        let message = defaults.explain(examination.describe(&node_type(), &limit), &smallest);
+        let mut message = defaults.explain(examination.describe(&node_type(), &limit), &smallest);
+        if self.needs_steady_latency(&failing.scenario) {
+            message = message.with_row("note", STEADY_NOTE);
+        }
         Some(ReportedFailure { report: FailureMessage { test: None, ..message }.to_string(), known })
+    }
+
+    /// Returns whether the search has replaced the latency of a failing run, which passes with the given one.
+    fn needs_steady_latency(&self, failing: &Scenario) -> bool {
+        let mut given = failing.clone();
+        given.network.latency = self.template.scenario.network.latency;
+        given.network.latency != failing.network.latency
+            && self.template.protocol.run_without_digest(&given).verdict != Verdict::Fail
     }
 
     /// Returns the storm of a scenario, with its faults written out.

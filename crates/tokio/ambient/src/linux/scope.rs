@@ -18,7 +18,7 @@ use hash_keys::HashKeys;
 ///
 /// Seeding its generators is most of the cost of a switch. So this leaves them as they are: the node calls
 /// [`seed_generators`] before it runs such code, and [`randomize_generators`] after its run.
-pub const SEEDED_ON_DEMAND: Ambient = Ambient::new(enter_unseeded, leave_seeded);
+pub const SEEDED_ON_DEMAND: Ambient = Ambient::new(enter_unseeded, leave_without_randomizing);
 
 /// What the functions of the C library return on a thread.
 #[derive(Clone, Copy)]
@@ -93,11 +93,11 @@ pub fn replace_clocks(clocks: AmbientValues) -> Option<AmbientValues> {
 }
 
 pub(crate) fn leave() {
-    leave_seeded();
+    leave_without_randomizing();
     randomize_generators();
 }
 
-fn leave_seeded() {
+fn leave_without_randomizing() {
     let prepared = PREPARED.get().expect("a scope has begun");
     prepared.hash_keys.replace(prepared.real_keys);
     LACKS_SEEDS.set(false);

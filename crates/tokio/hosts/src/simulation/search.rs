@@ -15,7 +15,7 @@ use rumormill_engine::run::testing::determinism::{Repetition, find_differing_eve
 use rumormill_engine::run::testing::examination::ReportedFailure;
 use rumormill_engine::run::testing::secret_variables::print_masked_note;
 use rumormill_engine::run::testing::strategy::further_failures::collect_reports;
-use rumormill_engine::run::testing::strategy::hosts::{HostSearch, SearchEnd, run_quietly};
+use rumormill_engine::run::testing::strategy::test_search::{SearchEnd, TestSearch, run_quietly};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
@@ -180,7 +180,7 @@ fn revise_test<T>(session: &Session, result: &Result<T, TestError>) -> Option<Te
 }
 
 /// Prints a line now and then, from which a test that is stopped can be repeated.
-fn report_progress(session: &Session, search: &HostSearch, ended: mpsc::Receiver<()>) {
+fn report_progress(session: &Session, search: &TestSearch, ended: mpsc::Receiver<()>) {
     while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let runs = format_count(search.count_runs(), "run");
         let slowness = describe_slowness(session);
@@ -195,7 +195,7 @@ fn report_progress(session: &Session, search: &HostSearch, ended: mpsc::Receiver
 /// Takes a test through its stages, up to the first that fails. Returns the note of a pass.
 fn check_stages(
     session: &Session,
-    search: &HostSearch,
+    search: &TestSearch,
     budget: Budget,
     allowance: Allowance,
 ) -> Result<String, TestError> {
@@ -255,14 +255,14 @@ fn check_no_lost_failure(session: &Session) -> Result<(), TestError> {
     if has_failed { Err(to_lost_failure(session)) } else { Ok(()) }
 }
 
-fn new_search(session: &Session) -> HostSearch {
+fn new_search(session: &Session) -> TestSearch {
     let usual = scenarios::to_usual(session);
-    HostSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::list_further_runs)
+    TestSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::list_further_runs)
 }
 
 /// Makes the first runs without faults, and then searches with faults for as long as the budget allows.
 /// Returns `None` if that search cannot be planned.
-fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> Option<SearchEnd> {
+fn search_runs(session: &Session, search: &TestSearch, allowance: Allowance) -> Option<SearchEnd> {
     let calm_failure = try_calm_runs(session, search, allowance);
     plan_search(session, search)?;
     Some(match calm_failure {
@@ -273,7 +273,7 @@ fn search_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> 
 
 /// Prepares the search with faults, after the first runs without them.
 /// Returns `None` if not even one run has ended, or if the test must begin again without some files.
-fn plan_search(session: &Session, search: &HostSearch) -> Option<()> {
+fn plan_search(session: &Session, search: &TestSearch) -> Option<()> {
     if search.count_runs() == 0 || !find_leftovers(session).is_empty() {
         return None;
     }
@@ -291,7 +291,7 @@ fn draw_cycle(session: &Session) -> u32 {
 
 /// Makes the first runs, which have no faults, and returns one that fails.
 /// The very first also measures what idle time costs.
-fn try_calm_runs(session: &Session, search: &HostSearch, allowance: Allowance) -> Option<FailingRun> {
+fn try_calm_runs(session: &Session, search: &TestSearch, allowance: Allowance) -> Option<FailingRun> {
     let seed = u64::from(draw_cycle(session)) * CALM_RUN_COUNT;
 
     // What the retest of a saved failure has measured does not count.
@@ -315,7 +315,7 @@ fn find_lack(session: &Session) -> Option<Lack> {
 
 /// Makes one run with faults twice. The error says that it fails, or that its events differ although the test
 /// does not allow that. Returns a warning if only its bytes differ.
-fn check_repetition(session: &Session, search: &HostSearch) -> Result<Option<String>, TestError> {
+fn check_repetition(session: &Session, search: &TestSearch) -> Result<Option<String>, TestError> {
     let protocol = of::<Machine>();
     let scenario = &scenarios::to_comparable(&scenarios::to_stormy(session, session.seed()));
     let (first, repetition) = repeat_run(protocol, scenario);
@@ -347,7 +347,7 @@ fn to_lost_failure(session: &Session) -> TestError {
 }
 
 /// Returns the error of a search in which too many runs are like this one, which has no verdict.
-fn examine_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) -> TestError {
+fn examine_unknown(session: &Session, search: &TestSearch, scenario: &Scenario) -> TestError {
     let problems = of::<Machine>().run_for(scenario, &[]).problems;
     if has_reached_event_limit(&problems) {
         return TestError::Lack(Lack::Events);
@@ -357,12 +357,12 @@ fn examine_unknown(session: &Session, search: &HostSearch, scenario: &Scenario) 
 }
 
 /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
-fn describe_runs(session: &Session, search: &HostSearch) -> String {
+fn describe_runs(session: &Session, search: &TestSearch) -> String {
     format_count(search.count_runs(), "run") + &lock(&session.findings.counts).describe()
 }
 
 /// Says in one line what a test that has passed has tried and left out.
-fn describe_pass(session: &Session, search: &HostSearch, fixed_count: u64) -> String {
+fn describe_pass(session: &Session, search: &TestSearch, fixed_count: u64) -> String {
     let name = &session.test.name;
     let seed = session.seed();
     let mut text = format!("`{name}` with the seed {seed} passed {}", describe_runs(session, search));

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::UNIX_EPOCH;
 
 use rumormill::run::of;
-use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
+use rumormill_engine::run::testing::strategy::test_search::{Retest, retest};
 use rumormill_hosts::probes::{self, limit_shrinking};
 use rumormill_hosts::{Budget, Fault, Sim, Step, Test};
 use rumormill_protocols::echo::Echoer;

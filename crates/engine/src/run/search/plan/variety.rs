@@ -18,8 +18,18 @@ const STEADY_PERIOD: u64 = 5;
 const LARGER_PERIOD: u64 = 3;
 
 /// The keys that name nodes, and so need their number.
-const KEYS_WITH_NODES: [&str; 9] =
-    ["nodes", "edges", "names", "absent", "regions", "groups", "faults", "operations", "deviations"];
+const KEYS_WITH_NODES: [&str; 10] = [
+    "nodes",
+    "edges",
+    "names",
+    "absent",
+    "regions",
+    "groups",
+    "faults",
+    "operations",
+    "deviations",
+    "network.links",
+];
 
 /// A scenario file that leaves the number of its nodes to the search.
 pub(crate) struct OpenCluster {
@@ -32,7 +42,7 @@ pub(crate) struct OpenCluster {
 impl OpenCluster {
     /// Returns `None` if the file has the number of its nodes, or needs it.
     pub(crate) fn find(protocol: &dyn Protocol, document: &Document) -> Option<OpenCluster> {
-        if KEYS_WITH_NODES.iter().any(|key| document.root().child(key).is_some()) {
+        if KEYS_WITH_NODES.iter().any(|key| document.root().find(key).is_some()) {
             return None;
         }
 
@@ -67,14 +77,18 @@ fn may_be_steady(scenario: &Scenario) -> bool {
         && !scenario.is_of_hosts()
 }
 
-/// Names the numbers of nodes that a search of this scenario tries, and its latency if that is fixed.
+/// Names the numbers of nodes from which a search of this scenario draws, and its latency if that is fixed.
 pub(crate) fn describe_clusters(scenario: &Scenario, larger_count: Option<u32>) -> String {
     let nodes = match larger_count {
-        Some(count) => format!("{} and {count} nodes", scenario.nodes),
+        Some(count) => format!("{} or {count} nodes", scenario.nodes),
         None => format_count(scenario.nodes.into(), "node"),
     };
+    let has_own_links = !scenario.network.links.is_empty()
+        || scenario.network.pair_latency != Latency::ZERO
+        || scenario.regions.is_some()
+        || scenario.edges.is_some();
     match scenario.network.latency {
-        _ if scenario.nodes == 1 => nodes,
+        _ if scenario.nodes == 1 || has_own_links => nodes,
         Latency::ZERO => format!("{nodes} without latency"),
         Latency::Constant(span) => format!("{nodes} with a constant latency of {}", format_span(span)),
         Latency::Uniform { .. } | Latency::Exponential { .. } | Latency::Lognormal { .. } => nodes,

@@ -195,7 +195,7 @@ impl Style {
         let has_leader = walks.habits.talks_when_idle;
         let step_counts: &[f64] = if has_leader { &[300.0, 600.0, 900.0] } else { &[250.0, 500.0] };
 
-        // Each move is listed once for each percent of the steps that it follows.
+        // Each entry of this list lets a further percent of the steps have a turn. Bursts share these turns.
         let mut moves = Vec::new();
         if let Some(restart) = walks.find_single_restart()
             && stream.below(5) == 0

@@ -267,8 +267,8 @@ mod tests {
         };
 
         for (keys, words) in [
-            ("", "on 3 and 5 nodes without latency"),
-            (r#""tolerates": 2,"#, "on 5 and 7 nodes without"),
+            ("", "on 3 or 5 nodes without latency"),
+            (r#""tolerates": 2,"#, "on 5 or 7 nodes without"),
             (r#""nodes": 2, "network": { "latency": "20ms" },"#, "on 2 nodes with a constant latency of 20"),
         ] {
             let note = describe(keys);

@@ -16,6 +16,7 @@ use crate::workload::{FaultClass, Workload};
 const KEY_COUNTS: [u32; 2] = [8, 4096];
 
 const NEMESIS_NOTE: &str = r#"the scenario has no `nemesis`, so the test has chosen its faults. If the nodes need not survive them, list those that they must, or write "nemesis": null"#;
+pub(super) const STEADY_NOTE: &str = r#"this run had a steady latency in place of the random one. If the nodes may rely on jitter, write that latency as "links": [{ "latency": ... }]"#;
 const KEYS_NOTE: &str = r#"the updates had up to 4,096 different values. If the nodes accept only eight, write "load_ranges": { "key_count": [8, 8] }"#;
 
 /// What decides which faults apply to a type of node.

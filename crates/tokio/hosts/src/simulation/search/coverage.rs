@@ -2,7 +2,7 @@
 //! It counts faults and steps, because one run may have a hundred times as many as another.
 
 use rumormill_engine::IS_OPTIMISED;
-use rumormill_engine::run::testing::strategy::hosts::HostSearch;
+use rumormill_engine::run::testing::strategy::test_search::TestSearch;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::text::format_thousands;
@@ -16,7 +16,7 @@ const ENOUGH_FAULTS: u64 = 5_000;
 const ENOUGH_STEPS: u64 = 10_000;
 
 /// Returns the lines of the warning, if it is due. Each begins with a line break.
-pub(super) fn warn_of_low_coverage(session: &Session, search: &HostSearch, allowance: Allowance) -> String {
+pub(super) fn warn_of_low_coverage(session: &Session, search: &TestSearch, allowance: Allowance) -> String {
     let mut lacks = Vec::new();
     let fault_count = search.count_faults();
     if fault_count < ENOUGH_FAULTS && to_plan(session).usual.nemesis.is_some() {

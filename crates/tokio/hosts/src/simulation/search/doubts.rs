@@ -3,7 +3,7 @@
 //! They fail no test, because a correct lease refuses in the same way.
 
 use rumormill_engine::run::search::reduction::Reduction;
-use rumormill_engine::run::testing::strategy::hosts::HostSearch;
+use rumormill_engine::run::testing::strategy::test_search::TestSearch;
 use rumormill_engine::run::testing::test_failure;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::FaultKind;
@@ -18,7 +18,7 @@ const ADVICE: &str =
     "look for a deadline or an expiry on the wall clock. A lease that refuses for that reason is harmless";
 
 /// Returns the lines of the warning, if it is due. Each begins with a line break.
-pub(super) fn warn_of_clock_errors(session: &Session, search: &HostSearch) -> String {
+pub(super) fn warn_of_clock_errors(session: &Session, search: &TestSearch) -> String {
     let example =
         search.list_examples(Forgivable::ClockError).iter().find_map(|run| illustrate(session, run));
     example.map(|run| format!("\nwarning: {run}\n  cause   {ADVICE}")).unwrap_or_default()

@@ -5,7 +5,7 @@
 //! runs are limited by their events, and a test that cannot afford one says so.
 
 use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::testing::strategy::hosts::HostSearch;
+use rumormill_engine::run::testing::strategy::test_search::TestSearch;
 use rumormill_engine::run::{Summary, of};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
@@ -64,7 +64,7 @@ impl OutageResult {
 /// Makes runs until their share of the budget is used up. The error is the first one that fails.
 pub(super) fn try_outages(
     session: &Session,
-    search: &HostSearch,
+    search: &TestSearch,
     budget: Budget,
 ) -> Result<OutageResult, Box<FailingRun>> {
     if !session.outline.faults.contains(&NetworkFault::LongOutage) {
@@ -118,7 +118,7 @@ fn to_overtime(budget: Budget) -> Budget {
 /// `max_events`. The error is that run, if it fails.
 fn list_affordable_lengths(
     session: &Session,
-    search: &HostSearch,
+    search: &TestSearch,
     max_events: u64,
     allowance: Allowance,
 ) -> Result<Vec<u64>, Box<FailingRun>> {
@@ -133,7 +133,7 @@ fn list_affordable_lengths(
 
 /// Makes and counts a run. Returns `None` if its events or the time were used up first.
 fn try_run(
-    search: &HostSearch,
+    search: &TestSearch,
     scenario: Scenario,
     max_events: u64,
     allowance: Allowance,

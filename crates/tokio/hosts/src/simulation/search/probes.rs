@@ -3,7 +3,7 @@
 use std::ops::{ControlFlow, Range};
 
 use rumormill_engine::run::of;
-use rumormill_engine::run::testing::strategy::hosts::{SearchEnd, run_quietly};
+use rumormill_engine::run::testing::strategy::test_search::{SearchEnd, run_quietly};
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::thread_pool::run_in_order;
 

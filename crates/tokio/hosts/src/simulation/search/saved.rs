@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::run::testing::secret_variables::print_masked_note;
-use rumormill_engine::run::testing::strategy::hosts::{Retest, retest};
+use rumormill_engine::run::testing::strategy::test_search::{Retest, retest};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;

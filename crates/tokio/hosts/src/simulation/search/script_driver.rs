@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rumormill_engine::run::cluster::{Cluster, Sent};
 use rumormill_engine::run::of;
 use rumormill_engine::run::testing::secret_variables::print_masked_note;
-use rumormill_engine::run::testing::strategy::hosts::run_quietly;
+use rumormill_engine::run::testing::strategy::test_search::run_quietly;
 use rumormill_engine::run::testing::test_failure::explain;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;

@@ -57,17 +57,17 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
 
 /// The search of one test.
 #[derive(Debug)]
-pub struct HostSearch(Storms);
+pub struct TestSearch(Storms);
 
-impl HostSearch {
+impl TestSearch {
     /// Prepares a search whose cases also make the runs of `draw_further_runs`.
-    pub fn new(storms: Storms, draw_further_runs: DrawFurtherRuns) -> HostSearch {
-        HostSearch(Storms { draw_further_runs: Some(draw_further_runs), ..storms.once() })
+    pub fn new(storms: Storms, draw_further_runs: DrawFurtherRuns) -> TestSearch {
+        TestSearch(Storms { draw_further_runs: Some(draw_further_runs), ..storms.once() })
     }
 
     /// Prepares a search that panics if the nodes are not deterministic.
-    pub fn of_nodes(storms: Storms) -> HostSearch {
-        HostSearch(storms)
+    pub fn of_nodes(storms: Storms) -> TestSearch {
+        TestSearch(storms)
     }
 
     /// Measures the nodes to make a plan, as a property test does. Returns a run that fails meanwhile.
