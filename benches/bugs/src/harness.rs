@@ -197,7 +197,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
     }
 
     /// Delivers all messages at once, and fires the timers in the order in which they are due, until
-    /// [`SETTLE`] has passed. All clocks advance together, or else followers would keep deposing their leader.
+    /// [`SETTLE`] has passed. All clocks advance together, or followers would keep deposing their leader.
     fn settle(&mut self) {
         let mut remaining = SETTLE;
         loop {

@@ -81,8 +81,8 @@ pub(super) struct Style {
     pub(super) burst_size: u64,
     /// The mean time after which a turn no longer waits for a step.
     pub(super) patience: Span,
-    /// Only this node loses its disk, because no protocol survives the loss of all copies. In some races, only
-    /// it restarts after its votes.
+    /// Only this node loses its disk, because no protocol survives the loss of all copies. In some races,
+    /// only it restarts after its votes.
     pub(super) victim: NodeId,
     pub(super) late_messages: Option<LatePlan>,
     /// The numbers of the steps from which the next turn has a stretch, the first one last.
