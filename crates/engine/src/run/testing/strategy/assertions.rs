@@ -11,7 +11,7 @@ use rumormill_harness::variables::draw_first_seed;
 
 use super::Storms;
 use super::further_failures::collect_reports;
-use super::verdicts::JudgedCase;
+use super::verdicts::{JudgedCase, StormVerdict};
 use crate::base::text::{format_count, printable};
 use crate::run::search::plan::variety::describe_clusters;
 use crate::run::search::walks::SMALL_BATCH_COUNT;
@@ -100,10 +100,21 @@ impl Storms {
             final_case = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
 
+        if final_case.as_ref().is_none_or(|case| case.verdict != StormVerdict::Fails) {
+            self.check_first_case();
+        }
         if batch.abandonment_warning.is_some() {
             lock(&self.cases).abandonment_warning = batch.abandonment_warning;
         }
         final_case
+    }
+
+    /// Asserts that the first case of the search is deterministic, unless that has been done.
+    fn check_first_case(&self) {
+        let unchecked = lock(&self.cases).unchecked.take();
+        if let Some(scenario) = unchecked {
+            self.assert_deterministic(&scenario);
+        }
     }
 
     /// Runs the first cases of a search, which no clock cuts short. So a busy machine cannot turn a failure
@@ -128,9 +139,13 @@ impl Storms {
             }
 
             // Determinism is checked for the first small walk and, if time allows, for the first whole run.
+            // The first check waits for the second, because an easy bug shows before that.
             match seed - first_seed {
-                0 => self.assert_deterministic(&case.scenario),
-                SMALL_BATCH_COUNT => _ = allowance.spend(|| self.assert_deterministic(&case.scenario)),
+                0 => lock(&self.cases).unchecked = Some(case.scenario),
+                SMALL_BATCH_COUNT => {
+                    self.check_first_case();
+                    allowance.spend(|| self.assert_deterministic(&case.scenario));
+                }
                 _ => {}
             }
             ControlFlow::Continue(())
