@@ -106,7 +106,7 @@ fn two_bugs_with_one_symptom_are_told_apart_by_their_faults() {
 fn a_missing_retry_is_one_bug_whatever_has_lost_the_message() {
     capture_notes(|| {
         for seed in 1..=test_size::choose_size(1, 5, 20) {
-            let test = new_test("one-bug", describe(&[Bug::NoRetry])).seed(seed as u64);
+            let test = new_test("one-bug", describe(&[Bug::NoRetry])).seed(seed);
             let message = check(test, 100).unwrap();
             assert_eq!(count_reports(&message), 1, "{message}");
         }

@@ -192,7 +192,7 @@ fn describe_polling(sim: &mut Sim<Set>, repair: Repair) {
         let first_node = client.nodes()[0];
         if let Response::ReadOk { value } = client.at(first_node).call(Request::Read).await? {
             for element in value.iter() {
-                channel.record_receipt(element.read().unwrap());
+                channel.record_receipt(element.read()?);
             }
         }
         Ok(())
