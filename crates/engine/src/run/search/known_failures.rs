@@ -72,7 +72,7 @@ impl KnownFailure {
     /// Examines a run after its reduction. That may take one further run.
     pub(crate) fn new(reduction: &Reduction<'_>) -> KnownFailure {
         let Reduction { protocol, original, smallest, summary, position } = reduction;
-        let identity = identify_failure(smallest, summary).unwrap_or_default();
+        let identity = identify_symptom(smallest, summary).unwrap_or_default();
 
         // A panic names its cause by its place. A run that is not fully shrunk has needless faults.
         let is_told_by_symptom = summary.worst_kind() == Some(ProblemKind::Panic) || position.is_some();
@@ -92,7 +92,7 @@ pub(crate) fn isolate_further_failure(
     known: &[KnownFailure],
     failing: FailingRun,
 ) -> Option<FailingRun> {
-    let identity = identify_failure(&failing.scenario, &failing.summary)?;
+    let identity = identify_symptom(&failing.scenario, &failing.summary)?;
     let alike: Vec<_> = known.iter().filter(|known| known.identity == identity).collect();
     if alike.is_empty() {
         return Some(failing);
@@ -109,7 +109,7 @@ pub(crate) fn isolate_further_failure(
         return None;
     }
 
-    let remaining = identify_failure(&scenario, &summary)?;
+    let remaining = identify_symptom(&scenario, &summary)?;
     let is_further = if remaining == identity {
         let needs = list_needed_harms(protocol, &scenario, &summary);
         !needs.is_empty() && needs.is_disjoint(&known_needs)
@@ -117,6 +117,18 @@ pub(crate) fn isolate_further_failure(
         known.iter().all(|known| known.identity != remaining)
     };
     is_further.then(|| FailingRun::new(scenario, summary))
+}
+
+/// Returns what all runs with the symptom of this one have in common.
+///
+/// The judge of steps gives a failure the kind "REASON at PLACE". The reason depends on the faults of the
+/// run, so only the place counts.
+fn identify_symptom(scenario: &Scenario, summary: &Summary) -> Option<String> {
+    let identity = identify_failure(scenario, summary)?;
+    match identity.split_once(" at ") {
+        Some((_reason, place)) if scenario.has_steps() => Some(place.to_owned()),
+        Some(_) | None => Some(identity),
+    }
 }
 
 /// Returns the classes of the faults of a failing run. A node that is down also misses messages, so restarts

@@ -72,10 +72,10 @@ fn runs_print_nothing() {
     let mut command = new_own_command();
     let output = command.args([name, "--nocapture"]).current_dir(folder).output().unwrap();
 
-    // Only the test's own thread has called the closure aloud.
+    // Only the test's own thread has called the closure aloud, once for each of its two searches.
     let stdout = String::from_utf8(output.stdout).unwrap();
     assert!(stdout.contains("1 passed") && !stdout.contains("printed"), "{stdout}");
-    assert_eq!(stdout.matches("the test's closure").count(), 1, "{stdout}");
+    assert_eq!(stdout.matches("the test's closure").count(), 2, "{stdout}");
     assert!(!String::from_utf8(output.stderr).unwrap().contains("\ncomplained"));
 }
 

@@ -13,6 +13,7 @@ use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
+use rumormill_harness::thread_pool::lock;
 use rumormill_steps::outline::Outline;
 use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
 use rumormill_tokio::host_runtime::MAX_LAG;
@@ -66,7 +67,10 @@ pub(super) fn retest_files(session: &Session, paths: &[PathBuf], budget: Budget)
             }
             Ok(Retest::Outdated(reason)) => return Err(TestError::Lack(Lack::Retest { path, reason })),
             Ok(Retest::Fails(report) | Retest::FailsNearby(report)) => {
-                return Err(TestError::Saved { report, later_files: paths[index + 1..].to_vec() });
+                // A file that has broken a promise is retested for the others, unless it has been replaced.
+                let has_broken_promise = lock(&session.findings.deliveries).last_broken.is_some();
+                let next = if has_broken_promise && path.exists() { index } else { index + 1 };
+                return Err(TestError::Saved { report, later_files: paths[next..].to_vec() });
             }
             Err(error) => return Err(TestError::InvalidFile { path, error: error.to_string() }),
         }
