@@ -39,6 +39,13 @@ fn a_test_that_is_stopped_while_it_shrinks_has_saved_its_failure_and_goes_on() {
     let name = "slow_tests::a_test_that_is_stopped_while_it_shrinks_has_saved_its_failure_and_goes_on";
     let output = run_in_own_process(name, &[]);
     assert!(!output.status.success());
+
+    // Unlike a signal, an abort also saves the run in which it happens.
+    for file in list_files("stopped") {
+        if !file.to_string_lossy().contains("unshrunk") {
+            std::fs::remove_file(file).unwrap();
+        }
+    }
     assert_eq!(list_files("stopped").len(), 1);
 
     let message = check(Test::new("stopped", add_failing_host), 1);
