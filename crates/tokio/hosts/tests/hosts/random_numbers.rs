@@ -26,7 +26,7 @@ fn draw_beside(other_count: usize) -> Vec<u64> {
                     }
                 } else {
                     sleep(Duration::from_millis(100)).await;
-                    numbers.lock().unwrap().push(rand::rng().next_u64());
+                    numbers.lock().expect("no host panics").push(rand::rng().next_u64());
                 }
             }
             Ok(())
@@ -34,7 +34,7 @@ fn draw_beside(other_count: usize) -> Vec<u64> {
     }));
 
     assert_eq!(problem, None);
-    numbers.lock().unwrap().clone()
+    numbers.lock().expect("no host panics").clone()
 }
 
 #[test]
