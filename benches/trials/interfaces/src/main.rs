@@ -77,7 +77,7 @@ fn compare_cluster() {
     println!("bare loop {bare:.0} µs, Cluster {ours:.0} µs, ratio {:.1}", ours / bare);
 }
 
-/// Prints the CPU seconds up to the report of a failure.
+/// Prints the CPU seconds of a whole test that fails.
 fn search(search: Search, style: Style) -> Result {
     let panic = std::panic::catch_unwind(|| search(style)).err().ok_or("the bug was not found")?;
     if !panic.downcast_ref::<String>().is_some_and(|report| report.contains("FAIL")) {
