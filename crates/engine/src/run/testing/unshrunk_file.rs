@@ -39,7 +39,9 @@ impl UnshrunkFile {
         let rows = text.save_in(&folder, &[]);
 
         // A note without a position and a fingerprint makes the next start shrink from the beginning.
-        if let Some(path) = path.as_ref().filter(|_| scenario.is_of_test()) {
+        if scenario.is_of_test()
+            && let Some(path) = &path
+        {
             _ = write_at_once(&to_note_path(&scenario.name, path), b"\n");
         }
         UnshrunkFile { test_name: scenario.name.clone(), path, rows }

@@ -206,12 +206,13 @@ impl JudgedCase {
 
     /// Returns its run if that has failed. The error is the scenario of any other case.
     pub(super) fn into_failing_run(self) -> Result<FailingRun, Box<Scenario>> {
-        match self.failure.filter(|_| self.verdict == StormVerdict::Fails) {
-            Some(summary) => {
-                Ok(FailingRun { scenario: self.scenario, summary: *summary, walk: self.failing_walk })
-            }
-            None => Err(Box::new(self.scenario)),
+        // A failure that was forgiven still has its summary.
+        if self.verdict == StormVerdict::Fails
+            && let Some(summary) = self.failure
+        {
+            return Ok(FailingRun { scenario: self.scenario, summary: *summary, walk: self.failing_walk });
         }
+        Err(Box::new(self.scenario))
     }
 
     /// Returns whether the test fails because of it.
