@@ -36,7 +36,8 @@ pub(crate) fn decode(bytes: Vec<u8>) -> Result<String, EncodingError> {
 /// Windows-1252.
 fn transcode(bytes: &[u8]) -> Result<Cow<'_, str>, EncodingError> {
     let has_utf8 = bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
-    let (text, _, is_malformed) = if has_utf8 { UTF_8 } else { WINDOWS_1252 }.decode(bytes);
+    let without_mark = if has_utf8 { UTF_8 } else { WINDOWS_1252 };
+    let (text, _, is_malformed) = without_mark.decode(bytes);
 
     // A file that was cut off may end within a character.
     let whole = text.strip_suffix(char::REPLACEMENT_CHARACTER).unwrap_or(&text);

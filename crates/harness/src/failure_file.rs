@@ -74,14 +74,20 @@ impl FailureFile {
 /// Returns the folder for all failures of a type of node, such as "failures/my_node.MyNode".
 /// `type_name` is the full name of that type.
 pub fn to_node_folder(type_name: &str) -> String {
-    let mut words = Vec::new();
-    for path in type_name.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c)) {
-        words.push(match (path.split_once("::"), path.rsplit_once("::")) {
-            (Some((root, _)), Some((_, name))) if LIBRARY_CRATES.contains(&root) => name.to_owned(),
-            _ => path.replace("::", "."),
-        });
-    }
+    // The name of a generic type has several paths, as in `a::Async<b::Log>`.
+    let paths = type_name.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
+    let words: Vec<String> = paths.map(to_folder_word).collect();
     format!("{FOLDER}/{}", to_folder_name(&words.join(" ")))
+}
+
+/// Returns the word for the path of a type. A type of the [`LIBRARY_CRATES`] keeps only its own name, and
+/// any other keeps its whole path, with dots.
+fn to_folder_word(path: &str) -> String {
+    let is_of_library = path.split_once("::").is_some_and(|(root, _)| LIBRARY_CRATES.contains(&root));
+    match path.rsplit_once("::") {
+        Some((_, name)) if is_of_library => name.to_owned(),
+        Some(_) | None => path.replace("::", "."),
+    }
 }
 
 /// Returns the folder for the failures of one test, which is within that of its type of node.

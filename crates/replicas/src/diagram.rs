@@ -169,7 +169,7 @@ impl<'a> StepDiagram<'a> {
 }
 
 /// Adds the view of a read to the line of the step before it. A read that shows nothing new is left out, and
-/// so is that of a replica which has just been created.
+/// so is that of a replica which has just been created, unless the read is marked.
 fn merge_read(lines: &mut Vec<Line>, read: Line) {
     if let Some(last) = lines.last_mut()
         && last.at == read.at
@@ -181,10 +181,12 @@ fn merge_read(lines: &mut Vec<Line>, read: Line) {
         return;
     }
 
-    match lines.iter().rfind(|line| line.at == read.at && !line.is_recall && line.view.is_some()) {
-        Some(earlier) if earlier.view == read.view && !read.is_marked => {}
-        None if !read.is_marked && lines.iter().all(|line| line.at != read.at) => {}
-        Some(_) | None => lines.push(read),
+    let last_shown = lines.iter().rfind(|line| line.at == read.at && !line.is_recall && line.view.is_some());
+    let shows_nothing_new = last_shown.is_some_and(|line| line.view == read.view);
+    let is_new_replica = lines.iter().all(|line| line.at != read.at);
+    let is_left_out = !read.is_marked && (shows_nothing_new || is_new_replica);
+    if !is_left_out {
+        lines.push(read);
     }
 }
 

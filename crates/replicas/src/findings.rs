@@ -146,7 +146,7 @@ impl<'a> StepFindings<'a> {
         )
     }
 
-    /// Saves a failure, and then removes its earlier file.
+    /// Saves a failure, and then removes its earlier file if a new one has been written under another name.
     fn replace_file(
         &self,
         earlier: Option<&Path>,
@@ -154,7 +154,10 @@ impl<'a> StepFindings<'a> {
         shrinking: Shrinking,
     ) -> WrittenFile {
         let file = SavedSteps::of_failure(failure, shrinking).save(self.subject);
-        if let Some(earlier) = earlier.filter(|earlier| file.path != *earlier && file.path.exists()) {
+        if let Some(earlier) = earlier
+            && file.path != earlier
+            && file.path.exists()
+        {
             _ = std::fs::remove_file(earlier);
         }
         file

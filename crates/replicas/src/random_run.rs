@@ -268,7 +268,7 @@ pub(super) fn make_random_run(
     let result =
         runner.run(style.ending, ViewTexts::Omitted, &mut |world| generator.make_steps(world, length));
 
-    // No step has failed then, so there is nothing to shrink or to save.
+    // A panic of the user's generator is no failure of a step, so there is nothing to shrink or to save.
     if generator.is_in_generator
         && let Err(failure) = &result
         && let BrokenRule::NoPanic(panic) = &failure.rule
@@ -276,9 +276,10 @@ pub(super) fn make_random_run(
         panic!("`{}` cannot draw an edit: {} (at {})", runner.subject.name, panic.message, panic.location);
     }
 
-    // A replay judges more views, so it may break a rule earlier. That is the failure to shrink.
-    if runner.subject.reads_before_edits()
-        && !runner.subject.rules.is_empty()
+    // A replay also judges the views that are read for edits, so it may break a rule earlier. The earlier
+    // failure is the one to shrink.
+    let has_unjudged_views = runner.subject.reads_before_edits() && !runner.subject.rules.is_empty();
+    if has_unjudged_views
         && let Err(failure) = &result
         && let Err(earliest) = runner.replay(&failure.to_steps(), style.ending, ViewTexts::Omitted)
     {
@@ -351,11 +352,11 @@ impl StepGenerator<'_> {
         ReplicaNumber::from_index(self.rng.below(self.style.replica_count as u64) as usize)
     }
 
-    /// Draws a step of a replica. If there is no update to deliver, it draws an edit instead.
-    /// Returns `None` if the replica must not edit, or if it finds no edit of a kind that the run has.
+    /// Draws a step of a replica. An edit replaces a delivery, a skew or a recall that is not possible now,
+    /// and a delivery replaces an edit that the replica must not make. Returns `None` if no step results.
     fn draw_step(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<ReplicaStep> {
         let may_edit = !self.style.edits_only_if_certain || world.knowledge(at).is_certain();
-        let does = match self.style.draw_choice(self.rng) {
+        let other_action = match self.style.draw_choice(self.rng) {
             Choice::Edit if may_edit => None,
             Choice::Edit | Choice::Update => {
                 self.draw_update(world, at).map(|edit| Action::Receive(world.log.label_of(edit)))
@@ -375,15 +376,18 @@ impl StepGenerator<'_> {
                 (!marks.is_empty()).then(|| Action::Recall(self.rng.pick_one(&marks)))
             }
         };
-        if does.is_none() && !may_edit {
+        if let Some(does) = other_action {
+            return Some(ReplicaStep { at, does });
+        }
+        if !may_edit {
             return None;
         }
 
         // The flag stays set if the user's generator panics.
         self.is_in_generator = true;
-        let does = does.or_else(|| self.draw_edit());
+        let edit = self.draw_edit();
         self.is_in_generator = false;
-        Some(ReplicaStep { at, does: does? })
+        Some(ReplicaStep { at, does: edit? })
     }
 
     /// Draws edits until one has a kind that is not omitted, or gives up.
@@ -448,8 +452,8 @@ impl StepGenerator<'_> {
         Peer { with: self.draw_other_replica(at), method: self.rng.pick_one(&self.style.syncs) }
     }
 
-    /// Draws the peer of a whole sync. With rules, it prefers one from which the replica learns something,
-    /// because each new set of edits gives them a view to judge.
+    /// Draws the peer of a whole sync. A test with rules prefers a peer from which the replica learns
+    /// something, because each new set of edits gives the rules another view to judge.
     fn draw_peer_for_sync(&mut self, world: &World<'_>, at: ReplicaNumber) -> Peer {
         let mut peer = self.draw_peer(at);
         for _ in 0..MAX_PEER_REDRAWS {
@@ -488,10 +492,11 @@ impl StepGenerator<'_> {
         Some(Action::Skew { millis: self.rng.pick_one(&choices) })
     }
 
-    /// Draws the restart of a replica that has something to lose. If no other replica has all of that, it
-    /// draws a step by which one learns more.
+    /// Draws the restart of a replica that has edits to lose. If the other replicas lack some of those edits,
+    /// it draws a sync or a delivery for one of them instead, so that a later restart becomes possible.
     fn draw_restart(&mut self, world: &World<'_>, at: ReplicaNumber) -> Option<ReplicaStep> {
-        if !world.has_restarts_left() || world.knowledge(at).possible == Version::default() {
+        let is_empty = world.knowledge(at).possible == Version::default();
+        if is_empty || !world.has_restarts_left() {
             return None;
         }
         if world.is_backed_up(at) {
@@ -512,12 +517,15 @@ fn read(world: &mut World<'_>, at: ReplicaNumber) -> Result<(), Stop> {
     world.make(&ReplicaStep { at, does: Action::Read })
 }
 
-/// Returns the replicas whose views a step may change.
+/// Returns the replicas whose views a step may change: its own, and the peer of a sync that goes both ways.
 pub(super) fn list_changed_replicas(subject: &Subject, step: &ReplicaStep) -> Vec<ReplicaNumber> {
+    let changes_no_view =
+        matches!(step.does, Action::Read | Action::Join | Action::Skew { .. } | Action::Mark(_));
+    if changes_no_view {
+        return Vec::new();
+    }
+
     match step.peer() {
-        _ if matches!(step.does, Action::Read | Action::Join | Action::Skew { .. } | Action::Mark(_)) => {
-            Vec::new()
-        }
         Some(peer) if subject.syncs[peer.method].direction == Direction::BothWays => vec![step.at, peer.with],
         Some(_) | None => vec![step.at],
     }

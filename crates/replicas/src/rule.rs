@@ -97,10 +97,14 @@ pub(super) fn find_objection<'a>(
 
     for rule in rules {
         let verdict = catch_unwind(AssertUnwindSafe(|| rule(&edits, view)));
-        if !has_guessed.replace(false)
-            && let Err(objection) = verdict.unwrap_or_else(|panic| resume_unwind(panic))
-        {
-            return Some(objection);
+        if has_guessed.take() {
+            continue;
+        }
+
+        match verdict {
+            Ok(Ok(())) => {}
+            Ok(Err(objection)) => return Some(objection),
+            Err(panic) => resume_unwind(panic),
         }
     }
     None

@@ -116,14 +116,15 @@ impl SavedSteps {
         self.shrinking == Shrinking::Interrupted
     }
 
-    /// Returns whether its last call has ended the process, by a crash or because it did not return.
+    /// Returns whether the last call of the run has ended the process, by a crash or by not returning.
     pub(super) fn is_fatal(&self) -> bool {
         self.breaks == RuleKind::CallsReturn
     }
 
-    /// Returns whether the test still has the check that has failed, and the members if the run had any.
+    /// Returns whether the test still has the check that this run has failed. Some checks exist only if the
+    /// test calls their method, and the others belong to every test.
     fn is_checked_by(&self, subject: &Subject) -> bool {
-        let has_check = match self.breaks {
+        match self.breaks {
             RuleKind::Intention => !subject.intentions.is_empty(),
             RuleKind::Meaning => !subject.rules.is_empty(),
             RuleKind::Mirror => !subject.mirrors.is_empty(),
@@ -134,9 +135,13 @@ impl SavedSteps {
             | RuleKind::SyncEnds
             | RuleKind::NoPanic
             | RuleKind::CallsReturn => true,
-        };
-        has_check
-            && (subject.set_members.is_some() || self.steps.iter().all(|step| step.does != Action::Join))
+        }
+    }
+
+    /// Returns whether the run told its replicas their members, although the test no longer calls `members`.
+    fn lacks_members_in(&self, subject: &Subject) -> bool {
+        let has_members = self.steps.iter().any(|step| step.does == Action::Join);
+        has_members && subject.set_members.is_none()
     }
 
     /// Writes the file, with one step on each line.
@@ -191,7 +196,7 @@ impl SavedSteps {
         let subject = runner.subject;
         let ending = if subject.has_ending(self.ending) { self.ending } else { subject.first_ending() };
 
-        let mut is_tested = self.is_checked_by(subject);
+        let mut is_tested = self.is_checked_by(subject) && !self.lacks_members_in(subject);
         for _ in 0..REPETITIONS {
             match runner.replay(&self.steps, ending, ViewTexts::Omitted) {
                 Ok(passed) => is_tested &= self.needs.is_subset(&list_step_kinds(&passed.rows)),

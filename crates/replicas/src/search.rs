@@ -122,7 +122,8 @@ impl<'a> ReplicaSearch<'a> {
             }
         }
 
-        // A run that has ended the process comes last, and is repeated only if no report is at stake.
+        // A run that has ended the process may do so again, which would cut the other reports short. So it
+        // comes last, and is repeated only if no other run has failed.
         files.sort_by_key(|(_, saved)| saved.is_fatal());
         for (path, saved) in files {
             if saved.is_fatal() && !self.findings.is_empty() {

@@ -328,7 +328,7 @@ impl<'a> World<'a> {
         match updates.order {
             Order::Any => {}
             Order::PerSender => {
-                for author in self.list_authors_like(edit.author) {
+                for author in self.list_authors_of_same_replica(edit.author) {
                     demanded.add_all_of(author, self.log.pasts.of(edit));
                 }
             }
@@ -357,7 +357,9 @@ impl<'a> World<'a> {
         let Some(updates) = &self.subject.updates else { return Ok(()) };
         let label = self.log.label_of(edit);
         let detail = self.classify_delivery(at, edit);
-        self.repetition_count += usize::from(matches!(detail, Detail::Duplicate));
+        if matches!(detail, Detail::Duplicate) {
+            self.repetition_count += 1;
+        }
         self.begin(&ReplicaStep { at, does: Action::Receive(label) }, detail)?;
 
         self.fix_delivery_mode(DeliveryMode::Updates);

@@ -175,6 +175,8 @@ fn find_unfinished_host(
     let finals = history.iter().filter(|entry| entry.phase == Phase::Final);
     let unfinished =
         finals.filter(|entry| matches!(entry.outcome, Outcome::Ok(Response::NotYet(_) | Response::Waiting)));
+
+    // The report prefers a host with a problem of its own to one that blames another or only waits.
     let entry = unfinished.min_by_key(|entry| {
         let waits_for_others = matches!(entry.outcome, Outcome::Ok(Response::Waiting));
         let blames_another = matches!(&entry.outcome,

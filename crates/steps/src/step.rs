@@ -160,8 +160,8 @@ impl Register<'_> {
     }
 
     /// Runs a closure that reads, modifies and writes as one atomic operation, as under a lock or in a
-    /// transaction. It writes the value which it gets, and returns the one that it has replaced, as this
-    /// does.
+    /// transaction. The closure writes the value which it gets, and returns the one that it has replaced.
+    /// This method returns the same.
     pub async fn update(self, update: impl AsyncFnOnce(u64) -> Result<Option<u64>>) -> Result<Option<u64>> {
         let (value, call) = self.begin_change(None);
         let replaced = update(value).await?;
@@ -170,7 +170,8 @@ impl Register<'_> {
     }
 
     /// Runs a closure that writes the value which it gets only if the register has the `expected` one.
-    /// It returns whether it has written, as this does. A refusal must have no effect, but needs no reason.
+    /// The closure and this method return whether it has written. A refusal must have no effect, but needs no
+    /// reason.
     pub async fn compare_and_set(
         self,
         expected: Option<u64>,
@@ -192,8 +193,8 @@ impl Register<'_> {
         TimedCall { key: self.key.clone(), finds: None, writes: None, execution }
     }
 
-    /// Returns a new value, and the call that writes it. The judge hears of that at once, because it may
-    /// never return.
+    /// Returns a new value, and the call that writes it. The judge gets the call at once, because its closure
+    /// may never return.
     fn begin_change(&self, expected: Option<Reading>) -> (u64, TimedCall) {
         let call = self.begin_call();
         let mut timed_writes = self.step.timed_writes.borrow_mut();
@@ -241,11 +242,8 @@ impl Register<'_> {
     #[track_caller]
     fn record(&self, call: RegisterCall) {
         let earlier = self.step.calls.borrow_mut().insert(self.key.clone(), call);
-        assert!(
-            earlier.is_none() && !self.step.timed_writes.borrow().contains_key(&self.key),
-            "{}",
-            self.describe_second_call()
-        );
+        let has_timed_call = self.step.timed_writes.borrow().contains_key(&self.key);
+        assert!(earlier.is_none() && !has_timed_call, "{}", self.describe_second_call());
     }
 
     fn describe_second_call(&self) -> String {

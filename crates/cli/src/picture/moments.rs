@@ -61,10 +61,9 @@ pub(super) fn find_worst_time(view: &RunView<'_>, value: usize) -> Option<Time> 
     let is_lost = final_count < node_count && acknowledged.is_some() && !is_forgiven;
 
     let end = if is_lost { run.ended } else { last_change };
+    let is_during_spread = |until: &Time| start < *until && *until <= end && *until < run.ended;
     let fault_ends = run.faults.values().map(|fault| view.fault_end(fault));
-    if let Some(until) =
-        fault_ends.filter(|until| start < *until && *until <= end && *until < run.ended).max()
-    {
+    if let Some(until) = fault_ends.filter(is_during_spread).max() {
         return Some(just_before(until, start));
     }
 
@@ -75,7 +74,10 @@ pub(super) fn find_worst_time(view: &RunView<'_>, value: usize) -> Option<Time> 
     }
 
     // In a cluster of up to three nodes, the start of a value says more.
-    let half = holders.iter().find(|(_, count)| node_count > 3 && 2 * count >= node_count);
+    if node_count <= 3 {
+        return Some(start);
+    }
+    let half = holders.iter().find(|(_, count)| 2 * count >= node_count);
     Some(half.map_or(start, |(time, _)| *time))
 }
 

@@ -43,7 +43,8 @@ pub(super) fn thin_run<'a>(
     }
 
     let mut windows = detail_windows(view, cursor, max_events);
-    if cursor.is_none() && opening.is_some_and(|time| !windows.iter().any(|window| window.contains(&time))) {
+    let misses_opening = opening.is_some_and(|time| !windows.iter().any(|window| window.contains(&time)));
+    if cursor.is_none() && misses_opening {
         windows = detail_windows(view, opening, max_events);
     }
 

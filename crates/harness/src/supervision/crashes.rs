@@ -21,8 +21,9 @@ pub(super) fn hold_back() {
     EARLIER_HANDLERS.get_or_init(|| earlier_actions.map(|action| action.sa_sigaction));
 
     for (signal, earlier) in SIGNALS.into_iter().zip(earlier_actions) {
-        // `on_crash` could not call a handler of another type.
-        if earlier.sa_sigaction == SIG_DFL || earlier.sa_flags & SA_SIGINFO != 0 {
+        // `on_crash` calls the earlier handler, so one with another signature stays in place.
+        let has_same_signature = earlier.sa_flags & SA_SIGINFO != 0;
+        if earlier.sa_sigaction == SIG_DFL || has_same_signature {
             set_handler(signal, on_crash as Handler as sighandler_t);
         }
     }
@@ -39,7 +40,8 @@ extern "C" fn on_crash(signal: c_int, info: *mut siginfo_t, context: *mut c_void
         // SAFETY: the system has returned this address for an action with `SA_SIGINFO`.
         let earlier = unsafe { std::mem::transmute::<sighandler_t, Handler>(earlier) };
         earlier(signal, info, context);
-        if read_action(signal).sa_sigaction != SIG_DFL {
+        let is_repaired = read_action(signal).sa_sigaction != SIG_DFL;
+        if is_repaired {
             return;
         }
     }
@@ -54,7 +56,7 @@ extern "C" fn on_crash(signal: c_int, info: *mut siginfo_t, context: *mut c_void
     signal_this_thread(signal);
 }
 
-/// Simulated hosts replace `raise`, but not this function.
+/// Does what `raise` does. Simulated hosts replace that function, but not `pthread_kill`.
 fn signal_this_thread(signal: c_int) {
     // SAFETY: the calling thread is alive.
     unsafe { libc::pthread_kill(libc::pthread_self(), signal) };

@@ -152,7 +152,8 @@ impl HostCall<'_, '_> {
     pub(super) fn would_change(&self, usage: PathCall, name: CallPath) -> bool {
         let is_open = matches!(usage, PathCall::Open { .. } | PathCall::OpenHow(_));
         let flags = if is_open { read_open_flags(usage, self.caller.memory()) } else { None };
-        if !flags.map_or(usage.is_change(), is_for_change) {
+        let is_change = flags.map_or(usage.is_change(), is_for_change);
+        if !is_change {
             return false;
         }
 
@@ -163,11 +164,13 @@ impl HostCall<'_, '_> {
         }
 
         let is_stored = |path: &Path| path.metadata().is_ok_and(|real| Files::is_stored(path, &real));
+
+        // An open, or a call without a path, changes the file itself if that exists. For any other call, the
+        // folder of the file decides.
+        let changes_file_itself = is_open || name.address == 0;
         match file.metadata() {
             // Devices, pipes and files without a name keep nothing.
-            Some(real) if is_open || name.address == 0 => {
-                real.nlink() > 0 && Files::is_stored(&file.path, &real)
-            }
+            Some(real) if changes_file_itself => real.nlink() > 0 && Files::is_stored(&file.path, &real),
             Some(_) | None => file.path.parent().is_some_and(is_stored),
         }
     }

@@ -100,7 +100,7 @@ pub(super) fn convert_stored<D: Data>(state: &impl Data) -> serde_json::Result<D
         return plain;
     }
 
-    // Such keys are strings or numbers, so the node is not to blame for them.
+    // Keys that are `Value`s hold strings or numbers, so the node is not to blame for them.
     with_quoted_values(|| convert_through_json(state))
 }
 

@@ -143,12 +143,15 @@ impl<Old: Data, New: Data> Serialize for Sent<Old, New> {
 impl<'de, Old: Data, New: Data> Deserialize<'de> for Sent<Old, New> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let body = MarkedBody::read(deserializer)?;
-        if body.has_mark(OLD_MARK) { body.decode().map(First) } else { body.decode().map(Rest) }.map(Sent)
+        let message =
+            if body.has_mark(OLD_MARK) { body.decode().map(First) } else { body.decode().map(Rest) };
+        message.map(Sent)
     }
 }
 
 /// Returns a value as a `T` if that is its type, and otherwise what `convert` makes of it.
 fn cast_or<S: 'static, T: 'static, E>(value: S, convert: impl FnOnce(&S) -> Result<T, E>) -> Result<T, E> {
+    // `Any` only lends a value, so it is moved out of an `Option`.
     let mut slot = Some(value);
     match (&mut slot as &mut dyn Any).downcast_mut::<Option<T>>().and_then(Option::take) {
         Some(same) => Ok(same),
@@ -394,6 +397,7 @@ impl<Old: Node, New: Node> Node for Upgrade<Old, New> {
         self.either(Old::explain_silence, New::explain_silence)
     }
 
+    /// Gives the messages of each version their own range.
     fn classify_message(Sent(message): &Self::Message) -> u64 {
         match message {
             First(old) => 32 + Old::classify_message(old) % 32,

@@ -126,7 +126,8 @@ fn fit_map_edit<'a>(
     })
 }
 
-/// Returns the latest edits of each key. One that a replica may ignore counts, but overwrites none.
+/// Returns the latest edits of each key. An edit that a replica may ignore is listed, too, but does not
+/// overwrite the edits that it has seen.
 fn list_latest<'a, E, K: Ord>(
     edits: &[SeenEdit<'a, E>],
     to_key: impl Fn(&'a E) -> K,
@@ -179,9 +180,11 @@ impl DataType for LastWriterMap {
     }
 
     fn judge(edits: &[SeenEdit<'_, MapEdit>], view: &Self::View) -> Result<(), String> {
+        // Each new value is unique in its run, so a put of a known value repeats the one that its key has.
         let mut values = IndexSet::default();
         let is_repeat = |edit: &MapEdit| edit.value().is_some_and(|value| !values.insert(value));
         let latest = list_latest(edits, MapEdit::key, is_repeat);
+
         for (key, &value) in view {
             let candidates = latest.get(key.as_str()).map_or(&[][..], Vec::as_slice);
             if !candidates.iter().any(|seen| seen.edit.value() == Some(value)) {
@@ -190,7 +193,8 @@ impl DataType for LastWriterMap {
         }
 
         for (key, candidates) in latest {
-            if !view.contains_key(key) && candidates.iter().all(|seen| seen.edit.value().is_some()) {
+            let may_be_removed = candidates.iter().any(|seen| seen.edit.value().is_none());
+            if !view.contains_key(key) && !may_be_removed {
                 return Err(format!(
                     "{} is lost: it puts the key {key:?}, and no later or concurrent edit removes it",
                     join_names(&candidates, "or")

@@ -33,8 +33,9 @@ impl<T> Splice<T> {
 
     /// Returns the inserted elements with one more on each side.
     fn neighbourhood(&self) -> &[T] {
-        &self.result
-            [self.start.saturating_sub(1)..self.result.len().min(self.start + self.inserted_count + 1)]
+        let start = self.start.saturating_sub(1);
+        let end = self.result.len().min(self.start + self.inserted_count + 1);
+        &self.result[start..end]
     }
 }
 
@@ -69,17 +70,17 @@ pub(super) fn judge_sequence<T: Copy + Debug + Eq + Hash>(
             format!("{} has left {:?} before {:?}", edits[link.edit], name(link.left), name(link.right))
         })
         .collect();
-    let ends = [chain[0].left, chain[chain.len() - 1].right];
-    let newer = edits[elements[ends[0]].inserted_by.max(elements[ends[1]].inserted_by)];
-    let [first, last] = ends.map(name);
+
+    // Of the two elements in the wrong order, the one that was inserted later is called misplaced.
+    let first = chain[0].left;
+    let last = chain[chain.len() - 1].right;
+    let newer = edits[elements[first].inserted_by.max(elements[last].inserted_by)];
+    let [first, last] = [first, last].map(name);
     Err(format!("{newer} is misplaced: {}, so {first:?} must stay before {last:?}", reasons.join(", and ")))
 }
 
-/// Checks that the view has the right elements, each of them once. Returns all that were inserted.
-fn check_content<T: Copy + Debug + Eq + Hash>(
-    edits: &[SeenEdit<'_, Splice<T>>],
-    view: &[T],
-) -> Result<Elements<T>, String> {
+/// Returns all elements that the edits have inserted, without their positions in the view.
+fn list_elements<T: Copy + Eq + Hash>(edits: &[SeenEdit<'_, Splice<T>>]) -> Elements<T> {
     let mut elements = Elements::default();
     elements.reserve(edits.iter().map(|seen| seen.edit.inserted_count).sum());
     for (index, seen) in edits.iter().enumerate() {
@@ -92,11 +93,19 @@ fn check_content<T: Copy + Debug + Eq + Hash>(
             }
         }
     }
+    elements
+}
 
-    let mut stranger = None;
+/// Checks that the view has the right elements, each of them once. Returns all that were inserted.
+fn check_content<T: Copy + Debug + Eq + Hash>(
+    edits: &[SeenEdit<'_, Splice<T>>],
+    view: &[T],
+) -> Result<Elements<T>, String> {
+    let mut elements = list_elements(edits);
+    let mut first_unknown = None;
     for (position, value) in view.iter().enumerate() {
         let Some(element) = elements.get_mut(value) else {
-            stranger = stranger.or(Some(value));
+            first_unknown.get_or_insert(value);
             continue;
         };
         if let Some(deletion) = element.deleted_by {
@@ -115,7 +124,7 @@ fn check_content<T: Copy + Debug + Eq + Hash>(
 
     let lost =
         elements.iter().find(|(_, element)| element.deleted_by.is_none() && element.position.is_none());
-    match (lost, stranger) {
+    match (lost, first_unknown) {
         (Some((value, element)), _) => Err(format!(
             "{} is lost: it inserts {value:?}, and no edit deletes it",
             edits[element.inserted_by]
@@ -138,7 +147,10 @@ fn list_links<T: Eq + Hash>(edits: &[SeenEdit<'_, Splice<T>>], elements: &Elemen
         let sequence = if is_last { &seen.edit.result } else { seen.edit.neighbourhood() };
         let mut previous = None;
         for right in sequence.iter().filter_map(|value| elements.get_index_of(value)) {
-            links.extend(previous.replace(right).map(|left| Link { left, right, edit }));
+            if let Some(left) = previous {
+                links.push(Link { left, right, edit });
+            }
+            previous = Some(right);
         }
     }
     links.sort_unstable_by_key(|link| (link.left, link.edit));
@@ -147,8 +159,8 @@ fn list_links<T: Eq + Hash>(edits: &[SeenEdit<'_, Splice<T>>], elements: &Elemen
 
 /// Returns links that lead from an element of the view, through deleted ones, to one that is not after it.
 ///
-/// It starts from the end of the view. So it reaches each deleted element first from the last one that must
-/// precede it, and need not visit it again.
+/// The search starts from the end of the view. So each deleted element is first reached from the last visible
+/// element that must precede it, and needs no second visit.
 fn find_broken_chain<T>(elements: &Elements<T>, links: &[Link]) -> Option<Vec<Link>> {
     let mut visible: Vec<(usize, usize)> = elements
         .values()
@@ -166,12 +178,11 @@ fn find_broken_chain<T>(elements: &Elements<T>, links: &[Link]) -> Option<Vec<Li
             for &link in later_links.iter().take_while(|link| link.left == left) {
                 let position = elements[link.right].position;
                 if position.is_some_and(|position| position <= start_position) {
-                    let mut chain: Vec<_> =
-                        std::iter::successors(Some(link), |link| reached_by[link.left]).collect();
-                    chain.reverse();
-                    return Some(chain);
+                    return Some(trace_chain(link, &reached_by));
                 }
-                if position.is_none() && reached_by[link.right].is_none() {
+
+                let is_deleted = position.is_none();
+                if is_deleted && reached_by[link.right].is_none() {
                     reached_by[link.right] = Some(link);
                     pending.push(link.right);
                 }
@@ -179,6 +190,13 @@ fn find_broken_chain<T>(elements: &Elements<T>, links: &[Link]) -> Option<Vec<Li
         }
     }
     None
+}
+
+/// Returns the links by which the search has come to `last`, from the first one on.
+fn trace_chain(last: Link, reached_by: &[Option<Link>]) -> Vec<Link> {
+    let mut chain: Vec<_> = std::iter::successors(Some(last), |link| reached_by[link.left]).collect();
+    chain.reverse();
+    chain
 }
 
 #[cfg(test)]

@@ -145,6 +145,7 @@ fn to_length(size: u8) -> usize {
 }
 
 impl<N: Copy> SplicePlan<N> {
+    /// Applies the plan to a sequence. Returns `None` if it has nothing to delete, or no new element is left.
     fn fit<T: Copy + PartialEq>(
         &self,
         mut elements: Vec<T>,
@@ -157,9 +158,10 @@ impl<N: Copy> SplicePlan<N> {
             SplicePlan::Replace { at, old_size, size, new } => (at, to_length(old_size), Some((size, new))),
         };
 
-        // An insertion may also be at the end, and follows the newest element instead of replacing it.
-        // In an empty sequence, a replacement is one, too.
-        let shift = usize::from(deleted_count == 0 || (elements.is_empty() && insertion.is_some()));
+        // In an empty sequence, a replacement only inserts. An edit that only inserts may also be at the end,
+        // and follows the newest element instead of replacing it.
+        let only_inserts = deleted_count == 0 || (elements.is_empty() && insertion.is_some());
+        let shift = usize::from(only_inserts);
         let last = (elements.len() + shift).checked_sub(1)?;
         let start = match place {
             Place::Index(index) => usize::from(index) % (last + 1),

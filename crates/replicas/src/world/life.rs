@@ -20,6 +20,9 @@ const START_TIME: Duration = Duration::from_secs(1_893_456_000);
 /// If each of four replicas acknowledges an edit, and then each acknowledgement, they need 20.
 const MAX_OWN_UPDATES_PER_CAUSE: usize = 64;
 
+/// Stands in for the label of the step that has caused an update, if that step has none.
+const UNLABELLED_CAUSE: Label = Label(0);
+
 impl World<'_> {
     /// Creates the replicas of a run, if the test tells them its members. No step may name another one.
     pub(in super::super) fn join(&mut self, replicas: &BTreeSet<ReplicaNumber>) -> Result<(), Stop> {
@@ -86,7 +89,7 @@ impl World<'_> {
 
         self.set_clock(step.at);
         self.open_mirrors(step.at);
-        self.take_outbox(step.at, Label(0))
+        self.take_outbox(step.at, UNLABELLED_CAUSE)
     }
 
     /// Lets a replica lose its state. Its later edits have not seen its earlier ones, so it becomes a new
@@ -109,7 +112,7 @@ impl World<'_> {
         self.restarted.push(step.at);
 
         self.set_up(step.at);
-        self.take_outbox(step.at, Label(0))
+        self.take_outbox(step.at, UNLABELLED_CAUSE)
     }
 
     /// Returns whether an id is new, and notes that it no longer is.
@@ -142,8 +145,9 @@ impl World<'_> {
         })
     }
 
-    /// Returns all authors that the replica of this one has been.
-    pub(super) fn list_authors_like(&self, author: Author) -> impl Iterator<Item = Author> {
+    /// Returns this author, and those that its replica has been before or after a restart.
+    pub(super) fn list_authors_of_same_replica(&self, author: Author) -> impl Iterator<Item = Author> {
+        // The replica of each author, in their order: one for each replica, and then one for each restart.
         let replicas = || ReplicaNumber::all().chain(self.restarted.iter().copied());
         let own = replicas().nth(author.index());
         Author::all()
@@ -167,7 +171,11 @@ impl World<'_> {
             let member = &mut self.members[at.index()];
             self.log.add_update(label, update, member.author, &mut member.knowledge);
         }
+        self.check_own_update_count()
+    }
 
+    /// Checks that the replicas do not answer each other forever.
+    fn check_own_update_count(&self) -> Result<(), Stop> {
         // After a restart, a replica gets all updates again.
         let cause_count = (1 + self.log.edit_count() + self.repetition_count) * (1 + self.restarted.len());
         let update_count = self.log.own_update_count();
@@ -184,15 +192,18 @@ impl World<'_> {
             return Ok(());
         }
 
-        let (first, second) = match self.subject.syncs[peer.method].direction {
-            Direction::OneWay => (peer.with, at),
-            Direction::BothWays => (at, peer.with),
-        };
-        self.take_outbox(first, Label(0))?;
-        self.learn_perhaps_from(second, first);
-        self.take_outbox(second, Label(0))?;
-        if first == at {
-            self.learn_perhaps_from(first, second);
+        match self.subject.syncs[peer.method].direction {
+            Direction::OneWay => {
+                self.take_outbox(peer.with, UNLABELLED_CAUSE)?;
+                self.learn_perhaps_from(at, peer.with);
+                self.take_outbox(at, UNLABELLED_CAUSE)?;
+            }
+            Direction::BothWays => {
+                self.take_outbox(at, UNLABELLED_CAUSE)?;
+                self.learn_perhaps_from(peer.with, at);
+                self.take_outbox(peer.with, UNLABELLED_CAUSE)?;
+                self.learn_perhaps_from(at, peer.with);
+            }
         }
         Ok(())
     }

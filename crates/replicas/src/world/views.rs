@@ -166,10 +166,12 @@ impl World<'_> {
         }
 
         // An update that came early may rightly override the edit, as a deferred removal does.
+        if !self.knowledge(at).is_certain() {
+            return Ok(());
+        }
+
         let mut intentions = self.subject.intentions.iter();
-        if !self.knowledge(at).is_certain()
-            || intentions.all(|holds| holds(&*before.view, self.log.value_of(label), &*after.view))
-        {
+        if intentions.all(|holds| holds(&*before.view, self.log.value_of(label), &*after.view)) {
             return Ok(());
         }
         Err(BrokenRule::Intention { edit: label, views: self.cite([before, after]) }.into())
@@ -298,7 +300,9 @@ impl World<'_> {
     pub(in super::super) fn compare_with_new_replica(&mut self, at: ReplicaNumber) -> Result<(), Stop> {
         let row_count = lock(self.rows).len();
         let seen = self.knowledge(at).complete;
-        // Otherwise the edits of the replica are uncertain, or its view was already compared with another.
+
+        // If the last row is not the first reading of these edits, they are uncertain, or the view has
+        // already been compared with another.
         let is_first_reading =
             self.first_readings.get(&seen).is_some_and(|first| first.reading.row + 1 == row_count);
         // A further replica would be no member, or its own updates would stay in the run.

@@ -75,15 +75,16 @@ impl Faults {
     /// Returns what is wrong with an unknown outcome, unless a closed connection or a recent fault explains
     /// it. `requests` has the times at which its host has got its steps.
     ///
-    /// A clock counts however long ago it was wrong, because a lease may keep a time that it has read.
+    /// An unexplained outcome is blamed on a clock if one has been wrong, however long ago, because a lease
+    /// may keep a time that it has read. Otherwise it is late if any fault has begun, and else uncaused.
     pub(super) fn find_flaw(&self, unknown: &Unknown, requests: &[Time]) -> Option<FailureKind> {
         let Unknown { period: step, causes, .. } = unknown;
         let seen = causes.faulted_at.map(|at| Fault { period: at..at, harm: Harm::Disturbs });
-        let (clocks, others): (Vec<_>, Vec<_>) = (self.injected.iter().chain(&seen))
-            .filter(|fault| fault.period.start <= step.end)
-            .partition(|fault| fault.harm == Harm::Misleads);
+        let begun = self.injected.iter().chain(&seen).filter(|fault| fault.period.start <= step.end);
+        let (clocks, others): (Vec<_>, Vec<_>) = begun.partition(|fault| fault.harm == Harm::Misleads);
 
-        if causes.has_closed_connection || self.may_affect(&others, step, requests) {
+        let is_explained = causes.has_closed_connection || self.may_affect(&others, step, requests);
+        if is_explained {
             None
         } else if !clocks.is_empty() {
             Some(FailureKind::WrongClock)

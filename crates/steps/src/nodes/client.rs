@@ -65,10 +65,14 @@ impl<N: Node> Default for Mailbox<N> {
 impl<N: Node> Mailbox<N> {
     /// Keeps an answer for its call. Returns false if no step waits for it.
     pub(super) fn accept(&self, id: CallId, answer: Answer<N>) -> bool {
-        self.open_calls.borrow_mut().get_mut(&id).map(|slot| slot.get_or_insert(answer)).is_some()
+        let mut open_calls = self.open_calls.borrow_mut();
+        let Some(slot) = open_calls.get_mut(&id) else { return false };
+        slot.get_or_insert(answer);
+        true
     }
 
-    /// Returns the servers, without those that are gone once the end of the run has shown that.
+    /// Returns the servers. Once any of them has got its final request, it returns only those that have,
+    /// because the others may be gone forever.
     pub(super) fn list_servers(&self) -> Vec<NodeId> {
         let remaining = self.remaining.borrow();
         let mut servers = self.servers.borrow().clone();
@@ -126,7 +130,8 @@ impl<N: Node> Client<N> {
         outgoing.borrow_mut().push(Outgoing { node, id, request });
         open_calls.borrow_mut().insert(id, None);
 
-        let answer = timeout(self.timeout, wait_for(|_| open_calls.borrow_mut().get_mut(&id)?.take())).await;
+        let take_answer = |_: &Executor| open_calls.borrow_mut().get_mut(&id)?.take();
+        let answer = timeout(self.timeout, wait_for(take_answer)).await;
         open_calls.borrow_mut().remove(&id);
         answer.unwrap_or_else(|| {
             let text = format!("no answer from {node} within {}", format_span(self.timeout.into()));
@@ -183,10 +188,11 @@ async fn stall_by_chance() {
     let task = executor.task.get();
     executor.task.set(TaskState { call_count: task.call_count + 1, ..task });
 
-    let handler = executor.handler.borrow().clone();
-    let Some(handler) = handler.filter(|it| task.call_count > 0 && it.decide_rare_path(SLOW_CLIENTS)) else {
+    let Some(handler) = executor.handler.borrow().clone() else { return };
+    let is_first_call = task.call_count == 0;
+    if is_first_call || !handler.decide_rare_path(SLOW_CLIENTS) {
         return;
-    };
+    }
 
     // The length follows from the step, so it stays the same while a run is shrunk.
     let mut rng = Key::new(task.step_id, "stall").with(task.call_count).stream();

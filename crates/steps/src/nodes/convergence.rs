@@ -69,6 +69,7 @@ impl NodeValues {
     }
 }
 
+/// Returns the first difference between the value of a key and that of the first node which lists the key.
 fn compare<K: Ord + Debug + 'static, V: PartialEq + Debug + 'static>(
     listings: &[(NodeId, &Listing)],
     place: &'static Location<'static>,
@@ -76,16 +77,19 @@ fn compare<K: Ord + Debug + 'static, V: PartialEq + Debug + 'static>(
     let mut first_values = BTreeMap::new();
     for &(id, listing) in listings {
         for (key, value) in listing.downcast_ref::<Vec<(K, V)>>().expect("a check has made its listing") {
-            let first = *first_values.entry(key).or_insert((id, value));
-            if first.1 == value {
+            let (first_id, first_value) = *first_values.entry(key).or_insert((id, value));
+            if first_value == value {
                 continue;
             }
 
-            let mut pair = [(id, value), first];
+            let mut pair = [(id, value), (first_id, first_value)];
             pair.sort_by_cached_key(|(_, value)| format!("{value:?}").len());
             let [(node, value), (other, other_value)] = pair;
             let [value, other_value] = format_difference(value, other_value);
-            let subject = if size_of::<K>() == 0 { String::new() } else { format!("for {key:?}, ") };
+
+            // `converges` has only the key `()`.
+            let has_keys = size_of::<K>() > 0;
+            let subject = if has_keys { format!("for {key:?}, ") } else { String::new() };
             let text = format!("{subject}{node} has {value}, but {other} has {other_value}");
             return Some(Divergence { node, text, place });
         }

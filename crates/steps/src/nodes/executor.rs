@@ -124,7 +124,11 @@ impl Executor {
 
 /// Passes a record to the client whose task is being polled. Returns false if there is none.
 pub(crate) fn push_record(record: Record) -> bool {
-    CURRENT.with_borrow(|executor| executor.as_ref().map(|it| it.records.borrow_mut().push(record)).is_some())
+    CURRENT.with_borrow(|executor| {
+        let Some(executor) = executor else { return false };
+        executor.records.borrow_mut().push(record);
+        true
+    })
 }
 
 /// Waits for something that only an input of the client can bring about.

@@ -21,7 +21,7 @@ use serde::Serialize;
 use super::client::CallId;
 use super::packet::Packet;
 use super::session::Config;
-use crate::judge::workload::{Request, Response, Steps, Success};
+use crate::judge::workload::{Failure, Request, Response, Steps, Success};
 use crate::plan::END_OF_RUN;
 use crate::process::ending::REPORT_DELAY;
 use crate::process::{admit, connect_first, find_obstacle, serve};
@@ -67,7 +67,7 @@ pub(super) struct Machine<N: Node> {
     run: Rc<Run<N>>,
     /// The final requests that have no answer yet.
     final_calls: Vec<Call>,
-    /// The time between the latest two looks at them. It doubles.
+    /// The latest delay of [`Timer::Report`]. It doubles until it reaches [`REPORT_DELAY`].
     report_pause: Span,
 }
 
@@ -140,7 +140,7 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// Begins the end of the run. The call gets its answer at once if that is decided, and else later.
+    /// Begins the end of the run. The call is answered at once if the result is known, and else by a timer.
     fn accept_final_call(&mut self, call: Call, ctx: &mut Context<'_, Self>) {
         self.run.progress.begin_ending();
         self.final_calls.push(call);
@@ -170,10 +170,14 @@ impl<N: Node> Machine<N> {
         if self.run.progress.has_ended(ctx.me()) {
             self.answer_final_calls(&Response::Ok(Success::default()), ctx);
         } else if let Some(divergence) = self.run.find_idle_divergence()
-            && !matches!(&self.kind, Kind::Client(client) if client.has_work())
+            && !self.is_client_with_work()
         {
             self.answer_final_calls(&Response::NotYet(divergence), ctx);
         }
+    }
+
+    fn is_client_with_work(&self) -> bool {
+        matches!(&self.kind, Kind::Client(client) if client.has_work())
     }
 
     fn answer_final_calls(&mut self, response: &Response, ctx: &mut Context<'_, Self>) {
@@ -183,20 +187,29 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// Answers the final requests if that is decided, or says why this machine has not ended once they have
-    /// waited. The first look of a client begins its end of the run.
-    fn report(&mut self, ctx: &mut Context<'_, Self>) {
-        let obstacle = match &self.kind {
-            _ if self.run.progress.has_ended(ctx.me()) => None,
+    /// Returns why this machine has not ended its run, if it knows a reason. For a node, this compares all
+    /// nodes, which ends their duties if they have converged.
+    fn check_end(&self, me: NodeId) -> Option<Failure> {
+        if self.run.progress.has_ended(me) {
+            return None;
+        }
+
+        match &self.kind {
             Kind::Node(_) => self.run.check_convergence(),
             Kind::Client(client) => find_obstacle(&*client.process),
-        };
+        }
+    }
 
+    /// Handles [`Timer::Report`]. It answers the final requests as soon as the result is known. Otherwise it
+    /// checks again with a backoff, and in the end answers with the obstacle.
+    fn report(&mut self, ctx: &mut Context<'_, Self>) {
+        let obstacle = self.check_end(ctx.me());
         self.answer_if_decided(ctx);
         if self.final_calls.is_empty() {
             return;
         }
 
+        // The first timer of a client begins its checks and last steps.
         if let Kind::Client(client) = &self.kind
             && !client.has_begun_ending()
         {
@@ -272,7 +285,8 @@ impl<N: Node> Node for Machine<N> {
         match packet {
             Packet::Peer(message) => self.call_node(ctx, |node, ctx| node.on_message(from, message, ctx)),
             Packet::Request(id, request) => {
-                if self.run.delivered.borrow_mut().insert(id) {
+                let is_first_copy = self.run.delivered.borrow_mut().insert(id);
+                if is_first_copy {
                     self.call_node(ctx, |node, ctx| node.on_request(request, to_call(id, from), ctx));
                 }
             }

@@ -100,8 +100,8 @@ fn read_for_test(session: &NodeSession, path: &Path) -> Result<Value, Box<dyn Er
 
     // The test may have been renamed together with its folder.
     let name = json!(session.name);
-    *file.pointer_mut(&format!("/protocol/{NODE_TEST_PROTOCOL}/test")).ok_or("it names no test")? =
-        name.clone();
+    let test = file.pointer_mut(&format!("/protocol/{NODE_TEST_PROTOCOL}/test")).ok_or("it names no test")?;
+    test.clone_from(&name);
     if let Some(test) = file.pointer_mut(&format!("/workload/{HOST_WORKLOAD}/test")) {
         test.clone_from(&name);
     }
@@ -146,7 +146,8 @@ fn judge_gone_nodes(session: &NodeSession, text: &str) -> Option<Retest> {
     })
 }
 
-/// Returns why a file is no longer a run of its test, if so. Shrinking may have removed its last names.
+/// Returns why a file is no longer a run of its test, if so. Shrinking may have removed the last nodes and
+/// clients, so the names in the file need only be a prefix of those in the test.
 fn find_change(session: &NodeSession, file: &Value) -> Option<String> {
     let names = session.layout.to_names(session.outline.hosts.len() as u32);
     let saved_names: Vec<String> = serde_json::from_value(file["names"].clone()).unwrap_or_default();

@@ -56,14 +56,10 @@ impl ScenarioKeys {
             panic!("a scenario is a JSON object; pass its text, as from `include_str!`")
         };
 
-        let mut keys = ScenarioKeys::default();
-        if file.get("faults").and_then(Value::as_array).is_some_and(|faults| !faults.is_empty()) {
-            let settings = file.get("workload").and_then(Value::as_object).and_then(|it| it.values().next());
-            let written = settings.and_then(|it| serde_json::from_value(it["time_limit"].clone()).ok());
-            keys.time_limit = Some(written.unwrap_or(Load::default().time_limit));
-        }
+        let mut keys = ScenarioKeys { time_limit: find_time_limit(&file), ..ScenarioKeys::default() };
         for (key, value) in file {
-            if TAKEN_KEYS.contains(&&*key) || (workload.is_some() && WORKLOAD_KEYS.contains(&&*key)) {
+            let is_for_workload = workload.is_some() && WORKLOAD_KEYS.contains(&&*key);
+            if TAKEN_KEYS.contains(&&*key) || is_for_workload {
                 keys.taken.insert(key, value);
             } else if !LABEL_KEYS.contains(&&*key) {
                 keys.ignored.push(key);
@@ -84,6 +80,18 @@ impl ScenarioKeys {
     fn find_nemesis_time(&self, key: &str) -> Option<Span> {
         serde_json::from_value(self.taken.get("nemesis")?[key].clone()).ok()
     }
+}
+
+/// Returns the length of the load of a file that lists faults: its own `time_limit`, or else the default.
+fn find_time_limit(file: &Map<String, Value>) -> Option<Span> {
+    let faults = file.get("faults")?.as_array()?;
+    if faults.is_empty() {
+        return None;
+    }
+
+    let settings = file.get("workload").and_then(Value::as_object).and_then(|it| it.values().next());
+    let written = settings.and_then(|it| serde_json::from_value(it["time_limit"].clone()).ok());
+    Some(written.unwrap_or(Load::default().time_limit))
 }
 
 /// Returns the kinds of faults that a test allows, for its nemesis.
@@ -208,7 +216,8 @@ pub(super) fn to_calm(session: &NodeSession, seed: u64) -> Scenario {
     set_load(&mut json, MAX_CALM_RATE.min(CALM_STEPS / length.as_secs_f64()), length);
     json["nemesis"] = Value::Null;
     json["faults"] = json!([]);
-    // The network of a file would excuse them all, too.
+
+    // The network of a file counts as unreliable, so it would also excuse every unknown outcome.
     if session.file.has_key("network") {
         json["network"] = json!({ "latency": "1ms" });
         json["protocol"][NODE_TEST_PROTOCOL]["is_calm"] = json!(true);

@@ -22,7 +22,8 @@ use crate::Fault;
 use crate::fault::FaultSet as _;
 use crate::session::lack::{NoVerdict, StepLack};
 
-/// The number of runs in which a search restarts some node, if it may. A shorter one only notes the lack.
+/// Minimum number of runs after which a test of an upgrade proves nothing if no node has run the new version.
+/// A shorter search may have missed a restart by chance, so its pass only notes that.
 const MIN_RUNS_FOR_UPGRADE: u64 = 100;
 
 /// Returns the search of a test.

@@ -67,7 +67,7 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
 }
 
 /// Waits until these messages have arrived. If they do not arrive by themselves within seconds, it repeats
-/// the checks, in which a consumer may poll. Those have already held, so their errors do not count.
+/// the checks, in which a consumer may poll. The checks have already succeeded, so their errors do not count.
 async fn await_messages<P: Process>(process: &Rc<P>, messages: &RefCell<Awaited>) {
     let mut backoff = Backoff(MIN_PAUSE);
     while !messages.borrow().is_empty() {
@@ -115,8 +115,17 @@ async fn repeat_until_ok<P: Process>(process: &Rc<P>, action: &Action) {
     loop {
         let began = process.progress().now.get();
         let result = perform(process, action, process.progress().take_new_id()).await;
-        let Err(error) = result.map(|success| announce_success(&**process, &success)) else { break };
-        if !error.is_unknown && action.name != EVENTUALLY {
+        let error = match result {
+            Ok(success) => {
+                announce_success(&**process, &success);
+                break;
+            }
+            Err(error) => error,
+        };
+
+        // A check is repeated after any error, and a step only after an unknown outcome.
+        let may_repeat = action.name == EVENTUALLY || error.is_unknown;
+        if !may_repeat {
             judge_error(&**process, action.name, None, process.progress().now.get(), &error);
             break;
         }

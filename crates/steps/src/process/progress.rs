@@ -18,7 +18,8 @@ use crate::judge::delivery::Awaited;
 use crate::plan::Plan;
 use crate::session::step_counts::StepCounts;
 
-/// The place of a run in its settings. Each run has a clone of those, and a clone of this is empty.
+/// The place in the settings of a protocol at which the nodes of a run keep what they share.
+/// A clone of a slot is empty, so each run, which clones the settings, begins with an empty one.
 pub struct RunSlot<T: ?Sized>(pub OnceCell<Rc<T>>);
 
 impl<T: ?Sized> Default for RunSlot<T> {
@@ -122,8 +123,9 @@ impl Progress {
     }
 
     /// Notes what the end of the run must wait for, and returns whether the judge gets a record.
-    /// A task may send forever, so later acknowledgements oblige ever less: once the end has begun they do
-    /// not delay the last steps, and after those steps they do not count.
+    ///
+    /// A task may send forever. So a message that is acknowledged after the end has begun does not delay the
+    /// last steps, and an acknowledgement after those steps is ignored.
     pub fn admit_record(&self, plan: &Plan, record: Record, host: NodeId) -> bool {
         let is_late = record.stage == Stage::Acknowledged && self.is_ending.get();
         if is_late && self.have_all_ended() {

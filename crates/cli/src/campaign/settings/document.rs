@@ -140,8 +140,10 @@ impl Settings {
     /// Shortens the default interval of the faults if a load may end before the first one.
     /// A strategy draws its own intervals.
     pub(crate) fn fit_interval_to_load(&mut self) {
-        let load =
-            (Time::ZERO + self.time_limit()).since(Time::ZERO + self.to_fault_delay().unwrap_or_default());
+        let faults_begin = Time::ZERO + self.to_fault_delay().unwrap_or_default();
+        let load_ends = Time::ZERO + self.time_limit();
+        let load = load_ends.since(faults_begin);
+
         let interval = Span::from_nanos(load.as_nanos() / 4);
         let is_short = load < MIN_LOAD_FOR_DEFAULT_INTERVAL && !interval.is_zero();
         if is_short && !self.faults.kinds.iter().any(kinds::is_strategy) {

@@ -143,12 +143,14 @@ impl Server {
     /// Returns the path after the token, if the request is allowed.
     fn authorize<'a>(&self, head: &httparse::Request<'_, 'a>) -> Option<&'a str> {
         let (token, path) = head.path?.strip_prefix('/')?.split_once('/')?;
+
         // Requests other than GET need the header `X-Token`.
         // Pages of other origins cannot send it, since no response has CORS headers.
         let has_token_header = matches!(&list_values(head, "x-token")[..], [token] if self.is_token(token));
+        let may_use_method = head.method == Some("GET") || has_token_header;
+
         let has_right_host = matches!(&list_values(head, "host")[..], [host] if is_loopback(host));
-        (has_right_host && self.is_token(token) && (head.method == Some("GET") || has_token_header))
-            .then_some(path)
+        (has_right_host && self.is_token(token) && may_use_method).then_some(path)
     }
 
     /// Compares a text with the token in constant time.
@@ -198,9 +200,13 @@ impl Response {
 /// Reads the request line and the headers, up to their empty line or the end of the input.
 fn read_head(mut reader: impl BufRead) -> io::Result<Vec<u8>> {
     let mut head = Vec::new();
-    while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") && reader.read_until(b'\n', &mut head)? > 0 {
+    loop {
+        let has_input_ended = reader.read_until(b'\n', &mut head)? == 0;
+        let has_empty_line = head.ends_with(b"\n\r\n") || head.ends_with(b"\n\n");
+        if has_input_ended || has_empty_line {
+            return Ok(head);
+        }
     }
-    Ok(head)
 }
 
 /// Returns the values of the headers with this name. They need not be UTF-8.

@@ -198,8 +198,10 @@ impl Summary {
     pub(super) fn extend_first_problem(&mut self, sentence: &str) {
         let Some(mut first) = self.list_findings().next() else { return };
         first.problem.text += &format!(". {sentence}");
+
         // Evidence and marks are looked up by the content of a problem, so the new text needs them again.
-        if self.eventual.contains(&self.problems.remove(0)) {
+        let old_problem = self.problems.remove(0);
+        if self.eventual.contains(&old_problem) {
             self.eventual.insert(first.problem.clone());
         }
         self.insert_finding(0, first);

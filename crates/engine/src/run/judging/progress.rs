@@ -106,17 +106,21 @@ impl Summary {
     /// A cluster that misses a node may stop, but it may not panic, break an invariant or answer wrongly.
     pub(crate) fn find_unsafe_problem(&self) -> Option<&Problem> {
         use ProblemKind::{Interrupted, MaxEvents};
-        let is_standstill = |problem: &Problem| {
-            let kind = ProblemKind::of(problem);
-            self.eventual.contains(problem)
-                || kind
-                    .is_some_and(|kind| kind.is_missing_answer() || matches!(kind, MaxEvents | Interrupted))
+        if self.verdict != Verdict::Fail {
+            return None;
+        }
+
+        let is_stall =
+            |kind: ProblemKind| kind.is_missing_answer() || matches!(kind, MaxEvents | Interrupted);
+        let is_lack_of_progress = |problem: &Problem| {
+            self.eventual.contains(problem) || ProblemKind::of(problem).is_some_and(is_stall)
         };
-        self.problems.iter().find(|problem| self.verdict == Verdict::Fail && !is_standstill(problem))
+        self.problems.iter().find(|problem| !is_lack_of_progress(problem))
     }
 }
 
-/// Says how to keep searches from taking nodes away, if a run without `tolerates` has failed without one.
+/// Says how to keep searches from taking nodes away, if a run has an unsafe problem while one node is gone
+/// forever, and its scenario has no `tolerates`. A test of hosts has no such setting.
 pub(super) fn name_unclaimed_outage(summary: &mut Summary, scenario: &Scenario) {
     if summary.find_unsafe_problem().is_none() || scenario.tolerates().is_some() || scenario.is_of_hosts() {
         return;

@@ -314,7 +314,8 @@ impl Recovery {
     /// After duplicates only the traffic itself counts, because they may have caused any other problem.
     pub(super) fn add_traffic_result(&mut self, later: Recovery) {
         let Some(first) = later.findings.first() else { return };
-        if !self.has_duplicates || ProblemKind::of(&first.problem) == Some(ProblemKind::Livelock) {
+        let is_endless_traffic = ProblemKind::of(&first.problem) == Some(ProblemKind::Livelock);
+        if is_endless_traffic || !self.has_duplicates {
             *self = later;
         }
     }

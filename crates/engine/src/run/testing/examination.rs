@@ -44,7 +44,7 @@ pub struct Examination<'a> {
 /// The file that the reduced run replaces.
 enum FirstFile {
     Unshrunk(UnshrunkFile),
-    /// An earlier start of the test has saved it, with what it says about its own original.
+    /// An earlier start of the test has saved it. The file also describes the run that was first found.
     Earlier(PathBuf, FoundRun),
 }
 
@@ -90,8 +90,8 @@ impl<'a> Examination<'a> {
         text: &str,
         limit: StageLimit<'_>,
     ) -> Option<Examination<'a>> {
-        let ScenarioFile { scenario, found, .. } =
-            read_file(protocol, &Document::parse("", text).ok()?).ok()?;
+        let document = Document::parse("", text).ok()?;
+        let ScenarioFile { scenario, found, .. } = read_file(protocol, &document).ok()?;
 
         // The note has a line with the position, and one with the fingerprint. Either may be empty.
         let note = std::fs::read_to_string(to_note_path(&scenario.name, path)).ok()?;
@@ -150,10 +150,12 @@ impl<'a> Examination<'a> {
         let path = text.to_path(&smallest.to_own_folder());
         let position_row = self.save_position(&path);
 
-        // The larger run is removed only if the smaller one has been written.
+        // The larger run is removed only if the smaller one has been written. An unshrunk file removes itself
+        // unless it is kept.
+        let is_written = path.exists();
         match self.first_file {
-            FirstFile::Unshrunk(file) if !path.exists() => file.keep(),
-            FirstFile::Earlier(old, _) if path.exists() && old.file_name() != path.file_name() => {
+            FirstFile::Unshrunk(file) if !is_written => file.keep(),
+            FirstFile::Earlier(old, _) if is_written && old.file_name() != path.file_name() => {
                 remove_saved(&smallest.name, &old);
                 report += "  note    this run was shrunk further, and has replaced its earlier file\n";
             }

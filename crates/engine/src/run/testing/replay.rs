@@ -103,7 +103,7 @@ pub fn replay(protocol: &dyn Protocol, request: &ReplayRequest, text: &str) -> S
     };
     scenario.expect = expect_pass(&scenario.expect);
 
-    // A quiet panic gets its location into the verdict, and only another one prints its stack.
+    // On a quiet thread, the verdict gets the location of a panic, but its stack is not printed.
     let _quiet = if wants_backtrace() { None } else { Some(QuietThread::begin()) };
     let _names = show_role_names(protocol, &scenario);
     let breakpoint = request.stop_before.map(|number| Breakpoint::new(number, stop_before_event));

@@ -131,7 +131,7 @@ fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
                 let rows = format_commands("file", path, &[REGRESS, VIEW]) + &format_replay_row(path);
                 message = Some(text + &rows);
             }
-            // The file finds this run again, so saving it there would only fill the folder.
+            // Each retest of the file finds this run again, so it is not added to the saved failures.
             Outcome::FailsNearby(text, near) => {
                 let rows =
                     format_commands("file", path, &[REGRESS]) + &save_for_replay(protocol, &near.scenario);

@@ -46,11 +46,17 @@ fn is_named_secret(name: &str) -> bool {
 }
 
 /// Replaces the secrets among all variables of this program with stars, in the bytes of a report or a file.
-/// A text may end early in an ellipsis, so the beginning of a secret before one is masked, too.
+pub(crate) fn mask_bytes(bytes: &mut [u8]) {
+    for secret in list_own_secrets() {
+        mask_secret(bytes, &secret);
+    }
+}
+
+/// Returns the secrets among all variables of this program.
 ///
 /// Only a telling name or an address with a login makes a secret here. Most other variables have never
 /// reached the code, and their values may be ordinary words of the report, such as the name of a host.
-pub(crate) fn mask_bytes(bytes: &mut [u8]) {
+fn list_own_secrets() -> Vec<String> {
     let mut names = Vec::new();
     for (name, value) in std::env::vars_os() {
         let has_login = value.to_string_lossy().split_once("://").is_some_and(|(_, rest)| rest.contains('@'));
@@ -60,23 +66,27 @@ pub(crate) fn mask_bytes(bytes: &mut [u8]) {
     let mut secrets = list_secret_values(names);
     // Stars in place of a number or a keyword would damage a file with JSON.
     secrets.retain(|secret| secret.len() > "false".len() && secret.contains(char::is_alphabetic));
+    secrets
+}
 
-    for secret in &secrets {
-        // Unlike a loop over the bytes, this search is fast without the optimiser.
-        let head: String = secret.chars().take(MIN_GUESSED_SECRET_BYTES).collect();
-        let mut starts = Vec::new();
-        let mut offset = 0;
-        for chunk in bytes.utf8_chunks() {
-            starts.extend(chunk.valid().match_indices(&head).map(|(start, _)| offset + start));
-            offset += chunk.valid().len() + chunk.invalid().len();
-        }
+/// Replaces each occurrence of a secret with stars. A text may end early in an ellipsis, so the beginning of
+/// the secret before one is masked, too.
+fn mask_secret(bytes: &mut [u8], secret: &str) {
+    // Unlike a loop over the bytes, this search is fast without the optimiser.
+    let head: String = secret.chars().take(MIN_GUESSED_SECRET_BYTES).collect();
+    let mut starts = Vec::new();
+    let mut offset = 0;
+    for chunk in bytes.utf8_chunks() {
+        starts.extend(chunk.valid().match_indices(&head).map(|(start, _)| offset + start));
+        offset += chunk.valid().len() + chunk.invalid().len();
+    }
 
-        for start in starts {
-            let length = bytes[start..].iter().zip(secret.as_bytes()).take_while(|(a, b)| a == b).count();
-            let rest = &bytes[start + length..];
-            if length == secret.len() || rest.starts_with("…".as_bytes()) || rest.starts_with(b"..") {
-                bytes[start..start + length].fill(b'*');
-            }
+    for start in starts {
+        let length = bytes[start..].iter().zip(secret.as_bytes()).take_while(|(a, b)| a == b).count();
+        let rest = &bytes[start + length..];
+        let is_cut = rest.starts_with("…".as_bytes()) || rest.starts_with(b"..");
+        if length == secret.len() || is_cut {
+            bytes[start..start + length].fill(b'*');
         }
     }
 }

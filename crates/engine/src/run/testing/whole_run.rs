@@ -126,8 +126,9 @@ fn is_installed(command: &str) -> bool {
 /// Returns the command that installs the program from the same sources as this library.
 /// A dependency on a folder or on git has them around this file, and one from a registry has not.
 fn describe_installation() -> String {
-    // Below `crates/`, the path of this file has a component for each of its module path, and `src`.
-    let crates = Path::new(file!()).ancestors().nth(module_path!().split("::").count() + 1);
+    // Below `crates/`, the path of this file has one component for each part of its module path, and `src`.
+    let depth = module_path!().split("::").count() + 1;
+    let crates = Path::new(file!()).ancestors().nth(depth);
     let package = crates.map(|crates| crates.join("cli"));
     match package.filter(|package| package.is_absolute() && package.join("src/main.rs").is_file()) {
         Some(package) => format!("cargo install --locked --path {}", format_path(&package)),

@@ -23,6 +23,22 @@ fn to_syntax_error() -> ScenarioError {
     ScenarioError::new("not JSON")
 }
 
+/// Returns whether an object with these `fields` already has the key of its next field.
+///
+/// The first [`SCANNED_KEYS`] keys are compared one by one, so a small object needs no set. Each later key is
+/// added to `later_keys`.
+fn is_repeated_key(key: &str, fields: &[(String, Item)], later_keys: &mut Option<IndexSet<String>>) -> bool {
+    if fields.iter().take(SCANNED_KEYS).any(|(other, _)| other == key) {
+        return true;
+    }
+    if fields.len() < SCANNED_KEYS {
+        return false;
+    }
+
+    let is_new = later_keys.get_or_insert_default().insert(key.to_owned());
+    !is_new
+}
+
 struct ItemParser<'a> {
     text: &'a str,
     bytes: &'a [u8],
@@ -30,7 +46,7 @@ struct ItemParser<'a> {
 }
 
 impl ItemParser<'_> {
-    /// Returns the next byte, or 0 at the end. That is valid nowhere.
+    /// Returns the next byte, or 0 at the end. JSON allows no zero byte, so the end matches nothing.
     fn peek(&self) -> u8 {
         if self.offset < self.bytes.len() { self.bytes[self.offset] } else { 0 }
     }
@@ -73,7 +89,8 @@ impl ItemParser<'_> {
     /// Skips the opening bracket or the comma before an entry, or else the closing bracket.
     /// Returns whether an entry follows.
     fn begin_entry(&mut self, entry_count: usize, closing: u8) -> ParseResult<bool> {
-        if entry_count == 0 {
+        let is_first = entry_count == 0;
+        if is_first {
             self.offset += 1;
         }
 
@@ -81,19 +98,17 @@ impl ItemParser<'_> {
         if self.take(closing) {
             return Ok(false);
         }
-        if entry_count == 0 || self.take(b',') { Ok(true) } else { Err(to_syntax_error()) }
+        if is_first || self.take(b',') { Ok(true) } else { Err(to_syntax_error()) }
     }
 
     fn parse_fields(&mut self, depth: usize) -> ParseResult<Vec<(String, Item)>> {
-        let mut fields: Vec<(String, Item)> = Vec::new();
-        let mut later_keys: Option<IndexSet<String>> = None;
+        let mut fields = Vec::new();
+        let mut later_keys = None;
         while self.begin_entry(fields.len(), b'}')? {
             self.skip_space();
             let origin = ItemOrigin::Text(self.offset);
             let key = self.parse_string()?;
-            let is_repeated = fields.iter().take(SCANNED_KEYS).any(|(other, _)| *other == key)
-                || (fields.len() >= SCANNED_KEYS && !later_keys.get_or_insert_default().insert(key.clone()));
-            if is_repeated {
+            if is_repeated_key(&key, &fields, &mut later_keys) {
                 return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
             }
 
@@ -161,7 +176,9 @@ impl ItemParser<'_> {
             self.skip_digits()?;
         }
         if self.take(b'e') || self.take(b'E') {
-            _ = self.take(b'+') || self.take(b'-');
+            if !self.take(b'+') {
+                self.take(b'-');
+            }
             self.skip_digits()?;
         }
         Ok(self.text[start..self.offset].to_owned())

@@ -167,9 +167,12 @@ pub fn report_short_write(written_bytes: usize, offered_bytes: usize) {
 
 /// Shows observers a line after the running handler's calls so far. Returns whether it has made any.
 pub fn note_after_calls(text: &str) -> bool {
-    with_view(|view| view.calls.last_mut().map(|call| call.notes.push(CallNote::Log(text.to_owned()))))
-        .flatten()
-        .is_some()
+    let is_noted = with_view(|view| {
+        let Some(call) = view.calls.last_mut() else { return false };
+        call.notes.push(CallNote::Log(text.to_owned()));
+        true
+    });
+    is_noted == Some(true)
 }
 
 /// Returns whether a call has panicked because the files exceed their limit in memory.

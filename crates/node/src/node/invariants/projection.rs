@@ -57,6 +57,7 @@ impl<R: Node, N: Node> Projection<R, N> {
             outer = match check {
                 Check::Condition(mut holds) => outer.add(kind, name, move |whole| {
                     let Some(members) = (self.find_members)(whole) else {
+                        // A skipped check breaks no invariant, and makes no `sometimes` condition hold.
                         return if kind == InvariantKind::Sometimes { Err(String::new()) } else { Ok(()) };
                     };
                     let inner = InnerCluster { whole, members, projection: self };

@@ -77,12 +77,16 @@ fn send_batches(reader: Box<dyn Read + Send>, sender: &SyncSender<Batch>, waker:
         batch.push(event);
 
         // Only a whole line in the buffer can be read without waiting.
-        if has_failed || !reader.buffer().contains(&b'\n') {
-            if sender.send(std::mem::take(&mut batch)).is_err() || has_failed {
-                return;
-            }
-            waker.wake();
+        let has_further_line = !has_failed && reader.buffer().contains(&b'\n');
+        if has_further_line {
+            continue;
         }
+
+        let has_loop_ended = sender.send(std::mem::take(&mut batch)).is_err();
+        if has_loop_ended || has_failed {
+            return;
+        }
+        waker.wake();
     }
 }
 

@@ -77,7 +77,11 @@ impl LatestRoundTrip {
     pub fn check<T: Data>(&mut self, payload: &T) -> Result<(), NotSerializable> {
         let hash = hash_of(payload);
         let encoded = encoded(payload);
-        if !matches!((&self.0, &encoded), (Some(latest), Ok(body)) if latest.0 == hash && latest.1 == *body) {
+        let is_repetition = match (&self.0, &encoded) {
+            (Some((latest_hash, latest_body)), Ok(body)) => *latest_hash == hash && latest_body == body,
+            (None, _) | (_, Err(_)) => false,
+        };
+        if !is_repetition {
             self.0 = Some((hash, check_encoded(payload, hash, encoded)?));
         }
         Ok(())
@@ -184,6 +188,7 @@ fn find_harmless_tag(body: &str) -> Option<&str> {
         let is_key = |key: &str| later.starts_with(key.as_bytes());
         match (first, later) {
             (b'\\', _) => return None,
+            // The first letter is only a fast filter.
             (b'"', [b't' | b'm' | b'i', ..])
                 if is_key("type\"") || is_key("msg_id\"") || is_key("in_reply_to\"") =>
             {

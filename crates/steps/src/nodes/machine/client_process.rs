@@ -25,7 +25,7 @@ use crate::process::{Activity, Process, StepEffect};
 /// A client with its tasks.
 pub(super) struct RunningClient<N: Node> {
     pub(super) process: Rc<ClientProcess<N>>,
-    /// The tasks own the process, so that must not own them.
+    /// It is not in the process, because its tasks own the process, which would be a cycle.
     pub(super) executor: Rc<Executor>,
     /// When [`Timer::Wake`] fires, on the monotonic clock.
     pub(super) deadline: Option<Time>,
@@ -64,22 +64,37 @@ impl<N: Node> RunningClient<N> {
 
     /// Runs the tasks until they all wait, and passes on what they have done.
     pub(super) fn run_tasks(&mut self, ctx: &mut Context<'_, Machine<N>>) {
-        let Run { progress, sim, .. } = &*self.process.run;
-        if progress.has_failed.get() {
+        if self.process.progress().has_failed.get() {
             return;
         }
 
+        let deadline = self.poll_tasks(ctx);
+        if deadline != self.deadline {
+            self.deadline = deadline;
+            ctx.set_timer(Timer::Wake, deadline.map_or(Span::FOREVER, |at| at.since(ctx.monotonic_now())));
+        }
+        self.apply_effects(ctx);
+    }
+
+    /// Polls the tasks until they all wait, and returns when the earliest sleep ends.
+    fn poll_tasks(&self, ctx: &mut Context<'_, Machine<N>>) -> Option<Time> {
+        let progress = self.process.progress();
+        progress.now.set(ctx.host_time());
+
+        // A stall is a kind of pause. A task can begin one only if the executor has the handler's context.
         let may_stall = !progress.is_ending.get() && self.process.role().faults.contains(&Fault::Pause);
         self.executor.handler.replace(may_stall.then(|| DetachedContext::new(ctx)));
-        progress.now.set(ctx.host_time());
+
         let deadline = self.executor.run(ctx.monotonic_now());
         if self.executor.has_stalled.take() {
             progress.causes.borrow_mut().note_fault(ctx.host_time());
         }
+        deadline
+    }
 
-        if std::mem::replace(&mut self.deadline, deadline) != deadline {
-            ctx.set_timer(Timer::Wake, deadline.map_or(Span::FOREVER, |at| at.since(ctx.monotonic_now())));
-        }
+    /// Passes on what the tasks have queued: records of channels, effects of steps, and requests to nodes.
+    fn apply_effects(&self, ctx: &mut Context<'_, Machine<N>>) {
+        let Run { progress, sim, .. } = &*self.process.run;
         for record in self.executor.records.borrow_mut().drain(..) {
             if progress.admit_record(&sim.plan, record, ctx.me()) {
                 ctx.emit(to_event(record));
@@ -131,8 +146,8 @@ impl<N: Node> Process for ClientProcess<N> {
         self.progress().has_failed.set(true);
     }
 
-    /// The start of the nodes is a cause, as a restart is: they may need their time to recover to elect a
-    /// leader. So is an unreliable network.
+    /// Counts two further things as a present fault: an unreliable network, and the start of the nodes, which
+    /// may need as long to elect a leader as after a restart.
     fn find_causes(&self, began: Time) -> SeenCauses {
         let Run { session, progress, .. } = &*self.run;
         let is_starting =
@@ -149,18 +164,17 @@ impl<N: Node> Process for ClientProcess<N> {
         Executor::current().task.update(|task| TaskState { step_id: id, call_count: 0, ..task });
     }
 
-    /// Deals the nodes to the clients of the role, so that one healthy node hides no other.
-    /// Each client has at least one round.
+    /// Assigns the nodes to the clients of the role in round-robin order, so that a healthy node cannot hide
+    /// a broken one. Each client has at least one round, even if no node is left for it.
     fn begin_last_round(&self, round: usize) -> bool {
         let hosts = &self.plan().hosts;
         let mut peers = self.run.clients.clone();
         peers.retain(|id| hosts[id.index()].role == hosts[self.me.index()].role);
 
         let servers = self.run.sim.mailbox.list_servers();
-        let position = peers.partition_point(|id| *id < self.me) + round * peers.len();
-        let has_round = round == 0 || position < servers.len();
-        let target = servers.get(position).copied();
+        let own_rank = peers.partition_point(|id| *id < self.me);
+        let target = servers.get(round * peers.len() + own_rank).copied();
         Executor::current().task.update(|task| TaskState { target, ..task });
-        has_round
+        round == 0 || target.is_some()
     }
 }

@@ -49,18 +49,12 @@ impl<N: Node> Run<N> {
         let absent = (0..node_count).map(NodeId).filter(|id| !members.contains(*id));
         let nodes = Members::all(node_count).without(&NodeSet::from_nodes(absent));
 
-        let inner = RoleLayout::of::<N>(sim.config()).map(|layout| layout.nodes_without_clients(node_count));
-        sim.mailbox.servers.replace(nodes.clone().without(&inner.unwrap_or_default()).iter().collect());
+        // The servers are the nodes whose roles take requests.
+        let layout = RoleLayout::of::<N>(sim.config());
+        let inner_nodes = layout.map(|layout| layout.nodes_without_clients(node_count)).unwrap_or_default();
+        sim.mailbox.servers.replace(nodes.clone().without(&inner_nodes).iter().collect());
 
-        let mut duties = Duty::list_whole(&sim.plan);
-        for (id, duty) in (0..).map(NodeId).zip(&mut duties) {
-            if !members.contains(id) {
-                *duty = Duty::Nothing;
-            } else if nodes.contains(id) && !sim.convergences.is_empty() {
-                *duty = Duty::Checks;
-            }
-        }
-
+        let duties = list_duties(&sim, members, &nodes);
         Run {
             has_unreliable_network: session.file.has_key("network") && !config.is_calm,
             session,
@@ -109,8 +103,8 @@ impl<N: Node> Run<N> {
             return;
         }
 
-        let is_awaited = |other| !remaining.contains(&other) || !self.progress.has_ended(other);
-        if self.nodes.iter().any(is_awaited) {
+        let has_converged = |other| remaining.contains(&other) && self.progress.has_ended(other);
+        if !self.nodes.iter().all(has_converged) {
             self.values.borrow_mut().update(&self.sim.convergences, id, node);
         }
     }
@@ -130,7 +124,7 @@ impl<N: Node> Run<N> {
             return None;
         };
 
-        // On another network, an answer may take its time, in which a node could become busy.
+        // An unreliable network may delay a message, and a node could become busy meanwhile.
         let is_of_idle_nodes = !self.are_nodes_busy.get() && !self.has_unreliable_network;
         let failure = Failure::new(FailureKind::Divergence, "converges", &to_error(text.clone(), place));
         let failure = Failure { culprit: Some(*node), is_of_idle_nodes, ..failure };
@@ -139,6 +133,20 @@ impl<N: Node> Run<N> {
         }
         Some(failure)
     }
+}
+
+/// Returns the duty of each node and client. One that shrinking has removed has none, and for a node, its
+/// convergence counts as a check.
+fn list_duties<N: Node>(sim: &Sim<N>, members: &Members, nodes: &Members) -> Vec<Duty> {
+    let mut duties = Duty::list_whole(&sim.plan);
+    for (id, duty) in (0..).map(NodeId).zip(&mut duties) {
+        if !members.contains(id) {
+            *duty = Duty::Nothing;
+        } else if nodes.contains(id) && !sim.convergences.is_empty() {
+            *duty = Duty::Checks;
+        }
+    }
+    duties
 }
 
 impl<N: Node> Drop for Run<N> {

@@ -79,6 +79,7 @@ impl StuckCallReporter for NodeRun {
         let is_urgent = matches!(symptom, Symptom::Memory | Symptom::StackOverflow | Symptom::Crash(_));
         let needs_diagram = reporter.is_none() && !is_urgent;
         let focus = Focus::new(Some(&Evidence::at(call.at, vec![call.node])), &[]).with_kind(title);
+
         let Prelude { input, diagram } = match recipe.clone() {
             Some(recipe) => repeat_until(spare_thread, recipe, call, needs_diagram.then_some(focus), timeout),
             None => Prelude::default(),

@@ -110,11 +110,15 @@ impl NewCluster<'_> {
 
         let mut count = self.count_worse(nodes, &replies, Reply::Service);
         let silent_count = self.count_worse(nodes, &replies, Reply::Refusal);
-        match if has_duplicates { self.repeat_duplicate(ranked[0])? } else { Reply::Service } {
+        let has_refusing_nodes = count > silent_count;
+
+        let reply_to_duplicate =
+            if has_duplicates { self.repeat_duplicate(ranked[0])? } else { Reply::Service };
+        match reply_to_duplicate {
             Reply::Silence => return Some(Control::Silent),
             // The refusal depends on earlier requests, so every node of the run may have a reason for it.
             Reply::Refusal => count = self.course.members.len(),
-            Reply::Service if age == Age::Settled && count > silent_count => {
+            Reply::Service if age == Age::Settled && has_refusing_nodes => {
                 let pause = self.course.scenario.settle.max(DEFAULT_SETTLE);
                 self.cluster.run_until(self.cluster.now() + pause)?;
                 let later = self.confirm(&ranked)?;

@@ -126,10 +126,10 @@ impl<'a, 'c> EachNode<'a, 'c> {
                 silent_before: spared.silent.len(),
             };
 
-            let is_due = is_over
-                || self.rounds.cluster.now() >= control_from
-                || (suspects.dead.is_empty() && self.course.has_rust_nodes());
-            if control.is_none() && !suspects.is_empty() && is_due {
+            let has_only_refusals_in_rust = suspects.dead.is_empty() && self.course.has_rust_nodes();
+            let is_control_due =
+                is_over || self.rounds.cluster.now() >= control_from || has_only_refusals_in_rust;
+            if control.is_none() && !suspects.is_empty() && is_control_due {
                 control = Some(self.ask_new_cluster(&suspects));
             }
             if let Some(control) = control {
@@ -172,7 +172,8 @@ impl<'a, 'c> EachNode<'a, 'c> {
             retired.clear();
         }
 
-        // A new cluster of these takes seconds, so the run must first suggest that a node is no follower.
+        // For a system or in real time, a new cluster takes seconds. So a refusing node is then a suspect
+        // only if the run suggests that it is no follower.
         if self.course.is_of_system() || self.course.past.is_in_real_time {
             let has_duplicates = self.rounds.cluster.shape().has_duplicates;
             retired.retain(|node| !has_duplicates && self.has_served_with_others(*node));
@@ -184,8 +185,8 @@ impl<'a, 'c> EachNode<'a, 'c> {
 
     /// Runs the control, which shows how many nodes of a new cluster do not serve.
     fn ask_new_cluster(&mut self, suspects: &Suspects) -> Control {
-        let has_doubts = suspects.retired.iter().any(|node| self.has_served_with_others(*node));
-        let age = if has_doubts && self.course.has_rust_nodes() { Age::Settled } else { Age::New };
+        let has_former_server = suspects.retired.iter().any(|node| self.has_served_with_others(*node));
+        let age = if has_former_server && self.course.has_rust_nodes() { Age::Settled } else { Age::New };
         let control = run_control(self.course, self.rounds.cluster, self.probe, &suspects.to_nodes(), age);
         // In real time, the messages of the nodes have had to wait for the control.
         if self.course.past.is_in_real_time {

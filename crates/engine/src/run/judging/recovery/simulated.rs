@@ -122,10 +122,13 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
                 self.sim.stop_at_long_exchange(start);
                 return self.advance_to(self.now() + pause);
             }
-            if earlier_hops.replace(hops) == Some(hops) && pause >= MAX_HOP_TIME {
+
+            let is_held_forever = earlier_hops == Some(hops) && pause >= MAX_HOP_TIME;
+            if is_held_forever {
                 break;
             }
 
+            earlier_hops = Some(hops);
             pause = pause + pause;
             self.advance_to(self.now() + pause)?;
         }

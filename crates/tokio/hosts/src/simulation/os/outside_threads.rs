@@ -75,19 +75,21 @@ impl Watch {
 
     /// Marks the threads of the other side that sleep on a futex. Call it before they are woken.
     pub(super) fn note_wake(&self, futex: usize) {
-        let mut first_number = None;
-        for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| it.futex == futex && it.side != self.side) {
+        let is_woken = |sleeper: &Sleeper| sleeper.futex == futex && sleeper.side != self.side;
+        let mut oldest_sleep = None;
+        for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| is_woken(it)) {
             sleeper.is_woken_by_other_side = true;
-            first_number = Some(sleeper.number.min(first_number.unwrap_or(u64::MAX)));
+            oldest_sleep = Some(sleeper.number.min(oldest_sleep.unwrap_or(u64::MAX)));
         }
 
-        if let Some(number) = first_number
-            && with_kernel(|kernel| number < kernel.earlier_sleep_count) == Some(true)
-        {
+        // A host hands over work if it wakes a thread that has slept since before its handler began.
+        let Some(oldest_sleep) = oldest_sleep else { return };
+        let is_handoff = with_kernel(|kernel| oldest_sleep < kernel.earlier_sleep_count) == Some(true);
+        if is_handoff {
             note_handoff();
 
             let origin = with_kernel(|kernel| Origin::of(kernel));
-            for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| it.futex == futex && it.side != self.side) {
+            for sleeper in lock(&SLEEPERS).iter_mut().filter(|it| is_woken(it)) {
                 sleeper.origin.clone_from(&origin);
             }
         }
@@ -122,7 +124,8 @@ impl Watch {
             note_handoff();
         }
         // A host may hand over further work within one handler, which leaves the origin as it is.
-        if origin.is_some() || !is_woken_by_other_side {
+        let keeps_origin = is_woken_by_other_side && origin.is_none();
+        if !keeps_origin {
             set_origin(origin);
         }
     }

@@ -33,7 +33,9 @@ impl Origin {
 
 /// Sets the host for which the calling thread works from now on, if any.
 pub(super) fn set_origin(origin: Option<Origin>) {
-    if HAS_ORIGIN.replace(origin.is_some()) || origin.is_some() {
+    // A thread that never works for a host does not touch `ORIGIN`, which would register its destructor.
+    let had_origin = HAS_ORIGIN.replace(origin.is_some());
+    if had_origin || origin.is_some() {
         _ = ORIGIN.try_with(|slot| slot.set(origin));
     }
 }

@@ -26,6 +26,8 @@ type Records = BTreeMap<PathBuf, Record>;
 pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
     let top = &session.sharing.real_paths.top;
     let records = session.sharing.real_paths.list_records();
+
+    // The paths that the test has named with `real_path` are never leftovers.
     let kept: Vec<_> =
         session.machines.real_paths.iter().flat_map(|it| top.join(it).canonicalize()).collect();
     let list_paths = |entry| {
@@ -33,18 +35,24 @@ pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
         seen.map(|(path, _)| path).filter(|path| !kept.iter().any(|kept| path.starts_with(kept)))
     };
 
+    // A file that a host has tried to create is a leftover. Any other is a suspect, which needs a probe.
     let (mut leftovers, mut suspects): (BTreeSet<_>, BTreeSet<_>) =
         list_paths(RealEntry::File).cloned().partition(|path| records[path].is_wanted);
-    // After a refusal of any other kind, a further run may meet the broken state that it has left.
-    if leftovers.is_empty() && session.stop.get().is_some_and(|stop| !is_about_real_file(&stop)) {
+
+    // A stop that is not about a real file may have left a broken state, which a probe would meet.
+    let has_unrelated_stop = session.stop.get().is_some_and(|stop| !is_about_real_file(&stop));
+    if leftovers.is_empty() && has_unrelated_stop {
         return leftovers;
     }
 
     if let Some(probed) = probe(session, &leftovers, &mut suspects) {
-        // Files that are only listed, such as the segments of a log, have other names after a first start.
         suspects.retain(|path| {
-            probed.get(path).is_some_and(|record| record.is_wanted)
-                || (records[path].is_listed && path.parent().is_some_and(|it| has_data(it, top, &probed)))
+            let is_created = probed.get(path).is_some_and(|record| record.is_wanted);
+            // Files that are only listed, such as the segments of a log, have other names after a first
+            // start.
+            let is_listed_data =
+                records[path].is_listed && path.parent().is_some_and(|it| has_data(it, top, &probed));
+            is_created || is_listed_data
         });
         leftovers.extend(suspects);
     }
@@ -53,9 +61,9 @@ pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
     let is_read = |path: &&PathBuf| !leftovers.contains(*path);
     let read_paths: Vec<_> = list_paths(RealEntry::File).filter(is_read).chain(&kept).collect();
     let folders = list_paths(RealEntry::Folder).filter(|folder| {
-        records[*folder].is_wanted
-            && folder.parent().is_some_and(|parent| parent.starts_with(top))
-            && !read_paths.iter().any(|path| path.starts_with(folder))
+        let is_in_project = folder.parent().is_some_and(|parent| parent.starts_with(top));
+        let has_read_path = read_paths.iter().any(|path| path.starts_with(folder));
+        records[*folder].is_wanted && is_in_project && !has_read_path
     });
     leftovers.iter().chain(folders).cloned().collect()
 }
@@ -64,8 +72,10 @@ fn is_about_real_file(stop: &Stop) -> bool {
     matches!(stop, Stop::Refusal { refusal: Refusal::RealFile(..), .. })
 }
 
-/// Removes the suspects that the hosts ask for without creating them, and returns what the last probe has
-/// seen. Returns `None` if no suspect remains, or if the probes have not come to an end.
+/// Makes probes in which the leftovers and the suspects are missing, until the hosts miss no suspect. One
+/// that they miss is an input of theirs, so it is removed from the suspects, and the next probe has it.
+///
+/// Returns what the last probe has seen, or `None` if no suspect remains or [`MAX_PROBES`] are not enough.
 fn probe(
     session: &Session,
     leftovers: &BTreeSet<PathBuf>,
@@ -76,29 +86,38 @@ fn probe(
             break;
         }
 
-        let mut test = Test { name: format!("{}-probe", session.test.name), ..session.test.clone() };
-        test.leftovers.extend(leftovers.iter().chain(&*suspects).cloned());
-        let probe = Session::open(test);
-        let has_failed = of::<Machine>().run_for(&to_calm(&probe, 0), &[]).verdict == Verdict::Fail;
+        let (verdict, records) = run_probe(session, leftovers.union(suspects).cloned());
+        let missed = list_missed(&records, suspects);
+        let Some(last_missed) = missed.last() else { return Some(records) };
 
-        let records = probe.sharing.real_paths.list_records();
-        let mut missed: Vec<_> = records
-            .iter()
-            .filter(|(path, record)| suspects.contains(*path) && !record.is_wanted)
-            .filter_map(|(path, record)| Some((record.last_lookup?, path)))
-            .collect();
-        if missed.is_empty() {
-            return Some(records);
-        }
-
-        // A host that has failed for lack of one file may not have come to create the earlier ones.
-        missed.sort();
-        let first_needed = if has_failed { missed.len() - 1 } else { 0 };
-        for (_, path) in &missed[first_needed..] {
-            suspects.remove(*path);
+        if verdict == Verdict::Fail {
+            // A host that has failed for lack of the last file might have created the earlier ones later.
+            suspects.remove(last_missed);
+        } else {
+            suspects.retain(|path| !missed.contains(path));
         }
     }
     None
+}
+
+/// Makes a run without faults in which these paths are missing. Returns its verdict, and what it has seen.
+fn run_probe(session: &Session, hidden: impl Iterator<Item = PathBuf>) -> (Verdict, Records) {
+    let mut test = Test { name: format!("{}-probe", session.test.name), ..session.test.clone() };
+    test.leftovers.extend(hidden);
+
+    let probe = Session::open(test);
+    let verdict = of::<Machine>().run_for(&to_calm(&probe, 0), &[]).verdict;
+    (verdict, probe.sharing.real_paths.list_records())
+}
+
+/// Returns the suspects that the hosts have looked up without creating them, in the order of their last
+/// lookups.
+fn list_missed(records: &Records, suspects: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
+    let is_missed = |record: &Record| record.last_lookup.is_some() && !record.is_wanted;
+    let mut missed: Vec<_> =
+        suspects.iter().filter(|path| records.get(*path).is_some_and(is_missed)).cloned().collect();
+    missed.sort_by_key(|path| records[path].last_lookup);
+    missed
 }
 
 /// Returns whether hosts create entries in a folder. The working folder and its parents have the files of the

@@ -45,7 +45,8 @@ fn try_destructors_at_kill(session: &Session, scenario: &Scenario) -> Option<Tes
     let has_faults =
         !scenario.faults.is_empty() || !scenario.deviations.is_empty() || scenario.nemesis.is_some();
     let has_failed_reopening = session.has_failed_reopening.swap(false, Ordering::Relaxed);
-    if session.test.drops_at_kill || !(has_faults || has_failed_reopening) {
+    let may_have_ended_process = has_faults || has_failed_reopening;
+    if session.test.drops_at_kill || !may_have_ended_process {
         return None;
     }
 
@@ -54,14 +55,18 @@ fn try_destructors_at_kill(session: &Session, scenario: &Scenario) -> Option<Tes
         return None;
     }
 
-    // The flag may have come from another run, so this one must show it again.
-    if has_failed_reopening && !session.has_failed_reopening.load(Ordering::Relaxed) {
+    // Any run of the session may have set the flag. So this scenario must set it again without the
+    // destructors, after it has not set it with them.
+    let is_reopening_cured = has_failed_reopening && !session.has_failed_reopening.load(Ordering::Relaxed);
+    if is_reopening_cured {
         of::<Machine>().run_for(scenario, &[]);
         if session.has_failed_reopening.load(Ordering::Relaxed) {
             return Some(TestError::FailedReopening);
         }
     }
-    if verdict != Verdict::Fail && of::<Machine>().run_for(scenario, &[]).verdict == Verdict::Fail {
+
+    let is_cured = verdict != Verdict::Fail;
+    if is_cured && of::<Machine>().run_for(scenario, &[]).verdict == Verdict::Fail {
         session.add_hint(Hint::Destructors);
     }
     None
@@ -86,6 +91,7 @@ fn find_wait_for_outside_thread(session: &Session, scenario: &Scenario) -> Optio
     }
 }
 
+/// Returns whether a thread outside the hosts has slept for a fixed time before, and soon does so again.
 fn is_outside_thread_polling() -> bool {
     let earlier_count = count_timed_sleeps();
     if earlier_count > 0 {

@@ -160,6 +160,7 @@ pub(super) fn list_further_runs(usual: &Scenario, seed: u64) -> Vec<Scenario> {
 /// Among many faults, nearly every error has an excuse. This run shows the errors that outlast their cause,
 /// as those of a pool with a broken connection do, and those for which a clock is the only cause.
 fn to_one_kind(session: &Session, seed: u64) -> Option<Scenario> {
+    // The number of such runs that the cycle has had before. Costly hosts have one only in some of the cases.
     let turn = match (session.idle_cost(), seed % SEEDS_PER_CYCLE) {
         (IdleCost::Low, number) => number,
         (IdleCost::High, number) if number % CASES_PER_COSTLY_ONE_KIND == 2 => {
@@ -167,6 +168,8 @@ fn to_one_kind(session: &Session, seed: u64) -> Option<Scenario> {
         }
         (IdleCost::High, _) => return None,
     };
+
+    // The kinds take turns, until each has had its runs.
     let mut kinds = list_nemesis_kinds(session, ONE_KIND_INTERVAL.as_millis());
     kinds.sort_by_key(|kind| !FIRST_KINDS.contains(kind));
     let kind = kinds.repeat(RUNS_PER_KIND).get(turn as usize).copied()?;

@@ -46,7 +46,8 @@ impl LeftOverThreads {
     pub(crate) fn add(&self, describe_thread: impl FnOnce() -> String) {
         let count = self.count.fetch_add(1, Ordering::Relaxed) + 1;
         let total = LEFT_OVER_COUNT.fetch_add(1, Ordering::Relaxed) + 1;
-        if 3 * count >= MAX_LEFT_OVER_THREADS.saturating_sub(total) {
+        let room = MAX_LEFT_OVER_THREADS.saturating_sub(total);
+        if 3 * count >= room {
             self.last_thread.get_or_init(describe_thread);
             self.has_used_share.store(true, Ordering::Relaxed);
         }
@@ -57,7 +58,8 @@ impl LeftOverThreads {
         LEFT_OVER_COUNT.fetch_sub(1, Ordering::Relaxed);
     }
 
-    /// Returns whether a failure may be shrunk further. That may leave more threads than a search.
+    /// Returns whether a failure may be shrunk further. Shrinking gets a larger share than the search: it
+    /// goes on until the threads of the test are half as many as the program still has room for.
     pub(crate) fn has_room_for_shrinking(&self) -> bool {
         let room = MAX_LEFT_OVER_THREADS.saturating_sub(LEFT_OVER_COUNT.load(Ordering::Relaxed));
         2 * self.count.load(Ordering::Relaxed) < room

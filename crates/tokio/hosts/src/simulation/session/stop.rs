@@ -54,6 +54,7 @@ impl StopCell {
     }
 
     /// Removes the stop if it concerns only its own run, so that the failure of another can be reported.
+    /// A test that changes, and a thread that is shared or outside the hosts, concern all runs.
     pub(crate) fn take_if_local(&self) -> Option<Stop> {
         use Refusal::{ForeignThread, OutsideChange, OutsideWait, OutsideWake};
         lock(&self.stop).take_if(|stop| match stop {

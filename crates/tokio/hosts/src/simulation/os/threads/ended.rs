@@ -53,28 +53,41 @@ impl EndedProcesses {
             lock(&self.with_threads).push(Arc::clone(&process));
         }
 
-        // The files are swapped in steps of their own, because any other step may never return.
+        let steps = self.list_cleanup_steps(&process, destructors);
+        match time {
+            CleanupTime::AfterRun => defer_cleanup(steps),
+            CleanupTime::AtOnce => clean_up(steps),
+        }
+    }
+
+    /// Returns the steps that run the destructors of a process and end its threads.
+    ///
+    /// The first step swaps in the files that the process has left, and the last one swaps them out. They are
+    /// steps of their own, because any other step may never return.
+    fn list_cleanup_steps(
+        self: &Arc<Self>,
+        process: &Arc<EndedProcess>,
+        destructors: Vec<CleanupStep>,
+    ) -> Vec<CleanupStep> {
         let all = Arc::clone(self);
         let mut steps = vec![process.to_step(move |process| {
             lock(&all.with_threads).retain(|other| !Arc::ptr_eq(other, process));
             lock(&process.kernel).threads.limit_timeouts();
             lock(&process.files).swap();
         })];
+
         for destructor in destructors {
             steps.push(process.to_step(|process| process.run(destructor)));
         }
         steps.push(process.to_step(|process| process.run(end_threads)));
+
         steps.push(process.to_step(|process| {
             let mut kernel = lock(&process.kernel);
             kernel.files.close_all();
             kernel.note_leaks();
             lock(&process.files).swap();
         }));
-
-        match time {
-            CleanupTime::AfterRun => defer_cleanup(steps),
-            CleanupTime::AtOnce => clean_up(steps),
-        }
+        steps
     }
 
     pub(super) fn has_threads(&self) -> bool {
@@ -92,27 +105,35 @@ impl EndedProcess {
         Box::new(move || work(&process))
     }
 
-    /// Lets the calling thread, which runs no handler, work in the place of the process's tasks.
+    /// Runs `work` as if it were a task of this process, with the clocks, the files and the kernel of the
+    /// process. The calling thread must not be in a handler, and keeps virtual clocks afterwards.
     fn run(&self, work: impl FnOnce()) {
         let clocks = lock(&self.kernel).draw_ambient_values();
-        if replace_clocks(clocks).is_none() {
+        let had_virtual_clocks = replace_clocks(clocks).is_some();
+        if !had_virtual_clocks {
             enter(clocks);
         }
 
+        // Like a new handler, the work gets the whole limit of steps for which it may block.
         lock(&self.kernel).threads.blocked_step_count = 0;
+
         let _files = file_support::enter(lock(&self.files).root());
         let _scope = HostScope::enter(&self.kernel);
         work();
     }
 
-    /// Gives turns to its threads until they have changed a futex, or cannot go on.
+    /// Gives turns to the threads of this process until they have changed a futex, or cannot go on.
     fn run_until_changed(&self, address: usize, has_changed: &dyn Fn() -> bool) {
+        // Meanwhile the threads see the files that the process has left. The futex counts as contended, so a
+        // thread that wakes it gives back its turn before it can take the lock again.
         lock(&self.files).swap();
         lock(&self.kernel).threads.contended_futexes.push(address);
+
         self.run(|| {
             let _scheduling = Scheduling::begin();
             block_tasks(has_changed, None);
         });
+
         lock(&self.kernel).threads.forget_contention(address);
         lock(&self.files).swap();
     }
@@ -127,7 +148,8 @@ pub(super) fn free_lock_of_ended_thread(address: usize, has_changed: &(dyn Fn() 
         return has_changed();
     }
 
-    // The calling thread has the files and the clocks of its own host, so another one hands out the turns.
+    // The calling thread has the files and the clocks of its own host, so a new thread hands out the turns.
+    // It begins with the process that has ended last.
     let _outside = OutsideHost::begin();
     let run_processes = || {
         for process in processes.iter().rev().take_while(|_| !has_changed()) {

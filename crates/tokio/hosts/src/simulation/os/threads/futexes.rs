@@ -106,9 +106,10 @@ impl Futex<'_> {
         free_lock_of_ended_thread(self.address, &|| self.has_changed())
     }
 
-    /// Tells what the wait is for. The futex of a `Condvar` counts up, so it passes the value of a `Mutex`.
+    /// Infers what the wait is for from the value of the futex.
     fn find_kind(&self) -> WaitKind {
         let is_lock = match self.expected {
+            // The futex of a `Condvar` counts up, so it has this value once, after an earlier wait on it.
             CONTENDED_MUTEX => LAST_SIGNAL.get() != Some(self.address),
             PARKED_IN_PARKING_LOT => count_yields() >= YIELDS_BEFORE_LOCK_WAIT,
             PARKED_THREAD => self.is_in_static,
@@ -130,7 +131,10 @@ pub(crate) fn wait(futex: &Futex<'_>, timeout: Option<Duration>) -> WaitEnd {
     if me.is_released() {
         return wait_in_list(&me, futex, kind, || (futex.wait_for_real)(timeout));
     }
-    if me.origin.is_none() && timeout.is_some_and(|timeout| timeout > POOL_KEEP_ALIVE / 2) {
+
+    // A thread of `spawn_blocking` has no origin, and only its wait for the next closure has such a timeout.
+    let is_idle_in_pool = me.origin.is_none() && timeout.is_some_and(|timeout| timeout > POOL_KEEP_ALIVE / 2);
+    if is_idle_in_pool {
         return park(&me, Wait::Closure(futex.address), None);
     }
 
@@ -168,14 +172,16 @@ fn wait_in_scheduler<T>(futex: &Futex<'_>, kind: WaitKind, site: &CallSite, wait
     result
 }
 
-/// Waits for a lock, which a thread of an ended process may still hold.
+/// Waits for a lock. If that takes unusually long, a thread of an ended process may still hold it, so those
+/// threads get turns.
 fn wait_for_lock(me: &Arc<Thread>, futex: &Futex<'_>) -> WaitEnd {
     let wait = Wait::Futex(futex.address);
     let may_wait_for_ended = with_kernel(|kernel| !kernel.has_ended() && kernel.threads.ended.has_threads());
-    if may_wait_for_ended == Some(true)
-        && (park(me, wait, Some(MAX_USUAL_LOCK_WAIT)) == WaitEnd::Woken || futex.is_freed_by_ended_thread())
-    {
-        return WaitEnd::Woken;
+    if may_wait_for_ended == Some(true) {
+        let is_woken_soon = park(me, wait, Some(MAX_USUAL_LOCK_WAIT)) == WaitEnd::Woken;
+        if is_woken_soon || futex.is_freed_by_ended_thread() {
+            return WaitEnd::Woken;
+        }
     }
     park(me, wait, None)
 }
@@ -183,8 +189,9 @@ fn wait_for_lock(me: &Arc<Thread>, futex: &Futex<'_>) -> WaitEnd {
 /// Waits for real for as long as something outside the process may be about to end a wait. Returns whether it
 /// has.
 ///
-/// Any wait may be for another run, such as one that initialises a `once_cell`. But waiting for those each
-/// time would slow down idle workers, so a site of signals does that only until its process has ended a wait.
+/// Any wait may be for another run, such as one that initialises a `once_cell`. But waiting for other runs
+/// each time would slow down idle workers. So a wait for a signal outside a static skips that once the
+/// scheduler has handled a wait at the same call site.
 fn is_ended_from_outside(
     futex: &Futex<'_>,
     kind: WaitKind,
@@ -294,6 +301,8 @@ fn wait_in_list(
     end
 }
 
+/// Makes the wait of a task, which cannot be parked. The task hands out turns for as long as a thread or the
+/// timeout may end the wait, and then waits in real time.
 fn wait_in_task(futex: &Futex<'_>, kind: WaitKind, timeout: Option<Duration>) -> WaitEnd {
     let has_threads = with_kernel(|kernel| kernel.threads.has_busy_thread()) == Some(true);
     let has_ended_threads = with_kernel(|kernel| kernel.threads.ended.has_threads()) == Some(true);
@@ -314,16 +323,20 @@ fn wait_in_task(futex: &Futex<'_>, kind: WaitKind, timeout: Option<Duration>) ->
     let _outside = OutsideWait::begin();
     let is_refused = with_kernel(|kernel| kernel.session.stop.get().is_some()) == Some(true);
     let may_be_deadlock = is_scheduled || is_refused || has_lost_process() || Activity::has_thread_in_sync();
-    let limit =
-        if has_lost_process() && !futex.is_in_static { MAX_WAIT_IN_CLEANUP } else { MAX_OUTSIDE_WAIT };
-    match (futex.wait_for_real)(may_be_deadlock.then_some(limit)) {
-        WaitEnd::Woken => WaitEnd::Woken,
-        WaitEnd::TimedOut => match note_deadlock() {
-            Some(threads) if !is_refused => fail_with_deadlock(&threads),
-            _ if futex.is_in_static => end_test_program(Refusal::WaitOnStatic),
-            _ => end_test_program(Refusal::BlockedTasks),
-        },
+    let is_private_cleanup = has_lost_process() && !futex.is_in_static;
+    let limit = if is_private_cleanup { MAX_WAIT_IN_CLEANUP } else { MAX_OUTSIDE_WAIT };
+    if (futex.wait_for_real)(may_be_deadlock.then_some(limit)) == WaitEnd::Woken {
+        return WaitEnd::Woken;
     }
+
+    // The task can never return. A deadlock is a failure unless the test is already refused, and any other
+    // endless wait is a refusal.
+    if let Some(threads) = note_deadlock()
+        && !is_refused
+    {
+        fail_with_deadlock(&threads);
+    }
+    end_test_program(if futex.is_in_static { Refusal::WaitOnStatic } else { Refusal::BlockedTasks })
 }
 
 /// Runs the threads until a futex changes for a task. If they do not change it soon, those of ended
@@ -331,21 +344,23 @@ fn wait_in_task(futex: &Futex<'_>, kind: WaitKind, timeout: Option<Duration>) ->
 fn block_until_changed(futex: &Futex<'_>, kind: WaitKind, timeout: Option<Duration>) -> Unblocked {
     let has_changed = || futex.has_changed();
     let may_wait_for_ended = with_kernel(|kernel| kernel.threads.ended.has_threads()) == Some(true);
-    if may_wait_for_ended && timeout.is_none() && kind == WaitKind::Lock {
+    let is_endless_lock_wait = kind == WaitKind::Lock && timeout.is_none();
+    if may_wait_for_ended && is_endless_lock_wait {
         let has_own_threads = with_kernel(|kernel| kernel.threads.has_busy_thread()) == Some(true);
         if has_own_threads && block_tasks(&has_changed, Some(MAX_USUAL_LOCK_WAIT)) == Unblocked::Done {
             return Unblocked::Done;
         }
-        futex.is_freed_by_ended_thread();
+        free_lock_of_ended_thread(futex.address, &has_changed);
     }
 
-    match block_tasks(&has_changed, timeout.map(Span::from)) {
-        // A writer of a `RwLock` looks as if it waited for a signal.
-        Unblocked::Never if futex.expected != PARKED_THREAD && futex.is_freed_by_ended_thread() => {
-            Unblocked::Done
-        }
-        end => end,
+    // A writer of a `RwLock` looks as if it waited for a signal. So before any wait but `thread::park` counts
+    // as endless, the threads of ended processes get turns.
+    let end = block_tasks(&has_changed, timeout.map(Span::from));
+    let may_be_writer = futex.expected != PARKED_THREAD;
+    if end == Unblocked::Never && may_be_writer && futex.is_freed_by_ended_thread() {
+        return Unblocked::Done;
     }
+    end
 }
 
 /// Does what FUTEX_WAKE does for the threads of hosts, on any thread. Returns the number that it has woken in
@@ -369,8 +384,8 @@ pub(crate) fn hand_over(address: usize) {
     }
 }
 
-/// Returns the threads of other processes that a wake-up is meant for. One that leaves the value as it was is
-/// a late one, for an earlier futex at this address.
+/// Returns the threads of other processes that a wake-up is meant for. If the futex still has the value that
+/// a thread expects, the wake-up is a late one, for an earlier futex at this address.
 fn list_foreign_waiters(address: usize, read: &dyn Fn() -> u32) -> Vec<(Arc<Thread>, WaitKind)> {
     let mut threads = Vec::new();
     for (_, waiter) in lock(&WAITERS).range((address, 0)..=(address, usize::MAX)) {
@@ -383,13 +398,15 @@ fn list_foreign_waiters(address: usize, read: &dyn Fn() -> u32) -> Vec<(Arc<Thre
     threads
 }
 
-/// Wakes a thread of another process. An ended process may pass a lock to another, and may wake it.
+/// Wakes a thread of another process. That is allowed in two cases: the thread belongs to an ended process
+/// and waits for a lock, or the waker belongs to an ended process and the thread to a living one.
 ///
-/// Anything else refuses the tests of the thread and of its waker, as far as their processes live. The thread
-/// is released then, because the waker may now wait for it, or because it can end at last.
+/// Any other wake-up refuses the tests of the thread and of its waker, as far as their processes live. The
+/// thread is released then, because the waker may now wait for it, or because it can end at last.
 fn wake_foreign_waiter(thread: &Thread, kind: WaitKind) {
     let takes_lock_late = kind == WaitKind::Lock && thread.is_killed.load(Ordering::Relaxed);
-    if takes_lock_late || (has_lost_process() && thread.has_process()) {
+    let is_allowed = takes_lock_late || (has_lost_process() && thread.has_process());
+    if is_allowed {
         return thread.has_foreign_wake.store(true, Ordering::Relaxed);
     }
 

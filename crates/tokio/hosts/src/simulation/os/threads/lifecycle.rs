@@ -175,7 +175,11 @@ fn describe_lock_waits() -> Option<String> {
 /// Returns the words for the threads that a blocked task waits for, if they are in a deadlock. The report
 /// then names them.
 pub(super) fn note_deadlock() -> Option<String> {
-    with_kernel(|kernel| !kernel.has_ended() && kernel.threads.is_deadlocked())?.then_some(())?;
+    let is_deadlocked = with_kernel(|kernel| !kernel.has_ended() && kernel.threads.is_deadlocked())?;
+    if !is_deadlocked {
+        return None;
+    }
+
     let threads = describe_lock_waits()?;
     with_kernel(|kernel| kernel.session.add_hint(Hint::Deadlock(kernel.host().name, threads.clone())));
     Some(threads)

@@ -231,7 +231,9 @@ impl ThreadTable {
     }
 
     /// Counts a wake-up of a futex, and returns whether the thread that makes it must give back its turn.
-    /// Otherwise a thread that takes a lock again at once would starve its waiters.
+    ///
+    /// Only a futex with waiters needs that, because a thread that takes its lock again at once would starve
+    /// them. A thread of an ended process gives back its turn each time, and any other now and then.
     pub(super) fn is_handover_due(&mut self, address: usize, has_process_ended: bool) -> bool {
         if !self.contended_futexes.contains(&address) {
             return false;

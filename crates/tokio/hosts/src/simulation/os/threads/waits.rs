@@ -81,28 +81,40 @@ pub(crate) fn sleep(length: Duration) -> Errno<()> {
     if may_unwind() { Err(libc::EINVAL) } else { Ok(()) }
 }
 
-/// Lets other threads of the host run at some of the yields of a thread or a task.
-///
-/// It gives up the real processor only if the caller may be waiting for a thread that takes no turns with it.
-/// On a busy machine that costs a time slice, and an idle thread of rayon yields 32 times before it sleeps.
-///
-/// A lock of parking_lot yields before it waits, and parallel runs contend for such locks by chance. No call
-/// tells that from a yield of the program, so runs that are compared with each other skip single yields.
+/// Does what `sched_yield` does, for a thread or a task. Some of the calls let other threads of the host run.
 pub(crate) fn yield_turn() {
     let _scheduling = Scheduling::begin();
     let count = YIELD_COUNT.get() + 1;
     YIELD_COUNT.set(count);
 
     let read_table = |table: &ThreadTable| (table.has_busy_thread(), table.skips_single_yields);
-    let Some((true, skips_single_yields)) = with_kernel(|kernel| read_table(&kernel.threads)) else {
+    let (has_busy_thread, skips_single_yields) =
+        with_kernel(|kernel| read_table(&kernel.threads)).unwrap_or_default();
+
+    // If the host has no busy thread, the caller may be waiting for a thread that takes no turns with it.
+    // Only then is the yield a real one, because on a busy machine that costs a time slice, and an idle
+    // thread of rayon yields 32 times before it sleeps.
+    if !has_busy_thread {
         return std::thread::yield_now();
-    };
+    }
+
+    let is_spinning = count.is_multiple_of(YIELDS_PER_SLEEP);
+    if is_spinning {
+        _ = sleep(YIELD_TIME);
+        return;
+    }
+
+    // A lock of parking_lot yields before it waits, and parallel runs contend for such locks by chance. Such
+    // a yield looks like one of the program, so runs that are compared with each other skip single yields.
+    if skips_single_yields {
+        return;
+    }
+
     match find_me() {
-        _ if count.is_multiple_of(YIELDS_PER_SLEEP) => _ = sleep(YIELD_TIME),
-        _ if skips_single_yields => {}
         // A pool may yield dozens of times before it sleeps, and each turn costs two switches of threads.
         Some(me) if count.is_power_of_two() => _ = park(&me, Wait::Nothing, None),
         Some(_) => {}
+        // The caller is a task.
         None => _ = give_turn(),
     }
 }
@@ -115,23 +127,27 @@ pub(crate) fn join(handle: pthread_t) -> Errno<()> {
     let _scheduling = Scheduling::begin();
     let find_thread = || with_kernel(|kernel| kernel.threads.find_thread(handle)).flatten();
     let has_ended = || find_thread().is_none();
-    match find_me() {
-        Some(me) => {
-            // The C library rejects the join of a thread with itself.
-            if find_thread().is_some_and(|thread| !Arc::ptr_eq(&thread, &me)) {
-                park(&me, Wait::Join(handle), None);
-            }
+    if let Some(me) = find_me() {
+        // The C library rejects the join of a thread with itself.
+        if find_thread().is_some_and(|thread| !Arc::ptr_eq(&thread, &me)) {
+            park(&me, Wait::Join(handle), None);
         }
-        None if block_tasks(&has_ended, None) == Unblocked::Done => {}
-        None if std::thread::panicking() => end_test_program(Refusal::BlockedTasks),
-        None => {
-            if note_deadlock().is_none() {
-                with_kernel(|kernel| kernel.refuse(Refusal::BlockedTasks));
-            }
-            return Err(libc::EDEADLK);
-        }
+        return Ok(());
     }
-    Ok(())
+
+    // The caller is a task, which hands out turns until the thread has ended.
+    if block_tasks(&has_ended, None) == Unblocked::Done {
+        return Ok(());
+    }
+
+    // The error would cause a second panic.
+    if std::thread::panicking() {
+        end_test_program(Refusal::BlockedTasks);
+    }
+    if note_deadlock().is_none() {
+        with_kernel(|kernel| kernel.refuse(Refusal::BlockedTasks));
+    }
+    Err(libc::EDEADLK)
 }
 
 /// Lets some time pass before a thread syncs. The simulated disk is so fast that a search would otherwise
@@ -163,8 +179,11 @@ pub(crate) fn await_syncs_of<T>(call: impl FnOnce() -> T) -> T {
 
 fn park_in_sync(me: &Arc<Thread>, wait: Wait, timeout: Option<Span>) {
     let activity = me.find_activity();
-    let count = activity.as_ref().map(|activity| &activity.syncing_count);
-    count.map(|count| count.fetch_add(1, Ordering::Relaxed));
+    if let Some(activity) = &activity {
+        activity.syncing_count.fetch_add(1, Ordering::Relaxed);
+    }
     park(me, wait, timeout);
-    count.map(|count| count.fetch_sub(1, Ordering::Relaxed));
+    if let Some(activity) = &activity {
+        activity.syncing_count.fetch_sub(1, Ordering::Relaxed);
+    }
 }

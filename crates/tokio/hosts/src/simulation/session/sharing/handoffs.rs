@@ -27,6 +27,9 @@ const MAX_TIME_IN_VAIN: Duration = Duration::from_millis(100);
 /// The same for signals, once a host has handed over work. A patient run may pause for as long in all.
 const MAX_TIME_IN_VAIN_AFTER_HANDOFF: Duration = Duration::from_secs(3);
 
+/// Maximum total of the pauses of a patient run if no host has handed over work.
+const MAX_PAUSES_WITHOUT_HANDOFF: Duration = Duration::from_millis(500);
+
 /// The pauses of a patient run: after a handler that has handed over work, and after any other.
 const PAUSE_AFTER_HANDOFF: Duration = Duration::from_secs(2);
 const USUAL_PAUSE: Duration = Duration::from_millis(10);
@@ -81,8 +84,9 @@ impl Handoffs {
 
     /// Makes a *patient* run, which pauses after its handlers so that outside threads can answer.
     pub(crate) fn run_patiently<T>(&self, run: impl FnOnce() -> T) -> T {
-        let divisor = if self.first.get().is_some() { 1 } else { 6 };
-        *lock(&self.time_for_pauses) = MAX_TIME_IN_VAIN_AFTER_HANDOFF / divisor;
+        let has_handoff = self.first.get().is_some();
+        *lock(&self.time_for_pauses) =
+            if has_handoff { MAX_TIME_IN_VAIN_AFTER_HANDOFF } else { MAX_PAUSES_WITHOUT_HANDOFF };
         self.has_new_handoff.store(false, Ordering::Relaxed);
 
         self.is_patient.store(true, Ordering::Relaxed);
@@ -99,8 +103,9 @@ impl Handoffs {
 
         let has_handoff = self.has_new_handoff.swap(false, Ordering::Relaxed);
         let mut time_left = lock(&self.time_for_pauses);
-        let end = time_left.saturating_sub(if has_handoff { PAUSE_AFTER_HANDOFF } else { USUAL_PAUSE });
-        while *time_left > end && !has_answer() {
+        let pause = if has_handoff { PAUSE_AFTER_HANDOFF } else { USUAL_PAUSE };
+        let time_left_after_pause = time_left.saturating_sub(pause);
+        while *time_left > time_left_after_pause && !has_answer() {
             std::thread::sleep(USUAL_PAUSE);
             *time_left = time_left.saturating_sub(USUAL_PAUSE);
         }
