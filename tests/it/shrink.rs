@@ -64,6 +64,23 @@ fn the_result_is_minimal_with_any_number_of_threads() {
 }
 
 #[test]
+fn a_flood_gets_down_to_the_requests_that_it_needs_within_a_few_dozen_runs() {
+    let count_requests = |scenario: &Scenario| scenario.operations.as_ref().unwrap().len();
+    let flood = Scenario { faults: Vec::new(), ..gossip_storm(r#""gossip": {}"#, 1, 1) };
+    assert!(count_requests(&flood) > 350);
+
+    for needed in [201, 257, 300] {
+        let mut shrinker = Shrinker::new(flood.clone());
+        while let Some(candidate) = shrinker.candidate()
+            && shrinker.decided_count() < 40
+        {
+            if count_requests(candidate) >= needed { shrinker.accept() } else { shrinker.reject() }
+        }
+        assert_eq!(count_requests(shrinker.smallest()), needed);
+    }
+}
+
+#[test]
 fn it_can_be_stopped_early() {
     let failing = gossip_storm(r#""gossip": {}"#, 5, 1);
     let mut shrinker = Shrinker::new(failing.clone());

@@ -8,6 +8,7 @@ use super::clues::Clues;
 use super::costly_times::without_idle_time;
 use super::earlier::advance_faults;
 use super::episode::{Extent, to_episode};
+use super::lists::{Entries, List};
 use super::times::{
     cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps, without_faults_from,
 };
@@ -22,6 +23,9 @@ const TIME_AFTER_CITED_REQUEST: Span = Span::from_secs(1);
 
 /// Minimum number of requests and faults for which guesses without evidence are worth their runs.
 const MIN_STEPS_TO_GUESS: usize = 12;
+
+/// Minimum number of uncited requests that may matter only by their number.
+const MIN_REQUESTS_TO_BISECT: usize = 32;
 
 /// The `max_events` of a scenario that has used up the default. It is the least that a hunt allows a run.
 const FLOOD_EVENTS: u64 = 5_000_000;
@@ -62,6 +66,10 @@ pub(super) enum Cut {
     AtViolation,
     /// Keeps only the last `1 / n` of the storm, and moves it to the beginning.
     End(u64),
+    /// Drops the last `1 / n` of the uncited requests, if there are many. A flood fails from some number of
+    /// requests on, whichever they are. These cuts find that number by bisection, whereas the passes over the
+    /// list take a run for each request.
+    LastRequests(usize),
     /// Keeps only the cited requests, and the writes that have not failed.
     Effective,
     /// Keeps only the cited requests, and this many before and after each beginning and end of a fault.
@@ -75,7 +83,10 @@ pub(super) enum Cut {
 impl Cut {
     /// Returns whether the cut rests on no evidence.
     pub(super) fn is_guess(self) -> bool {
-        matches!(self, Cut::IdleTime | Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_))
+        matches!(
+            self,
+            Cut::IdleTime | Cut::Beginning(_) | Cut::End(_) | Cut::LastRequests(_) | Cut::NearFaults(_)
+        )
     }
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
@@ -113,6 +124,7 @@ impl Cut {
             Cut::Earlier { count, skipped } => {
                 advance_faults(scenario, &clues.record.structural_steps, count, skipped)?
             }
+            Cut::LastRequests(parts) => without_last_requests(scenario, clues, parts)?,
             Cut::AtViolation => until_violation(scenario.clone(), clues),
             Cut::Beginning(parts) => {
                 let end = time_at_fraction(scenario, 1, parts)?;
@@ -143,6 +155,17 @@ fn time_at_fraction(scenario: &Scenario, count: u64, total: u64) -> Option<Time>
     let start = load_start(scenario);
     let part_millis = storm_end(scenario)?.since(start).as_millis() / total;
     Some(start + Span::from_millis(part_millis * count))
+}
+
+/// Drops the last of so many equal parts of the uncited requests. Returns `None` if they are only a few.
+fn without_last_requests(scenario: &Scenario, clues: &Clues, parts: usize) -> Option<Scenario> {
+    let uncited = List::Operations.positions(scenario, clues, Entries::Uncited);
+    if uncited.len() < MIN_REQUESTS_TO_BISECT {
+        return None;
+    }
+
+    let kept_count = uncited.len() - uncited.len().div_ceil(parts);
+    List::Operations.without(scenario, &uncited[kept_count..])
 }
 
 /// Returns the indices of the cited requests, and of those that may have had an effect.
