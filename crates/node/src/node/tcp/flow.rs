@@ -12,7 +12,7 @@ const INITIAL_FLIGHT_BYTES: usize = 14_600;
 /// The lower bound of the bytes in flight, and of the limit on a segment.
 pub(super) const MIN_FLIGHT_BYTES: usize = 1 << 10;
 /// Maximum number of bytes in a segment.
-pub const MAX_SEGMENT_BYTES: usize = 8 << 10;
+pub const MAX_SEGMENT_BYTES: usize = 16 << 10;
 
 /// The delay in queues above which a connection sends less. It is long, so that jitter does not reach it.
 const MAX_QUEUE_NANOS: u64 = 400_000_000;
