@@ -20,6 +20,12 @@ use crate::sim::network::Latency;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Verdict, convergence};
 
+/// The number of faults and deviations above which a shrunk run is hard to read.
+const MAX_READABLE_FAULTS: usize = 4;
+
+/// Maximum number of times that the reduction of a walk begins anew, while its result is hard to read.
+const MAX_RESTARTS: u64 = 2;
+
 /// A run that has failed, as its search has found it.
 #[derive(Debug)]
 pub struct FailingRun {
@@ -86,10 +92,36 @@ impl<'a> Reduction<'a> {
         self.shorten(walk, limit);
         self.shrink(limit);
 
-        // A shrinker that has finished has removed the needless paths itself.
-        if self.position.is_some() && limit(ReductionStage::Cleanup) {
+        // The shrinker has a position only if it was cut short, and so has not got to the rare paths.
+        let is_cut_short = self.position.is_some();
+        if is_cut_short && limit(ReductionStage::Cleanup) {
             self.remove_needless_paths();
         }
+        if !is_cut_short && let Some(walk) = walk {
+            self.restart_while_large(walk, limit);
+        }
+    }
+
+    /// Reduces the walk anew with other variations, and keeps the smallest result. A large result mostly
+    /// depends on the lucky timing of all its faults, so no removal of one can succeed.
+    fn restart_while_large(&mut self, walk: &FailingWalk, limit: StageLimit<'_>) {
+        for attempt in 1..=MAX_RESTARTS {
+            if self.count_faults() <= MAX_READABLE_FAULTS {
+                return;
+            }
+            let Some(mut other) = self.shorten_walk(walk, attempt, limit) else { continue };
+
+            other.remove_idle_faults();
+            other.shrink(limit);
+            if other.position.is_none() && other.count_faults() < self.count_faults() {
+                self.smallest = other.smallest;
+                self.summary = other.summary;
+            }
+        }
+    }
+
+    fn count_faults(&self) -> usize {
+        self.smallest.faults.len() + self.smallest.deviations.len()
     }
 
     /// Takes the large gains that the shrinker would find slowly or never, because each of its candidates
@@ -100,8 +132,11 @@ impl<'a> Reduction<'a> {
             return;
         }
 
-        if let Some(walk) = walk {
-            self.shorten_walk(walk, limit);
+        if let Some(walk) = walk
+            && let Some(shorter) = self.shorten_walk(walk, 0, limit)
+        {
+            self.smallest = shorter.smallest;
+            self.summary = shorter.summary;
         }
         self.remove_latency_of_livelock();
         self.try_excerpts(limit);
@@ -119,13 +154,10 @@ impl<'a> Reduction<'a> {
         }
     }
 
-    fn shorten_walk(&mut self, walk: &FailingWalk, limit: StageLimit<'_>) {
-        if let Some(shorter) = walk.shorten(self.protocol, &|| limit(ReductionStage::Walks))
-            && let Some(confirmed) = Reduction::confirm(self.protocol, &shorter, Verdict::Fail)
-        {
-            self.smallest = confirmed.smallest;
-            self.summary = confirmed.summary;
-        }
+    /// Returns the reduction that begins with a shorter walk, if this attempt finds one.
+    fn shorten_walk(&self, walk: &FailingWalk, attempt: u64, limit: StageLimit<'_>) -> Option<Self> {
+        let shorter = walk.shorten(self.protocol, attempt, &|| limit(ReductionStage::Walks))?;
+        Reduction::confirm(self.protocol, &shorter, Verdict::Fail)
     }
 
     /// Removes the latency of a run of replicas that answer each other without end. That shows after far

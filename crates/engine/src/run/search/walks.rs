@@ -42,6 +42,7 @@ mod style;
 #[cfg(test)]
 mod tests;
 mod traffic;
+mod variations;
 mod walker;
 
 use habits::{FollowerCounts, Habits};
@@ -394,7 +395,7 @@ impl Walks {
     }
 
     /// Returns whether some walks of the batch may be [races](race_plan).
-    /// On TCP and UDP the number of packets that a step sends says nothing, so hosts get none.
+    /// On TCP and UDP the number of packets that a step sends says nothing, so leader changes replace them.
     fn allows_races(&self) -> bool {
         let may_disturb_rounds = !self.latenesses.is_empty() || self.moves.contains(&Move::Split);
         self.size.allows_races()

@@ -52,8 +52,6 @@ pub(crate) struct Stragglers {
     /// The shares of the multicasts of which half of the messages straggle, and of which all do.
     pub(crate) minority_percent: u64,
     pub(crate) everybody_percent: u64,
-    /// The share of the other messages that straggle.
-    pub(crate) single_percent: u64,
     /// The share of all stragglers that never arrive.
     pub(crate) lost_percent: u64,
     pub(crate) max_delay: Span,
@@ -63,10 +61,11 @@ impl Stragglers {
     /// Draws which of the `count` messages of a handler straggle, with one bit for each.
     /// Of more than 64 messages, the later ones repeat the pattern.
     fn draw_mask(self, count: u32, stream: &mut Stream) -> u64 {
-        let percent = stream.below(100);
         if count == 1 {
-            return u64::from(percent < self.single_percent);
+            return 0;
         }
+
+        let percent = stream.below(100);
         if percent < self.everybody_percent {
             return u64::MAX;
         }
@@ -105,6 +104,13 @@ pub(crate) struct MessagePlace {
     group: u64,
     /// It counts from 1, and is 0 for that copy.
     pub(crate) number: u64,
+}
+
+impl MessagePlace {
+    /// Returns whether both messages have one type, and are late in the same way.
+    pub(crate) fn is_like(self, other: MessagePlace) -> bool {
+        self.group == other.group
+    }
 }
 
 /// What arrives late.
@@ -195,7 +201,7 @@ impl LateMessages {
         *count
     }
 
-    /// Names a message that is sent now, with the time at which it is due.
+    /// Names a message that is sent now, with the time at which it is due, and moves on to its bit of the mask.
     /// Returns `None` if the plan does not apply to it.
     fn identify(&mut self, envelope: Envelope, planned: Delivery) -> Option<Late> {
         let Envelope { src, dst, sent } = envelope;
@@ -213,8 +219,10 @@ impl LateMessages {
     /// Returns the delivery of the message that was identified last, and records it, if that straggles.
     fn straggle(&mut self, late: Late, name: Option<&str>) -> Option<Delivery> {
         let stragglers = self.plan.stragglers?;
-        // The message's bit has been rotated to the top. It stands for the best ticket, or for the worst.
-        let ticket = if self.straggler_mask.leading_ones() > 0 { 0 } else { u64::MAX };
+        // `identify` has rotated this message's bit to the top. A drawn plan chooses only low tickets, and a
+        // listed one ignores them.
+        let is_drawn = self.straggler_mask.leading_ones() > 0;
+        let ticket = if is_drawn { 0 } else { u64::MAX };
         let place = self.count_in_group(!hash_of(&name));
         if self.chosen.len() >= MAX_LATE_MESSAGES || !self.choose(place, ticket) {
             return None;

@@ -21,6 +21,8 @@ pub(super) enum Absence {
     /// Its packets from and to other replicas are kept back. TCP then needs no retransmission afterwards.
     Hold,
     OneWayCut,
+    /// A partition between it and only one other replica.
+    LostLink,
     /// A pause, an outage or a restart.
     Move(Move),
 }
@@ -33,7 +35,7 @@ impl Absence {
                 vec![(Absence::Isolation, &[0, 4, 8]), (Absence::IsolationWithClients, &[0, 0, 4])]
             }
             Move::Hold => vec![(Absence::Hold, &[0, 4, 8])],
-            Move::Cut => vec![(Absence::OneWayCut, &[0, 0, 0, 2])],
+            Move::Cut => vec![(Absence::OneWayCut, &[0, 0, 0, 2]), (Absence::LostLink, &[0, 0, 2])],
             Move::Pause | Move::Suspend => vec![(Absence::Move(allowed), &[0, 0, 2])],
             Move::TakeDown(_) | Move::Restart(_) => vec![(Absence::Move(allowed), &[0, 0, 0, 1])],
             _ => Vec::new(),
@@ -66,8 +68,15 @@ pub(super) struct LeaderChangePlan {
     pub(super) restarts: Vec<Move>,
     /// The first guess at the length of a failover.
     pub(super) failover: Span,
+    /// The factor of the waits that no election fills. Most bugs show sooner with short ones, but a lease
+    /// needs time to expire.
+    pub(super) wait_factor: f64,
     /// The probability that a turn takes the leader away, and not a random replica.
     pub(super) leader_chance: f64,
+    /// The probability that a follower misses the last requests of that leader.
+    pub(super) lag_chance: f64,
+    /// The probability that the absent replica restarts at once, and so begins an election of its own.
+    pub(super) absent_restart_chance: f64,
     /// The probability that a new leader may serve for a while before the next turn.
     pub(super) term_chance: f64,
     /// The probability that a turn ends with the restart of another replica.
@@ -77,6 +86,8 @@ pub(super) struct LeaderChangePlan {
     pub(super) heal_chance: f64,
     /// Whether a turn ignores the packets of a former leader that has just returned.
     pub(super) awaits_election: bool,
+    /// Whether the load pauses during an election. Clients that search for a leader cause many events.
+    pub(super) pauses_load: bool,
     /// Whether each client sends only one type of request.
     pub(super) has_fixed_requests: bool,
     /// Whether a client gets a request only after it has answered the previous one.
@@ -94,20 +105,20 @@ impl LeaderChangePlan {
         let is_small = matches!(walks.size, WalkSize::Small { .. });
         Some(LeaderChangePlan {
             turn_count: stream.pick_one(if is_small { &[3, 6] } else { &[8, 20] }),
-            sign: stream.pick_one(&[
-                LeaderSign::LatestInitiator,
-                LeaderSign::LatestInitiator,
-                LeaderSign::Busiest,
-            ]),
+            sign: stream.pick_one(&[LeaderSign::LatestInitiator, LeaderSign::Busiest]),
             absences,
             extra_moves: draw_extra_moves(walks, stream),
             restarts: walks.moves.iter().copied().filter(|it| matches!(it, Move::Restart(_))).collect(),
             failover: scale(walks.unit, draw_between(0.2, 0.6, stream)),
-            leader_chance: stream.pick_one(&[0.6, 0.9]),
+            wait_factor: stream.pick_one(&[0.2, 0.3, 0.5, 1.0]),
+            leader_chance: stream.pick_one(&[0.7, 0.95]),
+            lag_chance: stream.pick_one(&[0.0, 0.5]),
+            absent_restart_chance: stream.pick_one(&[0.0, 0.0, 0.0, 0.5]),
             term_chance: stream.pick_one(&[0.1, 0.3, 0.7]),
-            restart_chance: stream.pick_one(&[0.0, 0.2, 0.7]),
-            heal_chance: stream.pick_one(&[0.0, 0.2, 0.6]),
+            restart_chance: stream.pick_one(&[0.0, 0.3, 0.9]),
+            heal_chance: stream.pick_one(&[0.0, 0.0, 0.5]),
             awaits_election: draw_share(stream) < 0.5,
+            pauses_load: draw_share(stream) < 0.6,
             has_fixed_requests: draw_share(stream) < 0.4,
             has_closed_loop: draw_share(stream) < 0.75,
         })

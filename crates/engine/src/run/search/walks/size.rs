@@ -7,7 +7,7 @@ use crate::scenario::document::Document;
 
 /// The events of each of the first batches. Slow nodes may get no further, and their cost mostly grows with
 /// their data.
-const SMALL_BATCH_EVENTS: [u64; 3] = [1_000, 3_000, 9_000];
+const SMALL_BATCH_EVENTS: [u64; 3] = [1_000, 8_000, 30_000];
 
 /// The number of batches of small walks with which a search begins.
 pub const SMALL_BATCH_COUNT: u64 = SMALL_BATCH_EVENTS.len() as u64;

@@ -20,7 +20,7 @@ use crate::sim::script::scale;
 
 /// The share of the short walks that are races. It is lower for a workload with final reads, because its
 /// nodes mostly spread data without votes.
-const RACE_SHARE: f64 = 0.5;
+const RACE_SHARE: f64 = 0.55;
 const FINAL_READ_RACE_SHARE: f64 = 0.1;
 
 /// The share of walks that have late messages, if the scenario allows them.
@@ -35,7 +35,7 @@ const CALM_STEP_FACTOR: u32 = 3;
 const FAILOVER_SHARE: f64 = 0.75;
 
 /// The share of the usual walks without late messages that only depose leaders, if partitions are allowed.
-const DEPOSAL_SHARE: f64 = 0.3;
+const DEPOSAL_SHARE: f64 = 0.4;
 
 /// The share of the usual walks in which clocks jump, if the scenario allows that and nodes read them.
 const CLOCK_JUMP_SHARE: f64 = 0.15;
@@ -46,10 +46,10 @@ const STEADY_SHARE: f64 = 0.4;
 /// The share of the short walks that consist of leader changes, if replicas talk over TCP or UDP. It is
 /// higher if idle time is costly, because other faults then mostly follow a heartbeat.
 const LEADER_CHANGE_SHARE: f64 = 0.3;
-const COSTLY_LEADER_CHANGE_SHARE: f64 = 0.8;
+const COSTLY_LEADER_CHANGE_SHARE: f64 = 0.9;
 
 /// The share of those that may also have late messages, and faults that last throughout.
-const DISTURBED_SHARE: f64 = 0.25;
+const DISTURBED_SHARE: f64 = 0.2;
 
 /// The most steps of a small walk and of any other, in a cluster of three.
 const MAX_SMALL_STEPS: f64 = 100.0;
@@ -81,8 +81,7 @@ pub(super) struct Style {
     pub(super) burst_size: u64,
     /// The mean time after which a turn no longer waits for a step.
     pub(super) patience: Span,
-    /// Only this node loses its disk, because no protocol survives the loss of all copies. In some races,
-    /// only it restarts after its votes.
+    /// Only this node loses its disk, because no protocol survives the loss of all copies.
     pub(super) victim: NodeId,
     pub(super) late_messages: Option<LatePlan>,
     /// The numbers of the steps from which the next turn has a stretch, the first one last.

@@ -208,7 +208,7 @@ fn a_bug_that_needs_three_restarts_is_found_and_its_walk_is_shortened() {
     let chosen = (0..10).filter_map(search).find(is_long).unwrap();
     let failure = of::<Pinger>().run(&chosen.scenario, None, None).fingerprint(&chosen.scenario);
 
-    let shorter = chosen.failing.unwrap().shorten(of::<Pinger>(), &|| true).unwrap();
+    let shorter = chosen.failing.unwrap().shorten(of::<Pinger>(), 0, &|| true).unwrap();
     assert!(shorter.faults.len() <= 6, "{:?}", shorter.faults);
     assert!(failure.is_some() && of::<Pinger>().run(&shorter, None, None).fingerprint(&shorter) == failure);
 }

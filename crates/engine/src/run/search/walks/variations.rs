@@ -57,7 +57,12 @@ fn list_variations(best: &Recipe, fault_count: usize) -> Vec<Variation> {
 
 /// Draws a variation of the `best` recipe, which has this many faults and comes from the `original` one.
 /// Returns `None` if a new walk should be tried instead.
-pub(super) fn draw_variation(best: &Recipe, fault_count: usize, original: &Recipe, stream: &mut Stream) -> Option<Recipe> {
+pub(super) fn draw_variation(
+    best: &Recipe,
+    fault_count: usize,
+    original: &Recipe,
+    stream: &mut Stream,
+) -> Option<Recipe> {
     let mut candidate = best.clone();
     match stream.pick_one(&list_variations(best, fault_count)) {
         Variation::NewWalk => return None,

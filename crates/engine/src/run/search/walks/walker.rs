@@ -93,11 +93,9 @@ pub(super) enum TurnKind {
     LeaderChange,
     Restart,
     /// The node of the step restarts.
-    Amnesia,
+    SenderRestart,
     /// The node of the step is taken away.
-    Unseating,
-    /// That node returns.
-    Return,
+    LeaderRemoval,
 }
 
 /// What a turn has followed.
@@ -356,7 +354,7 @@ impl Course<'_> {
                 && let Some(kind) = self.choose_race_turn(step, stream)
             {
                 self.take_turn(self.to_cue(step), stream.next_word(), kind, cluster);
-                if kind != TurnKind::Amnesia {
+                if kind != TurnKind::SenderRestart {
                     forced_turn = self.clock + patience;
                 }
                 continue;
@@ -541,7 +539,7 @@ impl Course<'_> {
 
         let stream = &mut Key::new(key, "turn").stream();
         if matches!(cue, Cue::Request) {
-            self.send_volley(cluster, stream);
+            self.send_due_requests(cluster, stream);
             return;
         }
 
@@ -552,12 +550,11 @@ impl Course<'_> {
                 self.stretch(cue, key, cluster);
             }
             TurnKind::Failover => self.fail_over(at, key, cluster, stream),
-            TurnKind::LeaderChange => self.change_leader(at, key, cluster, stream),
+            TurnKind::LeaderChange => self.change_leader(key, cluster, stream),
             TurnKind::Restart => self.restart_file_user(at, cue, key, cluster, stream),
-            TurnKind::Amnesia | TurnKind::Unseating => {
+            TurnKind::SenderRestart | TurnKind::LeaderRemoval => {
                 self.take_race_turn(at, cue, key, kind, cluster, stream)
             }
-            TurnKind::Return => self.end_faults_of_turns(at, cluster),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Whole property tests, whose only property is the verdict of the judge.
 
 use std::ops::ControlFlow;
+use std::time::Duration;
 
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::allowance::Budget;
@@ -22,6 +23,10 @@ use crate::scenario::Scenario;
 
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
+
+/// The time after which a search checks determinism, unless it ends sooner. Most bugs show before that, and a
+/// failing run is checked anyway.
+const DETERMINISM_CHECK_DELAY: Duration = Duration::from_millis(700);
 
 impl Storms {
     /// Searches for a failure as a hunt does, on all cores, and asserts that there is none.
@@ -101,7 +106,7 @@ impl Storms {
         }
 
         if final_case.as_ref().is_none_or(|case| case.verdict != StormVerdict::Fails) {
-            self.check_first_case();
+            self.check_determinism(allowance);
         }
         if batch.abandonment_warning.is_some() {
             lock(&self.cases).abandonment_warning = batch.abandonment_warning;
@@ -109,11 +114,17 @@ impl Storms {
         final_case
     }
 
-    /// Asserts that the first case of the search is deterministic, unless that has been done.
-    fn check_first_case(&self) {
-        let unchecked = lock(&self.cases).unchecked.take();
-        if let Some(scenario) = unchecked {
+    /// Asserts that the first small walk of the search is deterministic and, if time allows, that its first
+    /// whole run is. Each is checked only once.
+    fn check_determinism(&self, allowance: Allowance) {
+        let walk = lock(&self.cases).unchecked_walk.take();
+        if let Some(scenario) = walk {
             self.assert_deterministic(&scenario);
+        }
+
+        let whole_run = lock(&self.cases).unchecked_run.take();
+        if let Some(scenario) = whole_run {
+            allowance.spend(|| self.assert_deterministic(&scenario));
         }
     }
 
@@ -138,15 +149,13 @@ impl Storms {
                 return ControlFlow::Break(case);
             }
 
-            // Determinism is checked for the first small walk and, if time allows, for the first whole run.
-            // The first check waits for the second, because an easy bug shows before that.
             match seed - first_seed {
-                0 => lock(&self.cases).unchecked = Some(case.scenario),
-                SMALL_BATCH_COUNT => {
-                    self.check_first_case();
-                    allowance.spend(|| self.assert_deterministic(&case.scenario));
-                }
+                0 => lock(&self.cases).unchecked_walk = Some(case.scenario),
+                SMALL_BATCH_COUNT => lock(&self.cases).unchecked_run = Some(case.scenario),
                 _ => {}
+            }
+            if allowance.elapsed() >= DETERMINISM_CHECK_DELAY {
+                self.check_determinism(allowance);
             }
             ControlFlow::Continue(())
         };
@@ -212,8 +221,6 @@ impl Storms {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::super::storms;
     use super::*;
     use crate::protocol::gossip::Gossip;

@@ -234,8 +234,9 @@ pub(super) struct Cases {
     pub(super) totals: RunTotals,
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
-    /// The first case of the search, until its determinism has been checked.
-    pub(super) unchecked: Option<Scenario>,
+    /// The first small walk of the search and its first whole run, until their determinism has been checked.
+    pub(super) unchecked_walk: Option<Scenario>,
+    pub(super) unchecked_run: Option<Scenario>,
     /// The warning that two runs with one seed have sent other bytes.
     pub(super) bytes_warning: Option<String>,
     /// The warning that a long case was abandoned.

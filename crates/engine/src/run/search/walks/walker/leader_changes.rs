@@ -1,12 +1,15 @@
 //! Leader changes: the turns of a walk that takes one leader after another away, for replicas on TCP or UDP.
 //!
 //! A turn takes the leader away, waits until other replicas begin to talk, and lets a few more packets
-//! arrive. So no time passes in a stable cluster, and no timeout has to be known. Requests go on throughout.
+//! arrive. So no time passes in a stable cluster, and no timeout has to be known. Two means of a
+//! [race](crate::run::search::walks::race_plan) need no multicast, so these walks have them, too: the last
+//! requests of a leader reach only a bare majority, and a replica restarts right after its vote.
 //!
 //! Walks read no bytes of the packets. A replica seems to lead if it is the first to send after a silence, or
 //! if it takes part in most packets.
 //!
-//! This was tuned on `three-simulators`, `hosts-raft` and `hosts-primary` in `benches/trials`.
+//! This was tuned on `three-simulators`, `hosts-raft`, `hosts-primary` and `hosts-blind-clusters` in
+//! `benches/trials`.
 
 use std::ops::ControlFlow;
 
@@ -31,6 +34,16 @@ const PACKET_COUNTS: [u64; 8] = [0, 1, 1, 2, 3, 4, 6, 10];
 /// The longest times for which a new leader may serve, in failovers.
 const MAX_TERMS: [f64; 4] = [0.5, 1.0, 2.0, 6.0];
 
+/// The bounds of the time for which a follower misses the last requests of its leader, in failovers.
+const LAG_FAILOVERS: [f64; 2] = [0.05, 0.2];
+
+/// Whether requests are sent while a cluster runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Load {
+    Steady,
+    Paused,
+}
+
 impl Course<'_> {
     /// Takes these turns, with requests before and after them.
     pub(super) fn run_leader_changes(
@@ -52,7 +65,7 @@ impl Course<'_> {
         }
         if !self.traffic.has_replica_data() {
             let limit = scale(self.walks.unit, MAX_ELECTION_UNITS);
-            self.run_load(limit, cluster, stream, &mut |_, _| ControlFlow::Break(()));
+            self.run_watched(limit, Load::Steady, cluster, stream, &mut |_, _| ControlFlow::Break(()));
         }
         self.run_load_between([0.0, 1.0], cluster, stream);
         self.last_turn = self.next_instant(cluster);
@@ -91,14 +104,8 @@ impl Course<'_> {
 
     /// Replaces the faults of the previous turn by the absence of one replica, mostly the leader, and lets
     /// the others react.
-    pub(super) fn change_leader(
-        &mut self,
-        at: Time,
-        key: u64,
-        cluster: &mut dyn WalkedCluster,
-        stream: &mut Stream,
-    ) {
-        let plan = self.style.leader_changes.clone().expect("only its style has such turns");
+    pub(super) fn change_leader(&mut self, key: u64, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
+        let plan = &self.style.leader_changes.clone().expect("only its style has such turns");
         let leader = self.traffic.find_leader(plan.sign);
         let random = stream.pick_one(self.traffic.replicas());
         let absent = match leader {
@@ -106,36 +113,84 @@ impl Course<'_> {
             Some(_) | None => random,
         };
 
-        // Take that replica away.
-        self.end_faults_of_turns(at, cluster);
-        self.traffic.clear_window();
-        let targets = Targets { node: absent, peer: stream.pick_one(&self.list_other_replicas(absent)) };
-        self.begin_absence(at, stream.pick_one(&plan.absences), targets, key, cluster, stream);
-        if !plan.extra_moves.is_empty() && stream.below(2) == 0 {
-            self.make_move(at, stream.pick_one(&plan.extra_moves), targets, key, cluster, stream);
+        let is_leader = leader == Some(absent);
+        if is_leader && draw_share(stream) < plan.lag_chance {
+            self.leave_follower_behind(absent, plan, key, cluster, stream);
         }
+        let targets = Targets { node: absent, peer: stream.pick_one(&self.list_other_replicas(absent)) };
+        self.take_replica_away(targets, plan, key, cluster, stream);
 
         // Let an election begin and get a few packets further. Sometimes its winner may serve for a while.
-        if leader == Some(absent) {
-            self.await_successor(absent, &plan, cluster, stream);
+        if is_leader {
+            self.await_successor(absent, plan, cluster, stream);
         } else {
-            self.run_load_between([0.3, 1.5], cluster, stream);
+            self.run_load_between([0.3 * plan.wait_factor, 1.5 * plan.wait_factor], cluster, stream);
         }
         let latest = self.pass_packets(stream.pick_one(&PACKET_COUNTS), cluster, stream);
         if draw_share(stream) < plan.term_chance {
-            self.run_load_between([0.1, stream.pick_one(&MAX_TERMS)], cluster, stream);
+            self.run_load_between([0.1, stream.pick_one(&MAX_TERMS) * plan.wait_factor], cluster, stream);
         }
 
         // Sometimes restart another replica, and sometimes let the absent one catch up.
         let node = self.draw_restarted_replica(latest, stream);
-        if node != absent && !plan.restarts.is_empty() && draw_share(stream) < plan.restart_chance {
-            let at = self.next_instant(cluster);
-            self.make_move(at, stream.pick_one(&plan.restarts), targets.aim_at(node), key, cluster, stream);
+        if node != absent && draw_share(stream) < plan.restart_chance {
+            self.restart_replica(targets.aim_at(node), plan, key, cluster, stream);
         }
         if draw_share(stream) < plan.heal_chance {
-            self.heal_and_run_load([0.1, 2.0], cluster, stream);
+            self.heal_and_run_load([0.1, 2.0 * plan.wait_factor], cluster, stream);
         }
         self.last_turn = self.next_instant(cluster);
+    }
+
+    /// Takes a follower away for a moment, so that it misses the last requests of this leader.
+    fn leave_follower_behind(
+        &mut self,
+        leader: NodeId,
+        plan: &LeaderChangePlan,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        let targets = Targets { node: stream.pick_one(&self.list_other_replicas(leader)), peer: leader };
+        self.replace_absence(stream.pick_one(&plan.absences), targets, key, cluster, stream);
+        self.send_request(None, cluster, stream);
+        self.run_load_between(LAG_FAILOVERS, cluster, stream);
+    }
+
+    /// Begins the absence of `targets.node`, and by chance its restart and an extra move.
+    fn take_replica_away(
+        &mut self,
+        targets: Targets,
+        plan: &LeaderChangePlan,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        self.traffic.clear_window();
+        self.replace_absence(stream.pick_one(&plan.absences), targets, key, cluster, stream);
+
+        if draw_share(stream) < plan.absent_restart_chance {
+            self.restart_replica(targets, plan, key, cluster, stream);
+        }
+        if !plan.extra_moves.is_empty() && stream.below(2) == 0 {
+            let at = self.next_instant(cluster);
+            self.make_move(at, stream.pick_one(&plan.extra_moves), targets, key, cluster, stream);
+        }
+    }
+
+    /// Restarts `targets.node`, if the scenario allows restarts.
+    fn restart_replica(
+        &mut self,
+        targets: Targets,
+        plan: &LeaderChangePlan,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        if !plan.restarts.is_empty() {
+            let at = self.next_instant(cluster);
+            self.make_move(at, stream.pick_one(&plan.restarts), targets, key, cluster, stream);
+        }
     }
 
     /// Draws a replica to restart. Half of the time it is the receiver of the `latest` packet of an election,
@@ -164,16 +219,18 @@ impl Course<'_> {
         self.traffic.replicas().iter().copied().filter(|other| *other != node).collect()
     }
 
-    /// Begins the faults that take `targets.node` away from the other replicas in this way.
-    fn begin_absence(
+    /// Replaces the faults of all turns by those that take `targets.node` away from the other replicas.
+    fn replace_absence(
         &mut self,
-        at: Time,
         absence: Absence,
         targets: Targets,
         key: u64,
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
     ) {
+        let at = self.next_instant(cluster);
+        self.end_faults_of_turns(at, cluster);
+
         let own = NodeSet::from_nodes([targets.node]);
         let others = NodeSet::from_nodes(self.list_other_replicas(targets.node));
         let faults = match absence {
@@ -188,6 +245,12 @@ impl Course<'_> {
                 FaultKind::Hold { from: own.clone(), to: others.clone() },
                 FaultKind::Hold { from: others, to: own },
             ],
+            Absence::LostLink => {
+                let mut ends = [targets.node, targets.peer];
+                ends.sort_unstable();
+                let sides = ends.map(|end| Group::Nodes(NodeSet::from_nodes([end])));
+                vec![FaultKind::Partition(Partition::Groups(sides.into()))]
+            }
             Absence::OneWayCut => vec![match stream.below(3) {
                 0 => FaultKind::Cut { from: own, to: others },
                 1 => FaultKind::Cut { from: others, to: own },
@@ -239,8 +302,13 @@ impl Course<'_> {
         let min_silence = scale(self.failover, 0.5);
         let earliest = began + if plan.awaits_election { scale(self.failover, 0.3) } else { Span::ZERO };
 
+        // A load that pauses still has one request for the absent leader, and one for its successor.
+        let load = if plan.pauses_load { Load::Paused } else { Load::Steady };
+        if load == Load::Paused {
+            self.send_request(None, cluster, stream);
+        }
         let mut has_successor = false;
-        let last = self.run_load(limit, cluster, stream, &mut |exchange, now| {
+        let last = self.run_watched(limit, load, cluster, stream, &mut |exchange, now| {
             has_successor =
                 !exchange.ends.contains(&absent) && exchange.silence >= min_silence && now >= earliest;
             if has_successor || now >= began + guess {
@@ -249,6 +317,10 @@ impl Course<'_> {
                 ControlFlow::Continue(())
             }
         });
+
+        if load == Load::Paused {
+            self.send_request(None, cluster, stream);
+        }
 
         self.expects_successor &= last.is_some();
         if has_successor {
@@ -268,7 +340,7 @@ impl Course<'_> {
         if count == 0 {
             return None;
         }
-        self.run_load(self.failover, cluster, stream, &mut |_, _| {
+        self.run_watched(self.failover, Load::Steady, cluster, stream, &mut |_, _| {
             count -= 1;
             if count == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })
@@ -287,21 +359,25 @@ impl Course<'_> {
         stream: &mut Stream,
     ) {
         let length = self.draw_wait(failovers, stream);
-        self.run_load(length, cluster, stream, &mut |_, _| ControlFlow::Continue(()));
+        self.run_watched(length, Load::Steady, cluster, stream, &mut |_, _| ControlFlow::Continue(()));
     }
 
-    /// Runs the cluster and sends requests, for at most the `limit`.
+    /// Runs the cluster for at most the `limit`.
     /// Returns the data between replicas at which `watch` has ended that early, if it has.
-    fn run_load(
+    fn run_watched(
         &mut self,
         limit: Span,
+        load: Load,
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
         watch: &mut dyn FnMut(Exchange, Time) -> ControlFlow<()>,
     ) -> Option<Exchange> {
         let end = self.clock + limit;
         while self.clock < end && !self.is_over(cluster) {
-            let deadline = end.min(self.clock + stream.exponential(self.style.request_gap));
+            let deadline = match load {
+                Load::Steady => end.min(self.clock + stream.exponential(self.style.request_gap)),
+                Load::Paused => end,
+            };
             while self.next_step(deadline, cluster).is_some() {
                 if let Some(exchange) = self.exchange
                     && watch(exchange, cluster.now()).is_break()

@@ -6,15 +6,12 @@ use crate::base::id::NodeId;
 use crate::base::rng::Stream;
 use crate::base::time::Time;
 use crate::run::search::walks::cluster::WalkedCluster;
-use crate::run::search::walks::race_plan::RacePlan;
+use crate::run::search::walks::race_plan::LeaderRemoval;
 use crate::run::search::walks::style::draw_share;
 use crate::sim::stepping::{HandledStep, SentCount};
 
 /// The multicasts after which a leader is taken away again if no other node has taken its place.
 const UNOPPOSED_MULTICASTS: u64 = 20;
-
-/// The most multicasts of a successor after which a leader returns early.
-const MAX_MULTICASTS_UNTIL_RETURN: u64 = 3;
 
 /// Follows the multicasts of a race, so that no node leads for long.
 #[derive(Default)]
@@ -22,45 +19,33 @@ pub(super) struct Succession {
     /// The node that leads, and the multicasts that it may still send.
     leader: Option<(NodeId, u64)>,
     /// The node that was taken away last, and the multicasts that it has sent since.
-    unseated: Option<(NodeId, u64)>,
-    /// The multicasts of others until that node returns. With `None` it returns when the next one goes.
-    until_return: Option<u64>,
+    removed: Option<(NodeId, u64)>,
 }
 
 impl Succession {
-    /// Counts a multicast, and returns the kind of the turn that follows it, if any.
-    fn add_multicast(&mut self, node: NodeId, plan: &RacePlan, stream: &mut Stream) -> Option<TurnKind> {
-        let is_due = match &mut self.unseated {
-            Some((unseated, _)) if *unseated == node && self.leader.is_some() => return None,
-            Some((unseated, count)) if *unseated == node => {
+    /// Counts a multicast, and returns whether its sender must be taken away now.
+    fn add_multicast(&mut self, node: NodeId, removal: LeaderRemoval, stream: &mut Stream) -> bool {
+        let is_due = match &mut self.removed {
+            // A former leader may go on sending into its partition. That matters only without a successor.
+            Some((removed, count)) if *removed == node => {
                 *count += 1;
-                if *count < UNOPPOSED_MULTICASTS {
-                    return None;
-                }
-                true
+                self.leader.is_none() && *count >= UNOPPOSED_MULTICASTS
             }
-            Some(_) | None => self.extend_streak(node, plan, stream) == 0,
+            Some(_) | None => self.count_for_leader(node, removal, stream) == 0,
         };
 
         if is_due {
-            let returns_early = draw_share(stream) < plan.return_chance;
-            let until_return = returns_early.then(|| 1 + stream.below(MAX_MULTICASTS_UNTIL_RETURN));
-            *self = Succession { leader: None, unseated: Some((node, 0)), until_return };
-            return Some(TurnKind::Unseating);
+            *self = Succession { leader: None, removed: Some((node, 0)) };
         }
-
-        self.until_return = self.until_return.map(|count| count - 1);
-        self.until_return.take_if(|count| *count == 0)?;
-        self.unseated = None;
-        Some(TurnKind::Return)
+        is_due
     }
 
     /// Takes the sender of a multicast for the leader. Returns the number of multicasts that it has left.
-    fn extend_streak(&mut self, node: NodeId, plan: &RacePlan, stream: &mut Stream) -> u64 {
-        let [least, most] = plan.streak;
+    fn count_for_leader(&mut self, node: NodeId, removal: LeaderRemoval, stream: &mut Stream) -> u64 {
+        let LeaderRemoval { min_multicasts, max_multicasts, .. } = removal;
         let allowed = match self.leader {
             Some((leader, remaining)) if leader == node => remaining,
-            Some(_) | None => least + stream.below(most - least + 1),
+            Some(_) | None => min_multicasts + stream.below(max_multicasts - min_multicasts + 1),
         };
         self.leader = Some((node, allowed - 1));
         allowed - 1
@@ -72,13 +57,12 @@ impl Course<'_> {
     pub(super) fn choose_race_turn(&mut self, step: HandledStep, stream: &mut Stream) -> Option<TurnKind> {
         let plan = self.style.race.as_ref()?;
         match step.sent {
-            SentCount::Several if !plan.unseatings.is_empty() && self.multicaster == Some(step.node) => {
-                self.succession.add_multicast(step.node, plan, stream)
+            SentCount::Several if self.multicaster == Some(step.node) => {
+                let is_due = self.succession.add_multicast(step.node, plan.leader_removal?, stream);
+                is_due.then_some(TurnKind::LeaderRemoval)
             }
-            SentCount::One if !plan.has_one_victim || step.node == self.style.victim => {
-                (draw_share(stream) < plan.amnesia_chance).then_some(TurnKind::Amnesia)
-            }
-            SentCount::None | SentCount::One | SentCount::Several => None,
+            SentCount::One => (draw_share(stream) < plan.restart_chance).then_some(TurnKind::SenderRestart),
+            SentCount::None | SentCount::Several => None,
         }
     }
 
@@ -93,12 +77,12 @@ impl Course<'_> {
         stream: &mut Stream,
     ) {
         let (Cue::Step { step, .. }, Some(plan)) = (cue, &self.style.race) else { return };
-        let chosen = if kind == TurnKind::Amnesia {
-            self.walks.find_single_restart().expect("a race with amnesia may restart nodes")
+        let chosen = if kind == TurnKind::SenderRestart {
+            self.walks.find_single_restart().expect("a race with such turns may restart nodes")
         } else {
-            let unseating = stream.pick_one(&plan.unseatings);
+            let removal = plan.leader_removal.expect("a race with such turns takes leaders away");
             self.end_faults_of_turns(at, cluster);
-            unseating
+            removal.chosen
         };
 
         let targets = self.draw_targets(cue, stream).aim_at(step.node);
@@ -106,13 +90,13 @@ impl Course<'_> {
     }
 
     /// Sends the requests that are due: in some races one to each of several nodes, and otherwise one.
-    pub(super) fn send_volley(&mut self, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
-        let size = self.style.race.as_ref().map_or(1, |plan| plan.volley_size);
-        if size == 1 {
+    pub(super) fn send_due_requests(&mut self, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
+        let count = self.style.race.as_ref().map_or(1, |plan| plan.concurrent_requests);
+        if count == 1 {
             return self.send_request(self.preferred_node(), cluster, stream);
         }
 
-        for node in stream.pick_many(self.walks.nodes.clone(), size) {
+        for node in stream.pick_many(self.walks.nodes.clone(), count) {
             self.send_request(Some(node), cluster, stream);
         }
     }
