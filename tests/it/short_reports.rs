@@ -177,7 +177,7 @@ fn results_without_evidence_have_no_diagram() {
           expected  the verdict fail, but it is pass. If you fixed the bug, keep the file as a regression
                     test: `regress` in place of `run` expects a pass
           rerun     rumormill run quickstart --seed 7 --set expect.verdict=fail
-          more      `view` in place of `run` draws it; `replay` lists every event; --verbose has all figures
+          more      `view` in place of `run` shows it; `replay` lists every event; --verbose has all figures
 
         UNKNOWN  gossip · broadcast · 5 nodes · seed 0
                  This run proves nothing: no value from a client was acknowledged, so there is nothing to

@@ -135,7 +135,7 @@ enum Command {
     Judge(judge::Args),
     /// Print a run event by event.
     Replay(replay::Args),
-    /// Draw a run as a page for your browser.
+    /// Show a run as a page in your browser.
     View(view::Args),
     /// Find the moment at which a failure became inevitable.
     ///

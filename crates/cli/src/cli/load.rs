@@ -312,7 +312,7 @@ pub(super) fn read_document(name: &str) -> Result<Document, Failure> {
     let text = read_scenario(name)?;
     if is_trace(&text) {
         let text = format!(
-            "{name}: this is a trace, not a scenario; `{} replay` prints it, and `view` draws it. All other commands need the scenario \
+            "{name}: this is a trace, not a scenario; `{} replay` prints it, and `view` shows it. All other commands need the scenario \
              of that run, with the same --seed",
             program_path()
         );

@@ -173,7 +173,7 @@ impl FileResult {
                 let path = from_os(path.as_os_str());
                 self.rerun = Some(loaded.run_command(&shell_word(&path)));
                 self.saved = Some(path);
-                vec![found, Row::text("more", "`view` in place of `run` draws it; `shrink` makes it smaller")]
+                vec![found, Row::text("more", "`view` in place of `run` shows it; `shrink` makes it smaller")]
             }
         }
     }
@@ -405,7 +405,7 @@ impl Regression<'_> {
         let rows = match &retest.neighbours {
             Some(neighbours) => result.add_neighbours(neighbours, &loaded),
             None => {
-                vec![Row::text("more", "`view` in place of `regress` draws it; `replay` lists every event")]
+                vec![Row::text("more", "`view` in place of `regress` shows it; `replay` lists every event")]
             }
         };
 

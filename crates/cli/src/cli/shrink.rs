@@ -160,7 +160,7 @@ pub(super) fn write_page(protocol: &dyn Protocol, result: &ShrinkResult, html: &
 
 /// What else can be done with a scenario that needs no shrinking.
 pub(super) const SMALL_RUN_HINT: &str =
-    "`view` in place of `run` draws it; `replay` lists every event; --verbose has all figures";
+    "`view` in place of `run` shows it; `replay` lists every event; --verbose has all figures";
 
 /// Returns the short report of the smallest run. `findings` has what the command knows besides the search.
 pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findings: Findings<'_>) -> String {

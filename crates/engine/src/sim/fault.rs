@@ -54,7 +54,7 @@ pub struct Fault {
     /// Start of the fault.
     pub at: Time,
     /// Duration of the fault, or "ever": it never ends.
-    /// Without this key, the fault lasts until the end of the storm, the phase with load and faults.
+    /// Without this key, the fault lasts until the end of the load.
     #[serde(rename = "for", default, skip_serializing_if = "Option::is_none", with = "duration")]
     #[schemars(schema_with = "duration::schema")]
     pub lasts: Option<Span>,

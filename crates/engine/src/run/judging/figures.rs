@@ -27,7 +27,7 @@ const FIGURES: [(Figure, MetricFn); 24] = [
         Figure::number(
             "msgs_per_value",
             "messages between nodes for each operation that may change state, so reads do not count as operations. Retries count, also \
-             those after the storm",
+             those after the load",
         )
         .headline(),
         |counts, stats| match stats.changes {

@@ -42,7 +42,7 @@ pub struct KafkaConfig {
 struct Written {
     /// Operations per second, over all clients together.
     rate: f64,
-    /// How long clients send requests. The storm, which is the phase with faults, ends then.
+    /// How long clients send requests. Faults end then, too.
     time_limit: Span,
     /// Which client sends the next request.
     workers: ClientAssignment,

@@ -13,7 +13,7 @@ const LEAVE_STREAM: u64 = 2;
 config_with_load! {
     schema_name: "Membership",
     rate_doc: "Operations per second, over all clients together. Each asks a node for its list.",
-    /// Number of nodes that leave permanently, at random times in the middle third of the storm.
+    /// Number of nodes that leave permanently, at random times in the middle third of the load.
     pub leaves: u32,
 }
 

@@ -76,7 +76,7 @@ const OTHER_FIGURES: [Figure; 9] = [
     Figure::count("unnoticed", "the failures that ended while observers still listed the node"),
     Figure::span(
         "agreed_after",
-        "the time from the end of the storm until the last change of a list: the last time that a node which is live in the end added or removed \
+        "the time from the end of the load until the last change of a list: the last time that a node which is live in the end added or removed \
          another. It is never if a list is wrong in the end",
     )
     .headline(),

@@ -50,9 +50,8 @@ pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
             let is_created = probed.get(path).is_some_and(|record| record.is_wanted);
             // Files that are only listed, such as the segments of a log, have other names after a first
             // start.
-            let is_listed_data =
-                records[path].is_listed && path.parent().is_some_and(|it| has_data(it, top, &probed));
-            is_created || is_listed_data
+            let is_in_data_folder = || path.parent().is_some_and(|it| has_data(it, top, &probed));
+            is_created || (records[path].is_listed && is_in_data_folder())
         });
         leftovers.extend(suspects);
     }
@@ -62,8 +61,8 @@ pub(super) fn find_leftovers(session: &Session) -> BTreeSet<PathBuf> {
     let read_paths: Vec<_> = list_paths(RealEntry::File).filter(is_read).chain(&kept).collect();
     let folders = list_paths(RealEntry::Folder).filter(|folder| {
         let is_in_project = folder.parent().is_some_and(|parent| parent.starts_with(top));
-        let has_read_path = read_paths.iter().any(|path| path.starts_with(folder));
-        records[*folder].is_wanted && is_in_project && !has_read_path
+        let has_read_path = || read_paths.iter().any(|path| path.starts_with(folder));
+        records[*folder].is_wanted && is_in_project && !has_read_path()
     });
     leftovers.iter().chain(folders).cloned().collect()
 }
@@ -74,6 +73,7 @@ fn is_about_real_file(stop: &Stop) -> bool {
 
 /// Makes probes in which the leftovers and the suspects are missing, until the hosts miss no suspect. One
 /// that they miss is an input of theirs, so it is removed from the suspects, and the next probe has it.
+/// After a probe that fails, that holds only for the last one that they have missed.
 ///
 /// Returns what the last probe has seen, or `None` if no suspect remains or [`MAX_PROBES`] are not enough.
 fn probe(
