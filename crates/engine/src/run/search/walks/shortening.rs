@@ -6,7 +6,7 @@
 //! before one. Walks with late messages are therefore shortened as far as possible here.
 
 use super::rarity::Rarity;
-use super::variations::draw_variation;
+use super::variations::{draw_max_turns, draw_variation};
 use super::walker::{Guide, Recipe};
 use super::{DrawnBase, Walker, Walks};
 use crate::run::judging::Summary;
@@ -57,9 +57,9 @@ impl FailingWalk {
 
     /// Returns the scenario of a shorter walk that fails for the same reason, if it finds one.
     ///
-    /// It tries random variations of the best walk so far, and also new walks while that has many faults. It
-    /// stops when the shrinker can do the rest, when many events have brought no gain, or when `keep_going`
-    /// returns `false`. Each number of an `attempt` tries other variations.
+    /// It tries random variations of the best walk so far, and shorter new walks. It stops when the shrinker
+    /// can do the rest, when many events have brought no gain, or when `keep_going` returns `false`. Each
+    /// number of an `attempt` tries other variations.
     pub fn shorten(
         &self,
         protocol: &dyn Protocol,
@@ -84,7 +84,8 @@ impl FailingWalk {
             let (key, guide) = match &candidate {
                 Some(recipe) => (recipe.key, Guide::Recipe(recipe)),
                 None => {
-                    let guide = Guide::Rarity { rarity: &mut rarity, max_turns: best_count };
+                    let max_turns = draw_max_turns(&best_recipe, stream);
+                    let guide = Guide::Rarity { rarity: &mut rarity, max_turns };
                     (self.recipe.key.with(stream.next_word()), guide)
                 }
             };

@@ -193,6 +193,8 @@ impl Style {
     fn into_race(self, walks: &Walks, stream: &mut Stream) -> Style {
         let has_leader = walks.habits.talks_when_idle;
         let step_counts: &[f64] = if has_leader { &[300.0, 600.0, 900.0] } else { &[250.0, 500.0] };
+        // In the first batches races are shorter. They find as much for their events, and shrink sooner.
+        let length_factor = if matches!(walks.size, WalkSize::Small { .. }) { 0.5 } else { 1.0 };
 
         // Each entry of this list lets a further percent of the steps have a turn. Bursts share these turns.
         let mut moves = Vec::new();
@@ -210,7 +212,7 @@ impl Style {
         Style {
             moves,
             deferred_moves: Vec::new(),
-            step_count: (to_size_factor(walks) * stream.pick_one(step_counts)) as u32,
+            step_count: (to_size_factor(walks) * length_factor * stream.pick_one(step_counts)) as u32,
             turn_chance,
             request_chance: 0.0,
             end_chance: 0.5,

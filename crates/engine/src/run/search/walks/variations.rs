@@ -3,14 +3,22 @@
 
 use std::ops::Range;
 
+use super::style::draw_between;
 use super::walker::{Cue, Recipe, Turn, TurnKind};
 use crate::base::rng::Stream;
 use crate::sim::late_messages::{LateChoice, LatePlan, MessagePlace};
 use crate::sim::script::scale;
 
-/// Above this number of faults, changes that keep little of a walk are tried, too. A long one may depend on
-/// luck that no part of it has.
+/// Above this number of faults, most changes keep little of a walk. A long one may depend on luck that no
+/// part of it has.
 const MANY_FAULTS: usize = 10;
+
+/// The bounds of the turns of a new walk, as shares of those of the best one. A short walk fails less often,
+/// but it costs less, and gains more.
+const NEW_WALK_SHARES: [f64; 2] = [0.1, 0.6];
+
+/// The fewest turns to which a new walk is limited.
+const MIN_NEW_TURNS: usize = 2;
 
 /// A way to get a candidate from the best walk so far.
 #[derive(Clone, Copy)]
@@ -34,9 +42,7 @@ fn list_variations(best: &Recipe, fault_count: usize) -> Vec<Variation> {
     use Variation::*;
     let is_long = fault_count > MANY_FAULTS;
     let mut variations = vec![EarlierEnd, FewerTurns, FewerTurns, FewerTurns];
-    if is_long {
-        variations.extend([NewWalk; 2]);
-    }
+    variations.extend(std::iter::repeat_n(NewWalk, if is_long { 8 } else { 2 }));
     if best.late_messages.is_none() || fault_count == 1 {
         return variations;
     }
@@ -95,6 +101,12 @@ pub(super) fn draw_variation(
         Variation::OneLateMessage => keep_one_late_message(&mut candidate, original, stream),
     }
     Some(candidate)
+}
+
+/// Draws the limit on the turns of a new walk that should replace the `best` one.
+pub(super) fn draw_max_turns(best: &Recipe, stream: &mut Stream) -> usize {
+    let [least, most] = NEW_WALK_SHARES;
+    MIN_NEW_TURNS + (best.turns.len() as f64 * draw_between(least, most, stream)) as usize
 }
 
 /// Replaces the late messages of a candidate by one that has the type of any of them, and a new delay.
