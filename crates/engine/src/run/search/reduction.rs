@@ -6,6 +6,7 @@ use super::protocol::Protocol;
 use super::shrink::excerpts::find_excerpt;
 use super::shrink::position::SearchPosition;
 use super::shrink::search::Search;
+use super::shrink::step_count;
 use super::unknown_runs::is_lost_to_wipes;
 use super::variation::with_chance;
 use super::walks::FailingWalk;
@@ -42,7 +43,7 @@ impl FailingRun {
     }
 }
 
-/// The stages of a reduction that can take long, in their order.
+/// The stages of a reduction that can take long, in the order of their first turns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReductionStage {
     Walks,
@@ -113,7 +114,9 @@ impl<'a> Reduction<'a> {
 
             other.remove_idle_faults();
             other.shrink(limit);
-            if other.position.is_none() && other.count_faults() < self.count_faults() {
+            let is_smaller = other.count_faults() < self.count_faults()
+                && step_count(&other.smallest) < step_count(&self.smallest);
+            if is_smaller && other.position.is_none() {
                 self.smallest = other.smallest;
                 self.summary = other.summary;
             }

@@ -201,7 +201,7 @@ impl LateMessages {
         *count
     }
 
-    /// Names a message that is sent now, with the time at which it is due, and moves on to its bit of the mask.
+    /// Names a message that is sent now, with the time at which it is due, and turns the mask to its bit.
     /// Returns `None` if the plan does not apply to it.
     fn identify(&mut self, envelope: Envelope, planned: Delivery) -> Option<Late> {
         let Envelope { src, dst, sent } = envelope;

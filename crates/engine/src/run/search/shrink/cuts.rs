@@ -25,7 +25,7 @@ const TIME_AFTER_CITED_REQUEST: Span = Span::from_secs(1);
 const MIN_STEPS_TO_GUESS: usize = 12;
 
 /// Minimum number of uncited requests that may matter only by their number.
-const MIN_REQUESTS_TO_BISECT: usize = 32;
+const MIN_FLOOD_REQUESTS: usize = 32;
 
 /// The `max_events` of a scenario that has used up the default. It is the least that a hunt allows a run.
 const FLOOD_EVENTS: u64 = 5_000_000;
@@ -67,8 +67,8 @@ pub(super) enum Cut {
     /// Keeps only the last `1 / n` of the storm, and moves it to the beginning.
     End(u64),
     /// Drops the last `1 / n` of the uncited requests, if there are many. A flood fails from some number of
-    /// requests on, whichever they are. These cuts find that number by bisection, whereas the passes over the
-    /// list take a run for each request.
+    /// requests on, whichever they are. Ever smaller cuts reach that number in a few runs, whereas the
+    /// passes over the list take a run for each request.
     LastRequests(usize),
     /// Keeps only the cited requests, and the writes that have not failed.
     Effective,
@@ -160,7 +160,7 @@ fn time_at_fraction(scenario: &Scenario, count: u64, total: u64) -> Option<Time>
 /// Drops the last of so many equal parts of the uncited requests. Returns `None` if they are only a few.
 fn without_last_requests(scenario: &Scenario, clues: &Clues, parts: usize) -> Option<Scenario> {
     let uncited = List::Operations.positions(scenario, clues, Entries::Uncited);
-    if uncited.len() < MIN_REQUESTS_TO_BISECT {
+    if uncited.len() < MIN_FLOOD_REQUESTS {
         return None;
     }
 

@@ -75,7 +75,8 @@ pub(super) struct LeaderChangePlan {
     pub(super) leader_chance: f64,
     /// The probability that a follower misses the last requests of that leader.
     pub(super) lag_chance: f64,
-    /// The probability that the absent replica restarts at once, and so begins an election of its own.
+    /// The probability that the absent replica restarts at once. If it is isolated, it then begins an
+    /// election of its own.
     pub(super) absent_restart_chance: f64,
     /// The probability that a new leader may serve for a while before the next turn.
     pub(super) term_chance: f64,

@@ -59,7 +59,7 @@ impl FailingWalk {
     ///
     /// It tries random variations of the best walk so far, and shorter new walks. It stops when the shrinker
     /// can do the rest, when many events have brought no gain, or when `keep_going` returns `false`. Each
-    /// number of an `attempt` tries other variations.
+    /// `attempt` draws other variations.
     pub fn shorten(
         &self,
         protocol: &dyn Protocol,

@@ -9,22 +9,22 @@ use crate::base::rng::Stream;
 use crate::sim::late_messages::{LateChoice, LatePlan, MessagePlace};
 use crate::sim::script::scale;
 
-/// Above this number of faults, most changes keep little of a walk. A long one may depend on luck that no
-/// part of it has.
+/// Above this number of faults, new walks are drawn more often. A long walk may depend on luck that no part
+/// of it has.
 const MANY_FAULTS: usize = 10;
 
 /// The bounds of the turns of a new walk, as shares of those of the best one. A short walk fails less often,
 /// but it costs less, and gains more.
 const NEW_WALK_SHARES: [f64; 2] = [0.1, 0.6];
 
-/// The fewest turns to which a new walk is limited.
-const MIN_NEW_TURNS: usize = 2;
+/// The turns that a new walk may have beyond its share.
+const EXTRA_NEW_TURNS: usize = 2;
 
 /// A way to get a candidate from the best walk so far.
 #[derive(Clone, Copy)]
 enum Variation {
     NewWalk,
-    /// It changes nothing before that end, so it keeps a failure that was already certain by then.
+    /// The last turns go. All earlier events stay, and so does a failure that they have made certain.
     EarlierEnd,
     FewerTurns,
     /// Some turns send a request in place of their move.
@@ -47,7 +47,7 @@ fn list_variations(best: &Recipe, fault_count: usize) -> Vec<Variation> {
         return variations;
     }
 
-    // Most stragglers are needless, whereas one message that waits for a similar one is often the whole cause.
+    // Most stragglers are needless. But one message that waits for a similar one is often the whole cause.
     if best.has_stragglers() {
         variations.extend([FewerLateMessages; 5]);
         variations.extend([FewerLateTypes, FewerLateTypes, NoLateMessage]);
@@ -106,7 +106,7 @@ pub(super) fn draw_variation(
 /// Draws the limit on the turns of a new walk that should replace the `best` one.
 pub(super) fn draw_max_turns(best: &Recipe, stream: &mut Stream) -> usize {
     let [least, most] = NEW_WALK_SHARES;
-    MIN_NEW_TURNS + (best.turns.len() as f64 * draw_between(least, most, stream)) as usize
+    EXTRA_NEW_TURNS + (best.turns.len() as f64 * draw_between(least, most, stream)) as usize
 }
 
 /// Replaces the late messages of a candidate by one that has the type of any of them, and a new delay.

@@ -1,7 +1,6 @@
 //! Whole property tests, whose only property is the verdict of the judge.
 
 use std::ops::ControlFlow;
-use std::time::Duration;
 
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::allowance::Budget;
@@ -24,9 +23,9 @@ use crate::scenario::Scenario;
 /// The number of cases that are added at a time, while too few have a verdict.
 const FURTHER_CASES: u32 = 4;
 
-/// The time after which a search checks determinism, unless it ends sooner. Most bugs show before that, and a
-/// failing run is checked anyway.
-const DETERMINISM_CHECK_DELAY: Duration = Duration::from_millis(700);
+/// The number of cases after which a search checks determinism, unless it ends sooner. Most bugs show before
+/// that, and their shrunk runs are checked anyway.
+const CASES_BEFORE_DETERMINISM_CHECK: u64 = 10;
 
 impl Storms {
     /// Searches for a failure as a hunt does, on all cores, and asserts that there is none.
@@ -114,8 +113,8 @@ impl Storms {
         final_case
     }
 
-    /// Asserts that the first small walk of the search is deterministic and, if time allows, that its first
-    /// whole run is. Each is checked only once.
+    /// Asserts that the first small walk of the search and its first whole run are deterministic. Each is
+    /// checked only once. The end of the time abandons only a run that is unusually large.
     fn check_determinism(&self, allowance: Allowance) {
         let walk = lock(&self.cases).unchecked_walk.take();
         if let Some(scenario) = walk {
@@ -124,7 +123,7 @@ impl Storms {
 
         let whole_run = lock(&self.cases).unchecked_run.take();
         if let Some(scenario) = whole_run {
-            allowance.spend(|| self.assert_deterministic(&scenario));
+            allowance.spend_with_reserve(|| self.assert_deterministic(&scenario));
         }
     }
 
@@ -152,10 +151,8 @@ impl Storms {
             match seed - first_seed {
                 0 => lock(&self.cases).unchecked_walk = Some(case.scenario),
                 SMALL_BATCH_COUNT => lock(&self.cases).unchecked_run = Some(case.scenario),
+                CASES_BEFORE_DETERMINISM_CHECK => self.check_determinism(allowance),
                 _ => {}
-            }
-            if allowance.elapsed() >= DETERMINISM_CHECK_DELAY {
-                self.check_determinism(allowance);
             }
             ControlFlow::Continue(())
         };
@@ -221,6 +218,8 @@ impl Storms {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::super::storms;
     use super::*;
     use crate::protocol::gossip::Gossip;

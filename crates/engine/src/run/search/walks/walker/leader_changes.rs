@@ -304,7 +304,7 @@ impl Course<'_> {
 
         // A load that pauses still has one request for the absent leader, and one for its successor.
         let load = if plan.pauses_load { Load::Paused } else { Load::Steady };
-        if load == Load::Paused {
+        if load == Load::Paused && !self.is_over(cluster) {
             self.send_request(None, cluster, stream);
         }
         let mut has_successor = false;
@@ -318,7 +318,7 @@ impl Course<'_> {
             }
         });
 
-        if load == Load::Paused {
+        if load == Load::Paused && !self.is_over(cluster) {
             self.send_request(None, cluster, stream);
         }
 
