@@ -163,7 +163,7 @@ fn each_misspelt_word_is_reported_with_position_and_suggestion() {
         all_words(&schema).into_iter().filter(|word| !sites.contains_key(word)).collect();
     assert!(
         unused.is_empty(),
-        "everything.json, TURNS and OTHERS use every key and word, but not {unused:#?}"
+        "everything.json, ALTERNATIVES and OTHERS use every key and word, but not {unused:#?}"
     );
 
     let workspace = Workspace::new();

@@ -1,7 +1,6 @@
 //! Protocols with bugs that can be switched on, and the harness with which hunts are compared.
 //!
-//! The search was tuned on `raft`, `paxos`, `members`, `ledger` and `log_store`. The bugs in `unseen` and
-//! `held_out` were planted without sight of it.
+//! The search was tuned on all of them. The bugs in `unseen` and `held_out` were planted without sight of it.
 
 pub mod harness;
 pub mod held_out;

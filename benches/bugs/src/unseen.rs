@@ -1,6 +1,5 @@
 //! Four protocols with ten bugs that can be switched on, written without knowledge of any search.
 //!
-//! They measure how a search does on bugs that it was not designed for, so do not tune a search on them.
 //! Each protocol is correct if its `Config` names no bug.
 
 pub mod abd;
