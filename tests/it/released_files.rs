@@ -12,6 +12,7 @@ use std::process::Output;
 use rumormill_engine::sim::ENGINE;
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
+mod node_tests;
 mod replicas;
 #[path = "../released/restore.rs"]
 mod restore;
@@ -49,6 +50,14 @@ fn list_releases_since(engine: u32) -> Vec<PathBuf> {
 /// Returns the folder of the release that `add.sh` is registering, if any.
 fn find_new_release() -> Option<PathBuf> {
     std::env::var_os("RELEASE").map(PathBuf::from)
+}
+
+/// Runs `body` in a working directory. This changes the whole process, so call it within `capture_notes`.
+fn run_in(directory: &Path, body: impl FnOnce()) {
+    let previous = std::env::current_dir().unwrap();
+    std::env::set_current_dir(directory).unwrap();
+    body();
+    std::env::set_current_dir(previous).unwrap();
 }
 
 /// Returns all releases, or at the quick size only the newest.

@@ -17,7 +17,7 @@ test_tokio() (cd crates/tokio && cargo test --locked --target-dir "$target/tokio
 cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
-RELEASE=$staged cargo test --locked --test it -- released_files::rust_nodes released_files::replicas
+RELEASE=$staged cargo test --locked --test it -- released_files::rust_nodes released_files::node_tests released_files::replicas
 RELEASE=$staged test_tokio
 
 mkdir -p "$release"

@@ -5,13 +5,12 @@
 
 use std::collections::BTreeSet;
 use std::panic::catch_unwind;
-use std::path::Path;
 
 use rumormill::replicas::{Budget, Order, Replicas, Update};
 use serde::{Deserialize, Serialize};
 use support::capture_notes;
 
-use super::{find_new_release, list_releases_since, restore_folder};
+use super::{find_new_release, list_releases_since, restore_folder, run_in};
 
 /// The working directory of the failing tests, within the folder of a release.
 const TESTS: &str = "files/replicas";
@@ -83,13 +82,6 @@ fn test_set(name: &str, bug: &'static str, budget: Budget) {
 /// Returns the message with which the test of a bug fails.
 fn run_failing_test(bug: &'static str) -> String {
     *catch_unwind(|| test_set(bug, bug, Budget::Cases(20))).unwrap_err().downcast().unwrap()
-}
-
-fn run_in(directory: &Path, body: impl FnOnce()) {
-    let previous = std::env::current_dir().unwrap();
-    std::env::set_current_dir(directory).unwrap();
-    body();
-    std::env::set_current_dir(previous).unwrap();
 }
 
 #[test]

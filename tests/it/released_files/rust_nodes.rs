@@ -40,10 +40,10 @@ const SCENARIO: &str = r#"{
 
 /// A set that replaces its file at each write. Stored files depend on it, so it must keep its calls and its
 /// bug.
-struct Store<const SYNCS_DATA: bool>(Vec<Value>);
+pub(super) struct Store<const SYNCS_DATA: bool>(Vec<Value>);
 
-type CorrectStore = Store<true>;
-type BrokenStore = Store<false>;
+pub(super) type CorrectStore = Store<true>;
+pub(super) type BrokenStore = Store<false>;
 
 impl<const SYNCS_DATA: bool> Store<SYNCS_DATA> {
     fn open() -> io::Result<Self> {
