@@ -64,7 +64,7 @@ jobs:
           - { runner: ubuntu-24.04-arm, rust: stable }
           # The tasks of maintainers need Unix.
           - { runner: windows-latest, rust: stable, options: --exclude xtask --exclude gate }
-          - { runner: ubuntu-latest, rust: "1.91" }
+          - { runner: ubuntu-latest, rust: "1.100" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     env:

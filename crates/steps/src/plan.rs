@@ -78,8 +78,7 @@ impl Plan {
     /// Adds the role of the latest hosts.
     pub fn add_role(&mut self, mut role: RolePlan) -> &mut RolePlan {
         role.host_count = self.hosts.iter().filter(|host| host.role == self.roles.len()).count();
-        self.roles.push(role);
-        self.roles.last_mut().expect("a role has been added")
+        self.roles.push_mut(role)
     }
 
     /// # Panics

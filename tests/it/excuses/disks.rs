@@ -38,9 +38,9 @@ struct Store {
 
 impl Store {
     fn open(&mut self, reaction: Reaction) -> io::Result<()> {
-        let parse = |record: &[u8]| Value::parse(std::str::from_utf8(record).ok()?.trim()).ok();
+        let parse = |record: &[u8; RECORD_BYTES]| Value::parse(std::str::from_utf8(record).ok()?.trim()).ok();
         let log = File::options().append(true).create(true).open("log")?;
-        let elements: Vec<Value> = fs::read("log")?.chunks_exact(RECORD_BYTES).map_while(parse).collect();
+        let elements: Vec<Value> = fs::read("log")?.as_chunks().0.iter().map_while(parse).collect();
         log.set_len((elements.len() * RECORD_BYTES) as u64)?;
         if matches!(reaction, Reaction::Rewrites(_)) {
             File::options().write(true).open("log")?.write_all(&fs::read("log")?)?;

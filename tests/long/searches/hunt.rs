@@ -91,7 +91,8 @@ fn requests_of_a_batch_are_sent_almost_at_once() {
     let text = reactive_scenario(0, &json!(["pause"])).replacen('{', r#"{"load_ranges":{"batch":[4,4]},"#, 1);
     let operations = explicit(caspaxos, &read(caspaxos, "s", &text).unwrap()).operations.unwrap();
     assert!(operations.len() > 80 && operations.is_sorted_by_key(|operation| operation.at));
-    assert!(operations.chunks_exact(4).all(|batch| batch[3].at.since(batch[0].at).as_nanos() < 1_500_000));
+    let (batches, _) = operations.as_chunks::<4>();
+    assert!(batches.iter().all(|[first, .., last]| last.at.since(first.at).as_nanos() < 1_500_000));
     assert!(operations.last().unwrap().at.as_nanos() > 6_000_000_000);
 }
 

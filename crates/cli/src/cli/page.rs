@@ -88,7 +88,7 @@ impl<'a> RunPage<'a> {
             recording,
             members: scenario.members(),
             // Listed edges replace the topology.
-            topology: Some(scenario.topology).filter(|_| scenario.edges.is_none()),
+            topology: scenario.edges.is_none().then_some(scenario.topology),
             topology_seed: scenario.graph_seed(),
             name: &scenario.name,
             subject: &report.subject,

@@ -68,8 +68,9 @@ fn find_flaw_of_times(events: &[Event], operation_count: usize) -> Option<String
         }
     }
 
-    let has_overlap =
-        events.windows(2).any(|pair| pair[1].side == Side::End && pair[0].operation != pair[1].operation);
+    let has_overlap = events
+        .array_windows()
+        .any(|[previous, event]| event.side == Side::End && previous.operation != event.operation);
     (has_overlap && !has_durations).then(|| "each completion repeats the time of its invocation".to_owned())
 }
 

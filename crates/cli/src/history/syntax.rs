@@ -81,7 +81,8 @@ pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing
     let mut indexed = indexed.unwrap_or_default();
     let is_sorted = indexed.iter().filter_map(|(index, ..)| *index).is_sorted();
     indexed.sort_unstable();
-    let is_distinct = indexed.windows(2).all(|pair| pair[0].0.is_none() || pair[0].0 != pair[1].0);
+    let is_distinct =
+        indexed.array_windows().all(|[(index, ..), (next, ..)]| index.is_none() || index != next);
 
     if is_distinct && !is_sorted {
         pairing = Pairing::default();

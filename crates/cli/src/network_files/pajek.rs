@@ -47,9 +47,8 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
             (_, [target, more @ ..]) if is_in_edges => {
                 let weight =
                     more.first().filter(|word| is_quantity(word)).map(|word| attribute("weight", word));
-                let pairs = more[usize::from(weight.is_some())..]
-                    .chunks_exact(2)
-                    .map(|pair| attribute(pair[0], pair[1]));
+                let (pairs, _) = more[usize::from(weight.is_some())..].as_chunks();
+                let pairs = pairs.iter().map(|&[name, value]| attribute(name, value));
                 edges.push(([*first, *target], weight.into_iter().chain(pairs).collect(), line));
             }
             (id, more) if !is_in_edges && id.parse().is_ok_and(|id| (1..=count).contains(&id)) => {

@@ -177,7 +177,7 @@ pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     };
 
     let mut kinds: Vec<String> = faults.iter().take(MAX_DESCRIBED_FAULTS).map(describe).collect();
-    if faults.len() > MAX_DESCRIBED_FAULTS || kinds.windows(2).any(|pair| pair[0] == pair[1]) {
+    if faults.len() > MAX_DESCRIBED_FAULTS || kinds.array_windows().any(|[kind, next]| kind == next) {
         let groups = count_by_name(faults.iter().map(|(fault, _)| &fault.fault), FaultKind::description);
         kinds = groups.into_values().map(|(kind, count)| count_faults(kind, count)).collect();
     }

@@ -85,7 +85,8 @@ impl Trajectory {
 /// count. Returns `None` if their probability is below `MIN_P_ALL`.
 pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     // Entry i is the probability that the last node is informed in round i + 1.
-    let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair[0], pair[1]).max(0.0)).collect();
+    let pmf: Vec<f64> =
+        states.array_windows().map(|&[before, after]| p_completes(before, after).max(0.0)).collect();
     let total: f64 = pmf.iter().sum();
     if total < MIN_P_ALL {
         return None;

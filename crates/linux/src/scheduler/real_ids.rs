@@ -216,7 +216,7 @@ fn translate_signalfd_read(node: &mut Node, id: ThreadId, call: &Syscall, length
         records.extend(bytes);
     }
 
-    for record in records.chunks_exact_mut(RECORD_BYTES as usize) {
+    for record in records.as_chunks_mut::<{ RECORD_BYTES as usize }>().0 {
         // The sender is in field 3, the status of a child in field 10, and its two CPU times follow from
         // field 14.
         let fields = record.as_chunks_mut::<4>().0;

@@ -57,7 +57,7 @@ impl TimeFormat {
 
         let is_early = times.first().is_some_and(|first| first.as_nanos() < NANOS_PER_SECOND);
         let mut format = TimeFormat { decimals: if is_early { 3 } else { 2 } };
-        while times.windows(2).any(|pair| format.round(pair[0]) == format.round(pair[1])) {
+        while times.array_windows().any(|&[time, next]| format.round(time) == format.round(next)) {
             format.decimals += 1;
         }
         format

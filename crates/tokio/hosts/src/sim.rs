@@ -181,8 +181,7 @@ impl Sim {
     }
 
     fn add_role<S>(&mut self, role: RolePlan) -> Role<'_, S> {
-        self.programs.push(ProgramPlan::default());
-        Role::new(self.plan.add_role(role), self.programs.last_mut().expect("a role has been added"))
+        Role::new(self.plan.add_role(role), self.programs.push_mut(ProgramPlan::default()))
     }
 
     pub(crate) fn program_of(&self, host: NodeId) -> &ProgramPlan {

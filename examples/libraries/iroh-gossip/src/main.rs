@@ -35,8 +35,7 @@ impl IrohNode {
         for effect in effects {
             match effect {
                 OutEvent::SendMessage(to, message) => {
-                    let bytes =
-                        postcard::to_stdvec(&message).expect("the library's own message can be written");
+                    let bytes = postcard::to_vec(&message).expect("the library's own message can be written");
                     self.connections.send(ctx, to, Packet::new(bytes));
                 }
                 OutEvent::EmitEvent(_, proto::Event::Received(gossip)) => {

@@ -48,10 +48,8 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
 fn literals(line: &str) -> Vec<(&str, &str, &str)> {
     let is_quote = |index: &usize| !line[..*index].ends_with(['\\', '\'']);
     let quotes: Vec<usize> = line.match_indices('"').map(|(index, _)| index).filter(is_quote).collect();
-    quotes
-        .chunks_exact(2)
-        .map(|pair| (&line[..pair[0]], &line[pair[0] + 1..pair[1]], &line[pair[1] + 1..]))
-        .collect()
+    let (pairs, _) = quotes.as_chunks();
+    pairs.iter().map(|&[open, close]| (&line[..open], &line[open + 1..close], &line[close + 1..])).collect()
 }
 
 /// Returns the words and phrases by which the code decides something, and the kinds of problems that bypass

@@ -77,7 +77,7 @@ impl<'a> Call<'a> {
 
         let is_before_table =
             |word: &str| ["from", "into", "update", "join"].iter().any(|key| word.eq_ignore_ascii_case(key));
-        words.windows(2).filter(|pair| is_before_table(pair[0])).map(|pair| pair[1]).collect()
+        words.array_windows().filter(|[word, _]| is_before_table(word)).map(|&[_, table]| table).collect()
     }
 
     pub(super) fn is_from_node(&self) -> bool {

@@ -120,8 +120,8 @@ impl<'c, 'a> Search<'c, 'a> {
             let mut sorted: Vec<usize> = (0..versions.len()).collect();
             sorted.sort_by_key(|version| self.graph.label(versions[*version].writer));
 
-            for neighbours in sorted.windows(2) {
-                let pair = VersionPair { key, older: neighbours[0], newer: neighbours[1] };
+            for &[older, newer] in sorted.array_windows() {
+                let pair = VersionPair { key, older, newer };
                 self.spend(1 + versions[pair.older].readers.len())?;
                 // Choices in this loop move writers, so `sorted` may be outdated. Check both directions.
                 if !constraints.is_satisfied(pair, &self.graph)

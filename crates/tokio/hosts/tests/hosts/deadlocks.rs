@@ -71,9 +71,16 @@ fn each_kind_of_lock_is_told_from_a_signal() {
         let lock = parking_lot::Mutex::new(());
         let _guards = (lock.lock(), lock.lock());
     }));
+    assert!(is_named(|| {
+        let lock = parking_lot_0_12::Mutex::new(());
+        let _guards = (lock.lock(), lock.lock());
+    }));
 
     assert!(!is_named(thread::park));
     assert!(!is_named(|| parking_lot::Condvar::new().wait(&mut parking_lot::Mutex::new(()).lock())));
+    assert!(
+        !is_named(|| parking_lot_0_12::Condvar::new().wait(&mut parking_lot_0_12::Mutex::new(()).lock()))
+    );
     assert!(!is_named(|| {
         let (lock, arrival) = &(Mutex::new(()), Condvar::new());
         for _ in 0..2 {

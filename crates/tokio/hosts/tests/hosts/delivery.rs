@@ -149,7 +149,7 @@ fn a_task_that_sends_forever_passes() {
         let channel = sim.channel("jobs", ALL);
         let main = async move || {
             tokio::spawn(async move {
-                for message in 1.. {
+                for message in 1..=u64::MAX {
                     channel.record_send(message);
                     channel.record_ack(message);
                     if message > 1 {

@@ -218,8 +218,8 @@ fn open_log(restart: Restart) -> io::Result<(std::fs::File, Option<u64>)> {
     }
 
     let bytes = std::fs::read("log")?;
-    let parse = |record| str::from_utf8(record).ok()?.trim().parse().ok();
-    let values: Vec<u64> = bytes.chunks_exact(RECORD_BYTES).map_while(parse).collect();
+    let parse = |record: &[u8; RECORD_BYTES]| str::from_utf8(record).ok()?.trim().parse().ok();
+    let values: Vec<u64> = bytes.as_chunks().0.iter().map_while(parse).collect();
     log.set_len((values.len() * RECORD_BYTES) as u64)?;
     log.sync_all()?;
     File::open(".")?.sync_all()?;

@@ -308,7 +308,8 @@ fn a_hang_names_the_threads_that_wait() {
 fn add_busy_workers(sim: &mut Sim) {
     static LOG: Mutex<u64> = Mutex::new(0);
 
-    fn work(seen: &parking_lot::Mutex<Vec<u8>>, number: u8) {
+    // The locks of this version read a clock to be fair.
+    fn work(seen: &parking_lot_0_12::Mutex<Vec<u8>>, number: u8) {
         for _ in 0..3 {
             *LOG.lock().expect("no worker has panicked") += 1;
             println!("worker {number}");
@@ -326,7 +327,7 @@ fn add_busy_workers(sim: &mut Sim) {
             if step.random_below(16) > 0 {
                 return Ok(());
             }
-            let seen = Arc::new(parking_lot::Mutex::new(Vec::new()));
+            let seen = Arc::new(parking_lot_0_12::Mutex::new(Vec::new()));
             let [first, second, third] = [(); 3].map(|()| Arc::clone(&seen));
             let closure = spawn_blocking(move || work(&first, 0));
             tokio::join!(on_thread(move || work(&second, 1)), on_thread(move || work(&third, 2)));

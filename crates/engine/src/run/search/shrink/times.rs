@@ -118,8 +118,8 @@ pub(super) fn min_gap(scenario: &Scenario, index: usize) -> Span {
 pub(super) fn with_gaps(scenario: &Scenario, new_length: impl Fn(usize, Span) -> Span) -> Option<Scenario> {
     let old = instants(scenario);
     let mut new = vec![old[0]];
-    for (index, pair) in old.windows(2).enumerate() {
-        new.push(new[index] + new_length(index, pair[1] - pair[0]));
+    for (index, &[start, end]) in old.array_windows().enumerate() {
+        new.push(new[index] + new_length(index, end - start));
     }
 
     // A time keeps its distance from the last instant before it.

@@ -197,8 +197,8 @@ fn changed_numbers(texts: &Texts, earlier: Position, later: Position) -> impl It
 /// ends with the last number that ever changes.
 fn find_counters(texts: &Texts, positions: &[Position]) -> Vec<bool> {
     let mut change_counts: Vec<usize> = Vec::new();
-    for pair in positions.windows(2) {
-        for index in changed_numbers(texts, pair[0], pair[1]) {
+    for &[earlier, later] in positions.array_windows() {
+        for index in changed_numbers(texts, earlier, later) {
             change_counts.resize(change_counts.len().max(index + 1), 0);
             change_counts[index] += 1;
         }
@@ -258,7 +258,7 @@ impl Pace {
     /// Measures the intervals between these times, and whether they are regular enough for a periodic timer.
     fn new(times: &[Time]) -> Pace {
         let intervals: Vec<u64> =
-            times.windows(2).map(|pair| pair[1].as_nanos().abs_diff(pair[0].as_nanos())).collect();
+            times.array_windows().map(|[time, next]| next.as_nanos().abs_diff(time.as_nanos())).collect();
         let mut sorted: Vec<u64> = intervals.iter().copied().filter(|interval| *interval > 0).collect();
         sorted.sort_unstable();
         // The usual interval is the median of those that are not zero.

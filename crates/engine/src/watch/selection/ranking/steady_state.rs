@@ -163,6 +163,6 @@ fn is_overdue(events: &Events<'_>, graph: &CauseGraph, steps: &[StepId]) -> bool
         (recent.iter().map(|step| graph.steps[*step].at.as_nanos()).collect(), end.as_nanos())
     };
 
-    let longest_pause = moments.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0);
+    let longest_pause = moments.array_windows().map(|[moment, next]| next - moment).max().unwrap_or(0);
     end.saturating_sub(moments[moments.len() - 1]) > longest_pause.saturating_mul(FEW as u64)
 }

@@ -41,8 +41,8 @@ macro_rules! convert_result {
 /// Defines functions, each with the condition under which it is simulated, and its result in that case.
 /// Several names in brackets share one definition. The module `real` then has those of the C library.
 ///
-/// An argument after `;` is variadic. Linux passes such an integer like a fixed one, on x86-64 and on 64-bit
-/// ARM. One that the caller has left out is only a register with an arbitrary value.
+/// An argument after `;` is variadic, and is always read. On Linux, one that the caller has left out is only
+/// a register with an arbitrary value, both on x86-64 and on 64-bit ARM.
 macro_rules! functions {
     ($(fn $names:tt $arguments:tt -> $result:tt, if $is_simulated:expr => $body:expr;)*) => {
         $(replacement!($names $arguments -> $result, $is_simulated, $body);)*
@@ -66,10 +66,11 @@ macro_rules! replacement {
     ) => {
         // SAFETY: the signature is that of the C library.
         #[unsafe(no_mangle)]
-        unsafe extern "C" fn $name($($argument: $type),* $(, $last: $last_type)?) -> $result {
+        unsafe extern "C" fn $name($($argument: $type),* $(, mut $last: ...)?) -> $result {
             // SAFETY: the caller keeps the contract of the manual page. The real function needs no more, and
             // a body uses each pointer only as that page allows.
             unsafe {
+                $(let $last: $last_type = $last.next_arg();)?
                 if $is_simulated {
                     convert_result!($body, $result)
                 } else {
