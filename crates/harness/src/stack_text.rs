@@ -47,9 +47,6 @@ fn restore_path(frame: &str, module: &str) -> Option<String> {
     if name.is_empty() || name.contains("::") {
         return None;
     }
-
-    // As in a symbol, only the destructor of a type keeps its generic arguments.
-    let name = if name == "drop_in_place" { function } else { name };
     Some(format!("{number}: {module}::{name}"))
 }
 
@@ -120,7 +117,7 @@ mod tests {
         for (function, file, expected) in [
             ("poll<app::Task>", "/r/src/i/tokio-1.55.1/src/task/core.rs", "tokio::task::core::poll"),
             ("new", "/r/src/i/futures-timer-3.0.3-rc.1/src/native/mod.rs", "futures_timer::native::new"),
-            ("drop_in_place<a::B>", "/rustc/5/library/core/src/ptr/mod.rs", "core::ptr::drop_in_place<a::B>"),
+            ("drop_in_place<a::B>", "/rustc/5/library/core/src/ptr/mod.rs", "core::ptr::drop_in_place"),
             ("{async_fn#0}", "./src/lib.rs", "my_service::{async_fn#0}"),
             ("{closure#0}", "./tests/faults.rs", "faults::{closure#0}"),
             ("start", "./node/src/log.rs", "node::log::start"),

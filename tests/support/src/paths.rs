@@ -27,7 +27,7 @@ pub fn built_program() -> PathBuf {
 /// Returns the folder of this test's profile, such as `target/debug`.
 fn profile_folder() -> PathBuf {
     let test = std::env::current_exe().expect("a test has a path");
-    test.ancestors().nth(2).expect("a test lies in the folder `deps` of its profile").to_owned()
+    test.ancestors().nth(5).expect("a test lies in PROFILE/build/PACKAGE/HASH/out").to_owned()
 }
 
 /// Returns the folder that has those of all profiles, such as `target`.

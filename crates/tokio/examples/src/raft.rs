@@ -112,6 +112,7 @@ fn has_majority(view: View<'_, Async<Server>>) -> bool {
 struct Link(Host<Server>, u64);
 
 impl Link {
+    #[expect(clippy::result_large_err, reason = "the traits of openraft return this error")]
     async fn call<T: DeserializeOwned, E: std::error::Error + AppData>(&self, rpc: Message) -> Called<T, E> {
         let Message::Reply(reply) = self.0.call(NodeId(self.1 as u32), rpc).await else { unreachable!() };
         let result: Result<T, _> = from_value(reply).expect("a reply fits its call");
@@ -138,6 +139,7 @@ impl RaftNetwork<Types> for Link {
 struct Store(Host<Server>);
 
 impl Store {
+    #[expect(clippy::result_large_err, reason = "the traits of openraft return this error")]
     async fn write(&self, change: impl FnOnce(&mut Portable<Disk>)) -> Stored<()> {
         self.0.disk(change);
         self.0.sync().await;

@@ -10,14 +10,18 @@ const CRATES: [&str; 4] = ["fastant", "minstant", "quanta", "rustix"];
 
 static LINKED_CRATES: LazyLock<Vec<&str>> = LazyLock::new(|| {
     let names = read_symbol_names().and_then(|names| String::from_utf8(names).ok()).unwrap_or_default();
-    // Both ways of mangling write the length of a crate's name before it, and `N` or `_` before that.
-    let has_symbols = |name: &&str| {
-        let mangled = format!("{}{name}", name.len());
-        names.contains(&mangled)
-            && names.match_indices(&mangled).any(|(position, _)| names[..position].ends_with(['N', '_']))
-    };
-    CRATES.into_iter().filter(has_symbols).collect()
+    CRATES.into_iter().filter(|name| has_symbols(&names, name)).collect()
 });
+
+/// Returns whether these mangled names include an item of a crate.
+///
+/// A crate at the end of a name does not count. It has only compiled a generic function of another one.
+fn has_symbols(names: &str, crate_name: &str) -> bool {
+    let mangled = format!("_{}{crate_name}", crate_name.len());
+    let is_in_path = |(position, _)| !names[position + mangled.len()..].starts_with(['\0', '.']);
+    // `contains` is much faster, and most programs have no match.
+    names.contains(&mangled) && names.match_indices(&mangled).any(is_in_path)
+}
 
 /// Returns whether the test program contains one of [`CRATES`].
 pub(crate) fn is_linked(name: &str) -> bool {
