@@ -138,8 +138,7 @@ impl State {
     }
 
     fn commit_up_to(&mut self, disk: &Disk, length: usize) {
-        for index in self.commit..length.min(disk.log.len()) {
-            let entry = disk.log[index];
+        for (index, entry) in disk.log.iter().enumerate().take(length).skip(self.commit) {
             if let Command::Write(value) = entry.command {
                 self.value = Some(value);
             }
