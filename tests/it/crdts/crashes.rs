@@ -1,9 +1,12 @@
 //! What is left of a test of replicas whose library ends the process.
 #![cfg(target_os = "linux")]
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+
 use rumormill::replicas::Budget;
 use rustix::process::{Signal, getpid, kill_process};
-use signal_hook::consts::SIGSEGV;
+use signal_hook::consts::{SIGABRT, SIGSEGV};
 use signal_hook::low_level::raise;
 use support::assert_says;
 
@@ -32,13 +35,32 @@ fn an_abort_loses_no_report_and_the_next_start_survives_it() {
     assert_says(&child.rerun("fixed"), 0, &["saved failures"]);
 }
 
+/// Returns a function that crashes its first caller at once, and its second when the first is held back.
+/// Two crashes at the same instant may end the process without a report.
+fn crash_in_turns() -> impl Fn() + Clone {
+    static CALL_COUNT: AtomicU32 = AtomicU32::new(0);
+    let is_first_held_back = Arc::new(AtomicBool::new(false));
+    signal_hook::flag::register(SIGABRT, Arc::clone(&is_first_held_back)).unwrap();
+
+    move || {
+        let earlier_count = CALL_COUNT.fetch_add(1, Ordering::SeqCst);
+        while earlier_count == 1 && !is_first_held_back.load(Ordering::SeqCst) {
+            std::thread::yield_now();
+        }
+        if earlier_count < 2 {
+            raise(SIGSEGV).unwrap();
+        }
+    }
+}
+
 #[test]
 fn a_segmentation_fault_gets_the_steps_of_its_run() {
     let child = Child::new("crashes::a_segmentation_fault_gets_the_steps_of_its_run", |variant| {
         let is_fixed = variant == "fixed";
+        let crash = crash_in_turns();
         let crash_if_large = move |entries: &mut Entries, _| {
             if entries.len() > 3 && !is_fixed {
-                raise(SIGSEGV).unwrap();
+                crash();
             }
         };
         map().pull(merge_by("correct")).reload(crash_if_large).assert_pass_within(Budget::Cases(20));

@@ -2,6 +2,7 @@
 
 use std::hint::black_box;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
 use rumormill_hosts::{Budget, Fault, Test};
@@ -18,6 +19,12 @@ fn overflow(depth: u64) -> u64 {
 
 #[expect(unsafe_code, reason = "it stands for a dangling pointer")]
 fn crash() {
+    // Two crashes at the same instant may end the process without a report.
+    static HAS_CRASHED: AtomicBool = AtomicBool::new(false);
+    if HAS_CRASHED.swap(true, Ordering::SeqCst) {
+        return;
+    }
+
     // SAFETY: nothing runs after this.
     unsafe { std::ptr::without_provenance::<u8>(8).read_volatile() };
 }
