@@ -70,6 +70,8 @@ fn runs_print_nothing() {
     let folder = format!("{}/quiet", env!("CARGO_TARGET_TMPDIR"));
     std::fs::create_dir_all(&folder).unwrap();
     let mut command = new_own_command();
+    // With a larger budget, that test makes a third search.
+    command.env_remove("RUMORMILL_THOROUGH");
     let output = command.args([name, "--nocapture"]).current_dir(folder).output().unwrap();
 
     // Only the test's own thread has called the closure aloud, once for each of its two searches.

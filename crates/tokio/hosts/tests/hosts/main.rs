@@ -150,7 +150,7 @@ fn create_real_folder(name: &str) -> PathBuf {
     std::fs::create_dir_all(&folder).and_then(|()| folder.canonicalize()).expect("Cargo's folder is writable")
 }
 
-/// Returns whether reports can name functions. `.ci/test-hosts` says so if a build strips or inlines them.
+/// Returns whether reports can name functions. The scripts in `.ci/` say if a build strips or inlines them.
 fn has_names() -> bool {
     std::env::var_os("WITHOUT_NAMES").is_none()
 }

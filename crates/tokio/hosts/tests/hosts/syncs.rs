@@ -22,7 +22,10 @@ enum Moment {
 fn add_store(sim: &mut Sim, moment: Moment) -> Role<'_, (File, tokio::time::Instant)> {
     let open = async || {
         let log = File::options().append(true).create(true).open("log")?;
-        log.set_len(log.metadata()?.len() / 8 * 8)?;
+        // A crash can leave a part of a record, or zeros if it has interrupted a sync.
+        let bytes = fs::read("log")?;
+        let last_record = bytes.as_chunks().0.iter().rposition(|record| *record != [0; 8]);
+        log.set_len(last_record.map_or(0, |index| 8 * (index as u64 + 1)))?;
         Ok((log, tokio::time::Instant::now()))
     };
     sim.host("db", open)
