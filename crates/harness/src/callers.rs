@@ -68,8 +68,7 @@ fn find_crate(function: &str) -> Option<&str> {
 
     let (type_name, trait_name) = owner.rsplit_once(" as ").unwrap_or((owner, ""));
     let is_closure = type_name.ends_with('}');
-    let of_type = to_crate(type_name.trim_start_matches("dyn "));
-    of_type.filter(|name| !is_closure && !STANDARD_CRATES.contains(name)).or(to_crate(trait_name))
+    to_crate(type_name).filter(|name| !is_closure && !STANDARD_CRATES.contains(name)).or(to_crate(trait_name))
 }
 
 /// Returns the first part of a text, if the text begins with a path.
@@ -118,7 +117,6 @@ mod tests {
                 "<app::Store as core::ops::drop::Drop>::drop",
             ),
             ("<alloc::vec::Vec<u8> as app::Parse>::parse", "<alloc::vec::Vec as app::Parse>::parse"),
-            ("<dyn app::Parse>::skip", "dyn app::Parse::skip"),
         ] {
             assert_eq!(list_callers(&[function]), [expected]);
         }
