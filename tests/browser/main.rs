@@ -16,14 +16,14 @@ use base64::Engine as _;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 
-mod chrome;
+mod browser;
 mod explanations;
 mod failures;
 mod input;
 mod live;
 mod sweeps;
 
-use chrome::Chrome;
+use browser::Browser;
 
 /// A temporary folder for pages.
 struct Workspace(TempDir);
@@ -51,15 +51,15 @@ impl Workspace {
 
 fn main() {
     let workspace = Workspace(tempfile::tempdir().unwrap());
-    let mut chrome = Chrome::start();
+    let mut browser = Browser::start();
     if std::env::args().any(|argument| argument == "pictures") {
-        return pictures(&workspace, &mut chrome);
+        return pictures(&workspace, &mut browser);
     }
 
     let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     workspace.rumormill("view quickstart");
     for (name, test) in [
-        ("figures are those of --json", figures as fn(&Workspace, &mut Chrome)),
+        ("figures are those of --json", figures as fn(&Workspace, &mut Browser)),
         ("the cluster, the text and the details show the same moment", moment),
         ("each key does what the page says", keys),
         ("a click or a drag selects what is below it", pointer),
@@ -103,18 +103,18 @@ fn main() {
         if !filters.is_empty() && !filters.iter().any(|filter| name.contains(filter)) {
             continue;
         }
-        chrome.new_page();
-        test(&workspace, &mut chrome);
-        assert_eq!(chrome.errors(), [""; 0], "{name}");
+        browser.new_page();
+        test(&workspace, &mut browser);
+        assert_eq!(browser.errors(), [""; 0], "{name}");
         println!("ok  {name}");
     }
 }
 
-fn figures(workspace: &Workspace, chrome: &mut Chrome) {
+fn figures(workspace: &Workspace, browser: &mut Browser) {
     let report: Json =
         serde_json::from_slice(&workspace.rumormill("run quickstart --json --html quickstart.html")).unwrap();
-    chrome.open(&workspace.file("quickstart.html"));
-    let shown = chrome.eval(
+    browser.open(&workspace.file("quickstart.html"));
+    let shown = browser.eval(
         "Object.fromEntries([...document.querySelectorAll('[data-figure]')].map((it) => [it.dataset.figure, JSON.parse(it.dataset.raw)]))",
     );
 
@@ -128,76 +128,76 @@ fn figures(workspace: &Workspace, chrome: &mut Chrome) {
         assert_eq!(number(&shown[name]), number(figure), "{name}");
     }
 
-    assert_eq!(chrome.eval("document.querySelector('.verdict').textContent"), "PASS");
+    assert_eq!(browser.eval("document.querySelector('.verdict').textContent"), "PASS");
 }
 
 /// Opens a page, and returns the text below its cluster.
-fn open(workspace: &Workspace, chrome: &mut Chrome, page: &str) -> String {
-    chrome.open(&workspace.file(page));
-    text(chrome, "#now")
+fn open(workspace: &Workspace, browser: &mut Browser, page: &str) -> String {
+    browser.open(&workspace.file(page));
+    text(browser, "#now")
 }
 
 /// Waits until the page has drawn, and returns the text of an element.
-fn text(chrome: &mut Chrome, selector: &str) -> String {
-    chrome.eval("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done, 50))))");
-    chrome.eval(&format!("document.querySelector('{selector}').textContent")).as_str().unwrap().to_owned()
+fn text(browser: &mut Browser, selector: &str) -> String {
+    browser.eval("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(done, 50))))");
+    browser.eval(&format!("document.querySelector('{selector}').textContent")).as_str().unwrap().to_owned()
 }
 
 #[track_caller]
-fn assert_shows(chrome: &mut Chrome, selector: &str, expected: &str) {
-    let shown = text(chrome, selector);
+fn assert_shows(browser: &mut Browser, selector: &str, expected: &str) {
+    let shown = text(browser, selector);
     assert!(shown.contains(expected), "{shown}");
 }
 
 /// Returns the brightness of a pixel just below the name of a node, from 0 to 765.
 /// It does not depend on colour vision.
-fn brightness(chrome: &mut Chrome, node: u32) -> u64 {
+fn brightness(browser: &mut Browser, node: u32) -> u64 {
     let dot = format!(
         "(() => {{ const map = document.getElementById('map'), ratio = map.width / map.clientWidth, dot = document.createElement('canvas'); \
          const pen = dot.getContext('2d', {{ willReadFrequently: true }}); \
          pen.drawImage(map, -Math.round(layout.points[{node}][0] * ratio), -Math.round((layout.points[{node}][1] + layout.radius * 0.6) * ratio)); \
          const [red, green, blue] = pen.getImageData(0, 0, 1, 1).data; return red + green + blue; }})()"
     );
-    chrome.eval(&dot).as_u64().unwrap()
+    browser.eval(&dot).as_u64().unwrap()
 }
 
-fn moment(workspace: &Workspace, chrome: &mut Chrome) {
+fn moment(workspace: &Workspace, browser: &mut Browser) {
     // It opens with the slowest value, just before the partition ends.
-    let now = open(workspace, chrome, "quickstart.html");
+    let now = open(workspace, browser, "quickstart.html");
     assert_eq!(now, "9.000 s: 11 of 25 nodes have value 27 · partition n0..n11 | the rest");
-    let has = brightness(chrome, 0);
-    let lacks = brightness(chrome, 24);
+    let has = brightness(browser, 0);
+    let lacks = brightness(browser, 24);
     assert!(has + 200 < lacks, "a full node is darker than a hollow one: {has}, {lacks}");
 
     // The page selects the slowest value of the report.
-    let title = text(chrome, "h1");
-    let details = text(chrome, "#details");
+    let title = text(browser, "h1");
+    let details = text(browser, "#details");
     assert!(
         title.contains("All 96 values reached") && details.contains("Time to all nodes: 5.96 s"),
         "{title} {details}"
     );
 
     assert_eq!(
-        open(workspace, chrome, "quickstart.html#at=12&value=27"),
+        open(workspace, browser, "quickstart.html#at=12&value=27"),
         "12.000 s: 25 of 25 nodes have value 27"
     );
 
-    assert!(brightness(chrome, 24) < lacks);
-    let now = open(workspace, chrome, "quickstart.html#at=8");
+    assert!(brightness(browser, 24) < lacks);
+    let now = open(workspace, browser, "quickstart.html#at=8");
     assert!(now.starts_with("8.000 s: 25 of 25 nodes lack old values"), "{now}");
-    assert!(text(chrome, "#details").contains("The slowest of 96 values"));
+    assert!(text(browser, "#details").contains("The slowest of 96 values"));
 }
 
-fn keys(workspace: &Workspace, chrome: &mut Chrome) {
-    open(workspace, chrome, "quickstart.html");
-    let played_from = chrome.eval("togglePlay(); togglePlay(); view.at / 1e6").as_f64().unwrap();
+fn keys(workspace: &Workspace, browser: &mut Browser) {
+    open(workspace, browser, "quickstart.html");
+    let played_from = browser.eval("togglePlay(); togglePlay(); view.at / 1e6").as_f64().unwrap();
     assert!(played_from < 5.3, "it plays from the start of the value, not from the end of the partition");
-    open(workspace, chrome, "quickstart.html#at=10&value=27");
+    open(workspace, browser, "quickstart.html#at=10&value=27");
 
     let mut view = |key: &str| {
-        chrome.eval(&format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}))"));
+        browser.eval(&format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}))"));
         std::thread::sleep(std::time::Duration::from_millis(100));
-        let view = chrome.eval(
+        let view = browser.eval(
             "[view.at, view.from, view.until, +view.isStretched, view.value ?? -1].map((it) => it * 1)",
         );
         let number = |index: usize| view[index].as_f64().unwrap();
@@ -230,8 +230,8 @@ fn keys(workspace: &Workspace, chrome: &mut Chrome) {
 }
 
 /// Returns a position in the window, from a JavaScript expression for the element and the position in it.
-fn position(chrome: &mut Chrome, id: &str, [x, y]: [&str; 2]) -> (f64, f64) {
-    let position = chrome.eval(&format!(
+fn position(browser: &mut Browser, id: &str, [x, y]: [&str; 2]) -> (f64, f64) {
+    let position = browser.eval(&format!(
         "(() => {{ const it = document.getElementById('{id}'); it.scrollIntoView({{ block: 'center' }}); \
          const box = it.getBoundingClientRect(); return [box.left + {x}, box.top + {y}]; }})()"
     ));
@@ -239,95 +239,95 @@ fn position(chrome: &mut Chrome, id: &str, [x, y]: [&str; 2]) -> (f64, f64) {
 }
 
 /// Clicks the middle of an element, which is given as a JavaScript expression.
-fn click(chrome: &mut Chrome, element: &str) {
-    let at = chrome.eval(&format!(
+fn click(browser: &mut Browser, element: &str) {
+    let at = browser.eval(&format!(
         "(() => {{ const it = {element}; it.scrollIntoView({{ block: 'nearest' }}); \
          const box = it.getBoundingClientRect(); return [box.left + box.width / 2, box.top + box.height / 2]; }})()"
     ));
     let at = (at[0].as_f64().unwrap(), at[1].as_f64().unwrap());
-    chrome.drag([at, at], false);
+    browser.drag([at, at], false);
 }
 
 /// Clicks a node in the cluster.
-fn click_node(chrome: &mut Chrome, node: u32) {
+fn click_node(browser: &mut Browser, node: u32) {
     let [x, y] = [0, 1].map(|axis| format!("layout.points[{node}][{axis}]"));
-    let at = position(chrome, "map", [&x, &y]);
-    chrome.drag([at, at], false);
+    let at = position(browser, "map", [&x, &y]);
+    browser.drag([at, at], false);
 }
 
-fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
-    open(workspace, chrome, "quickstart.html#from=6&to=6.4");
+fn pointer(workspace: &Workspace, browser: &mut Browser) {
+    open(workspace, browser, "quickstart.html#from=6&to=6.4");
     // A message in the rows: its text and its body.
     let mark = "rows.marks.find((mark) => run.messages.brought[mark.selection.message] === NEW)";
     let middle = |axis: u8| format!("({mark}.from[{axis}] + {mark}.to[{axis}]) / 2");
-    let at = position(chrome, "rows", [&middle(0), &middle(1)]);
-    chrome.drag([at, at], false);
+    let at = position(browser, "rows", [&middle(0), &middle(1)]);
+    browser.drag([at, at], false);
 
-    let details = text(chrome, "#details");
+    let details = text(browser, "#details");
     assert!(details.contains("It arrived after") && details.contains("{\"type\": \""), "{details}");
-    assert!(text(chrome, "#tip").contains("sent at"));
+    assert!(text(browser, "#tip").contains("sent at"));
 
     // A node in the cluster, and a node in the rows.
-    click_node(chrome, 7);
-    assert!(text(chrome, "#details").contains("Node n7It runs at"));
-    let at = position(chrome, "rows", ["10", "12"]);
-    chrome.drag([at, at], false);
-    assert!(text(chrome, "#details").contains("Node n0"));
+    click_node(browser, 7);
+    assert!(text(browser, "#details").contains("Node n7It runs at"));
+    let at = position(browser, "rows", ["10", "12"]);
+    browser.drag([at, at], false);
+    assert!(text(browser, "#details").contains("Node n0"));
 
     // The cursor follows a drag, and Shift selects a range.
     let ends = ["0.25", "0.75"]
-        .map(|share| position(chrome, "rows", [&format!("44 + (box.width - 52) * {share}"), "50"]));
-    chrome.drag(ends, false);
-    assert_eq!(text(chrome, "#clock"), "6.300000 s");
-    chrome.drag(ends, true);
+        .map(|share| position(browser, "rows", [&format!("44 + (box.width - 52) * {share}"), "50"]));
+    browser.drag(ends, false);
+    assert_eq!(text(browser, "#clock"), "6.300000 s");
+    browser.drag(ends, true);
     assert_eq!(
-        chrome.eval("[view.from, view.until].map((at) => Math.round(at / 1e4))"),
+        browser.eval("[view.from, view.until].map((at) => Math.round(at / 1e4))"),
         serde_json::json!([610, 630])
     );
 
     // A link in the details: the time at which a node got the value.
-    open(workspace, chrome, "quickstart.html");
-    chrome.eval("[...document.querySelectorAll('.tree .link')].find((link) => link.textContent === '+51.1 ms').click()");
-    assert!(text(chrome, "#now").starts_with("5.251 s: 2 of 25 nodes have value 27"));
+    open(workspace, browser, "quickstart.html");
+    browser.eval("[...document.querySelectorAll('.tree .link')].find((link) => link.textContent === '+51.1 ms').click()");
+    assert!(text(browser, "#now").starts_with("5.251 s: 2 of 25 nodes have value 27"));
 }
 
-fn links(workspace: &Workspace, chrome: &mut Chrome) {
+fn links(workspace: &Workspace, browser: &mut Browser) {
     // The addresses of earlier versions stay valid.
     let address = "#from=6.25&to=7.5&value=40&node=n3&kind=rumor&at=6.5&order=name";
-    open(workspace, chrome, &format!("quickstart.html{address}"));
+    open(workspace, browser, &format!("quickstart.html{address}"));
     std::thread::sleep(std::time::Duration::from_millis(400));
-    assert_eq!(chrome.eval("location.hash"), address);
+    assert_eq!(browser.eval("location.hash"), address);
 
     let shown = "[view.from / 1e6, view.until / 1e6, run.values.label[view.value], view.node, run.kinds[view.kind], view.at / 1e6, view.order].join(' ')";
-    assert_eq!(chrome.eval(shown), "6.25 7.5 40 3 rumor 6.5 name");
+    assert_eq!(browser.eval(shown), "6.25 7.5 40 3 rumor 6.5 name");
     for order in ["topology", "arrival"] {
-        open(workspace, chrome, &format!("quickstart.html#value=40&order={order}"));
-        assert_eq!(chrome.eval("document.getElementById('order').value"), order);
+        open(workspace, browser, &format!("quickstart.html#value=40&order={order}"));
+        assert_eq!(browser.eval("document.getElementById('order').value"), order);
     }
 
     // A value alone is shown at its worst moment.
-    assert!(text(chrome, "#now").starts_with("9.000 s: 12 of 25 nodes have value 40"));
+    assert!(text(browser, "#now").starts_with("9.000 s: 12 of 25 nodes have value 40"));
 }
 
-fn failure(workspace: &Workspace, chrome: &mut Chrome) {
+fn failure(workspace: &Workspace, browser: &mut Browser) {
     workspace.rumormill("view two-losses -o two-losses.html");
-    let now = open(workspace, chrome, "two-losses.html");
+    let now = open(workspace, browser, "two-losses.html");
     assert!(
         now.contains("✗ the run fails at the read") && now.ends_with("1 of 3 nodes have value 1"),
         "{now}"
     );
 
     let positions = "['sequence', 'map'].map((id) => document.getElementById(id).getBoundingClientRect()).map((box) => [box.left, box.top])";
-    let positions = chrome.eval(positions);
+    let positions = browser.eval(positions);
     assert!(positions[0][0].as_f64() < positions[1][0].as_f64(), "the diagram comes first: {positions}");
-    assert!(text(chrome, "#sequence").contains("rumor message 1"));
-    assert!(text(chrome, "#details").contains("rumor n0 → n1 was lost by the network"));
+    assert!(text(browser, "#sequence").contains("rumor message 1"));
+    assert!(text(browser, "#details").contains("rumor n0 → n1 was lost by the network"));
 }
 
-fn lost(workspace: &Workspace, chrome: &mut Chrome) {
+fn lost(workspace: &Workspace, browser: &mut Browser) {
     workspace.rumormill("view lossy-without-repair -o lossy.html");
-    open(workspace, chrome, "lossy.html");
-    let story = text(chrome, "#details");
+    open(workspace, browser, "lossy.html");
+    let story = text(browser, "#details");
     assert!(
         story.contains("lack the value at the end") && story.contains("was lost by the network"),
         "{story}"
@@ -335,99 +335,100 @@ fn lost(workspace: &Workspace, chrome: &mut Chrome) {
 
     assert!(story.contains("These were sent no message with the value"), "{story}");
     workspace.rumormill("why two-losses --set deviations=[] --set network.loss=0.3 --seed 2 --html why.html");
-    open(workspace, chrome, "why.html");
+    open(workspace, browser, "why.html");
     assert_eq!(
-        chrome.eval("view.at === run.open.at && view.value !== null"),
+        browser.eval("view.at === run.open.at && view.value !== null"),
         true,
         "it opens at the decisive time"
     );
 }
 
 /// Writes a scenario with gossip under broadcast, and shows it.
-fn gossip(workspace: &Workspace, chrome: &mut Chrome, name: &str, nodes: u32, more: &str) -> String {
+fn gossip(workspace: &Workspace, browser: &mut Browser, name: &str, nodes: u32, more: &str) -> String {
     let scenario = format!(
         r#"{{ "name": "{name}", "seed": 3, "nodes": {nodes}, "protocol": {{ "gossip": {{ "fanout": 3, "anti_entropy": "500ms" }} }}, {more} }}"#
     );
     std::fs::write(workspace.file(&format!("{name}.json")), scenario).unwrap();
     workspace.rumormill(&format!("view {name}.json -o {name}.html"));
-    open(workspace, chrome, &format!("{name}.html"))
+    open(workspace, browser, &format!("{name}.html"))
 }
 
-fn partitions(workspace: &Workspace, chrome: &mut Chrome) {
+fn partitions(workspace: &Workspace, browser: &mut Browser) {
     let settings = r#""workload": { "broadcast": { "rate": 5, "time_limit": "6s" } }, "network": { "latency": "20ms" },
         "faults": [
             { "at": "1s", "for": "2s", "fault": { "partition": [["n7"], ["rest"]] } },
             { "at": "4s", "for": "1s", "fault": { "partition": "halves" } },
             { "at": "5s", "for": "1s", "fault": { "partition": "ring" } }
         ]"#;
-    gossip(workspace, chrome, "sides", 30, settings);
+    gossip(workspace, browser, "sides", 30, settings);
     let are_in_order = "run.spreads.every((_, value) => momentsOf(value).every(({ at }, index, all) => index === 0 || all[index - 1].at < at))";
-    assert_eq!(chrome.eval(are_in_order), true);
+    assert_eq!(browser.eval(are_in_order), true);
 
     let are_apart = "[0, 1].some((axis) => { const [one, other] = layout.sides.map(({ nodes }) => extentOf(layout.points, nodes, axis)); \
         return Math.max(one.min - other.max, other.min - one.max) > 2 * (layout.radius + layout.padding); })";
     for (seconds, sizes) in [(0.5, ""), (2.0, "29,1"), (4.5, "15,15"), (5.5, "")] {
-        open(workspace, chrome, &format!("sides.html#at={seconds}"));
-        assert_eq!(chrome.eval("layout.sides.map(({ nodes }) => nodes.length).join()"), sizes);
-        assert!(sizes.is_empty() || chrome.eval(are_apart) == true, "at {seconds} s");
+        open(workspace, browser, &format!("sides.html#at={seconds}"));
+        assert_eq!(browser.eval("layout.sides.map(({ nodes }) => nodes.length).join()"), sizes);
+        assert!(sizes.is_empty() || browser.eval(are_apart) == true, "at {seconds} s");
     }
 }
 
-fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
+fn sizes(workspace: &Workspace, browser: &mut Browser) {
     let one = r#""workload": { "broadcast": { "rate": 0, "time_limit": "1s" } }, "settle": "9s",
         "network": { "latency": { "exponential": { "mean": "5ms" } } },
         "operations": [{ "at": "1ms", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }]"#;
-    assert!(gossip(workspace, chrome, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
+    assert!(gossip(workspace, browser, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
 
-    let now = gossip(workspace, chrome, "one", 64, one);
+    let now = gossip(workspace, browser, "one", 64, one);
     assert!(now.ends_with(" of 64 nodes have value 1"), "{now}");
-    assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes."));
+    assert!(text(browser, "h1").starts_with("PASS The value reached all 64 nodes."));
 
     // The time in which most nodes get the value fills most of the time axis.
     let share = "(() => { const { at, count } = run.spreads[0], { x, right } = timeAxis(); \
         return (x(at[count.indexOf(57)]) - x(at[0])) / (right - gutter()); })()";
-    assert!(chrome.eval(share).as_f64().unwrap() > 0.3);
+    assert!(browser.eval(share).as_f64().unwrap() > 0.3);
 
     let many = r#""workload": { "broadcast": { "rate": 220, "time_limit": "20s" } }, "settle": "10s",
         "faults": [{ "at": "5s", "for": "4s", "fault": { "partition": [["n0..n11"], ["rest"]] } }]"#;
-    let now = gossip(workspace, chrome, "many", 25, many);
+    let now = gossip(workspace, browser, "many", 25, many);
     assert!(now.contains(" of 25 nodes have value "), "{now}");
-    assert!(chrome.eval("run.values.label.length").as_u64().unwrap() > 2_000);
+    assert!(browser.eval("run.values.label.length").as_u64().unwrap() > 2_000);
 
     let regions = r#""regions": { "nodes": { "eu": ["n0..n129"], "us": ["n130..n219"], "asia": ["n220..n299"] }, "within": "2ms", "between": "60ms" },
         "workload": { "broadcast": { "rate": 2, "time_limit": "10s" } }, "settle": "10s",
         "faults": [{ "at": "4s", "for": "5s", "fault": { "partition": [["asia"], ["rest"]] } }]"#;
-    let now = gossip(workspace, chrome, "regions", 300, regions);
+    let now = gossip(workspace, browser, "regions", 300, regions);
     assert!(now.starts_with("9.000 s: 220 of 300 nodes have value "), "{now}");
 
-    let areas = chrome.eval("layout.areas.map(({ name, nodes }) => `${name} ${nodes.length}`).sort().join()");
+    let areas =
+        browser.eval("layout.areas.map(({ name, nodes }) => `${name} ${nodes.length}`).sort().join()");
     assert_eq!(areas, "asia 80,eu 130,us 90");
 
     let crash = r#", "faults": [{ "at": "0s", "for": "ever", "fault": { "crash": ["n1"] } }]"#;
-    gossip(workspace, chrome, "squares", 500, &(one.replace("9s", "1s") + crash));
-    open(workspace, chrome, "squares.html#value=1&at=0.001");
+    gossip(workspace, browser, "squares", 500, &(one.replace("9s", "1s") + crash));
+    open(workspace, browser, "squares.html#value=1&at=0.001");
     assert!(
-        brightness(chrome, 1) + 100 < brightness(chrome, 2),
+        brightness(browser, 1) + 100 < brightness(browser, 2),
         "a node that is down differs from one that lacks the value"
     );
 
-    let now = gossip(workspace, chrome, "large", 5_000, &one.replace("1s", "2s"));
+    let now = gossip(workspace, browser, "large", 5_000, &one.replace("1s", "2s"));
     assert!(now.ends_with(" of 5000 nodes have value 1"), "{now}");
-    assert!(chrome.eval(&share.replace("57", "4500")).as_f64().unwrap() > 0.3);
-    assert_eq!(chrome.eval("new Set(run.present.map((node) => layout.points[node].join())).size"), 5_000);
+    assert!(browser.eval(&share.replace("57", "4500")).as_f64().unwrap() > 0.3);
+    assert_eq!(browser.eval("new Set(run.present.map((node) => layout.points[node].join())).size"), 5_000);
 }
 
-fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
+fn workloads(workspace: &Workspace, browser: &mut Browser) {
     for workload in ["txn-list-append", "kafka", "lin-kv"] {
         workspace.rumormill(&format!(
             "test -w {workload} --nemesis partition --time-limit 20 --latency 10 --html {workload}.html"
         ));
 
-        let now = open(workspace, chrome, &format!("{workload}.html"));
+        let now = open(workspace, browser, &format!("{workload}.html"));
         assert!(now.contains(" without an answer"), "{now}");
-        assert!(text(chrome, "#requests").contains("waits for "), "{workload}");
+        assert!(text(browser, "#requests").contains("waits for "), "{workload}");
         assert_eq!(
-            chrome.eval("getComputedStyle(document.getElementById('curves')).display"),
+            browser.eval("getComputedStyle(document.getElementById('curves')).display"),
             "none",
             "no values"
         );
@@ -438,27 +439,27 @@ fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
     std::fs::write(workspace.file("members.json"), members).unwrap();
     workspace.rumormill("view members.json -o members.html");
 
-    let now = open(workspace, chrome, "members.html#at=16");
+    let now = open(workspace, browser, "members.html#at=16");
     assert!(now.starts_with("16.000 s: 1 live member removed by mistake"), "{now}");
     assert_eq!(
-        chrome.eval("appearance({ run, state, value: null }, 3, state.troubles(3)).sign"),
+        browser.eval("appearance({ run, state, value: null }, 3, state.troubles(3)).sign"),
         "−11",
         "a pause hides no doubts"
     );
 
-    let now = open(workspace, chrome, "members.html#at=45&node=n7");
+    let now = open(workspace, browser, "members.html#at=45&node=n7");
     assert!(now.starts_with("45.000 s: no live member is removed · 1 node down or paused"), "{now}");
-    assert!(text(chrome, "#status").starts_with("It is down at 45.000 s; 11 others have removed it"));
+    assert!(text(browser, "#status").starts_with("It is down at 45.000 s; 11 others have removed it"));
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/broadcast.py").display().to_string();
     workspace.rumormill(&format!(
         "test -w broadcast --bin {program} --time-limit 2 --settle 1 --html program.html"
     ));
 
-    let now = open(workspace, chrome, "program.html");
+    let now = open(workspace, browser, "program.html");
     assert!(now.contains(" of 5 nodes have value "), "{now}");
 }
 
-fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
+fn hostile(workspace: &Workspace, browser: &mut Browser) {
     let value = |text: &str| serde_json::to_string(text).unwrap();
     let values = [
         "</script><script>document.title = 'taken'</script>",
@@ -478,110 +479,110 @@ fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
     );
     std::fs::write(workspace.file("hostile.json"), scenario).unwrap();
     workspace.rumormill("view hostile.json -o hostile.html");
-    chrome.open(&workspace.file("hostile.html"));
+    browser.open(&workspace.file("hostile.html"));
 
     for index in 0..values.len() {
-        chrome.eval(&format!("selectValue({index})"));
-        assert!(text(chrome, "#details").contains("nodes received it"));
+        browser.eval(&format!("selectValue({index})"));
+        assert!(text(browser, "#details").contains("nodes received it"));
     }
 
-    assert_eq!(chrome.eval("document.title.startsWith('<script>') && document.images.length"), 0);
+    assert_eq!(browser.eval("document.title.startsWith('<script>') && document.images.length"), 0);
     // Three with data, and the scripts of the page.
-    assert_eq!(chrome.eval("document.scripts.length"), 21);
+    assert_eq!(browser.eval("document.scripts.length"), 21);
 }
 
-fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
-    chrome.colours("dark");
-    open(workspace, chrome, "quickstart.html");
-    assert_eq!(chrome.eval("getComputedStyle(document.documentElement).backgroundColor"), "rgb(20, 24, 29)");
-    let has = brightness(chrome, 0);
-    let lacks = brightness(chrome, 24);
+fn other_media(workspace: &Workspace, browser: &mut Browser) {
+    browser.colours("dark");
+    open(workspace, browser, "quickstart.html");
+    assert_eq!(browser.eval("getComputedStyle(document.documentElement).backgroundColor"), "rgb(20, 24, 29)");
+    let has = brightness(browser, 0);
+    let lacks = brightness(browser, 24);
     assert!(has > lacks + 200, "a full node is brighter than a hollow one: {has}, {lacks}");
-    chrome.resize(360, 800);
+    browser.resize(360, 800);
     std::thread::sleep(std::time::Duration::from_millis(200));
-    assert_eq!(chrome.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
+    assert_eq!(browser.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
 
     // Paper has light colours, and no buttons.
-    chrome.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
+    browser.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
     std::thread::sleep(std::time::Duration::from_millis(200));
     assert_eq!(
-        chrome.eval("getComputedStyle(document.documentElement).backgroundColor"),
+        browser.eval("getComputedStyle(document.documentElement).backgroundColor"),
         "rgb(255, 255, 255)"
     );
 
-    assert!(brightness(chrome, 0) + 200 < brightness(chrome, 24));
-    assert_eq!(chrome.eval("document.getElementById('bar').getBoundingClientRect().height"), 0);
-    chrome.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
+    assert!(brightness(browser, 0) + 200 < brightness(browser, 24));
+    assert_eq!(browser.eval("document.getElementById('bar').getBoundingClientRect().height"), 0);
+    browser.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
 
     // The browser prints what is drawn on a canvas as lines. Without the drawings there is far less on paper.
-    let printed = |chrome: &mut Chrome| {
-        let pdf = chrome.call("Page.printToPDF", serde_json::json!({ "printBackground": true }));
+    let printed = |browser: &mut Browser| {
+        let pdf = browser.call("Page.printToPDF", serde_json::json!({ "printBackground": true }));
         pdf["data"].as_str().unwrap().len()
     };
-    let with_drawings = printed(chrome);
-    chrome.eval("paint = paintThumbnails = () => {}; document.querySelectorAll('canvas').forEach((canvas) => { canvas.width = 1; })");
+    let with_drawings = printed(browser);
+    browser.eval("paint = paintThumbnails = () => {}; document.querySelectorAll('canvas').forEach((canvas) => { canvas.width = 1; })");
 
-    let without = printed(chrome);
+    let without = printed(browser);
     assert!(with_drawings > without + 50_000, "{with_drawings}, {without}");
 }
 
-fn without_script(workspace: &Workspace, chrome: &mut Chrome) {
+fn without_script(workspace: &Workspace, browser: &mut Browser) {
     let page = workspace.file("quickstart.html");
-    chrome.call("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
-    chrome.call("Page.navigate", serde_json::json!({ "url": format!("file://{page}") }));
+    browser.call("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
+    browser.call("Page.navigate", serde_json::json!({ "url": format!("file://{page}") }));
     let is_loaded = |_| {
         std::thread::sleep(std::time::Duration::from_millis(25));
-        chrome.eval("document.getElementById('run') !== null") == true
+        browser.eval("document.getElementById('run') !== null") == true
     };
     assert!((0..400).any(is_loaded));
 
-    let shown = chrome.eval("document.body.innerText");
+    let shown = browser.eval("document.body.innerText");
     let shown = shown.as_str().unwrap();
     assert!(shown.contains("PASS") && shown.contains("time to all") && !shown.contains("play"), "{shown}");
     assert_eq!(
-        chrome.eval("document.querySelectorAll('section.still')[1].getBoundingClientRect().height > 200"),
+        browser.eval("document.querySelectorAll('section.still')[1].getBoundingClientRect().height > 200"),
         true
     );
 }
 
-fn charts(workspace: &Workspace, chrome: &mut Chrome) {
+fn charts(workspace: &Workspace, browser: &mut Browser) {
     let sweep =
         "sweep quickstart --seeds 0..8 --vary protocol.gossip.fanout=2..=4 --vary network.loss=0,0.1 --out";
     workspace.rumormill(&format!("{sweep} one --html sweep.html"));
     workspace.rumormill(&format!("{sweep} other --set protocol.gossip.anti_entropy=2s"));
     workspace.rumormill("compare one other --html compare.html");
-    chrome.open(&workspace.file("sweep.html"));
-    assert!(chrome.eval("document.body.scrollHeight").as_u64().unwrap() < 1_600, "most charts are folded");
+    browser.open(&workspace.file("sweep.html"));
+    assert!(browser.eval("document.body.scrollHeight").as_u64().unwrap() < 1_600, "most charts are folded");
 
     for (title, class) in [("Cost and latency", "range"), ("overview", "range"), ("overview", "interval")] {
         let chart = format!(
             "[...document.querySelectorAll('.chart')].find((it) => it.querySelector('h2').textContent.includes('{title}'))"
         );
         assert_eq!(
-            chrome.eval(&format!("{chart}.querySelector('path.{class}') !== null")),
+            browser.eval(&format!("{chart}.querySelector('path.{class}') !== null")),
             true,
             "{title}: error bars"
         );
     }
 
     for page in ["sweep.html", "compare.html"] {
-        chrome.open(&workspace.file(page));
+        browser.open(&workspace.file(page));
         assert!(
-            chrome.eval("document.querySelectorAll('.chart svg').length").as_u64().unwrap() >= 3,
+            browser.eval("document.querySelectorAll('.chart svg').length").as_u64().unwrap() >= 3,
             "{page}"
         );
 
         // Saving makes a file of its own, which the page names.
-        chrome.eval("(() => { const make = URL.createObjectURL; URL.createObjectURL = (it) => { window.saved = it; return make(it); }; })()");
-        chrome.eval("document.querySelector('button.save').click()");
-        let saved = chrome.eval("window.saved.text()");
+        browser.eval("(() => { const make = URL.createObjectURL; URL.createObjectURL = (it) => { window.saved = it; return make(it); }; })()");
+        browser.eval("document.querySelector('button.save').click()");
+        let saved = browser.eval("window.saved.text()");
         let saved = saved.as_str().unwrap();
         let is_whole = saved.starts_with("<svg ") && saved.contains("http://www.w3.org/2000/svg");
         assert!(is_whole && saved.contains("<style>"), "{saved}");
 
         // The page's security policy also applies to a parsed copy, and forbids its style element.
         let errors = "window.saved.text().then((text) => new DOMParser().parseFromString(text.replaceAll('style>', 'desc>'), 'image/svg+xml').querySelectorAll('parsererror').length)";
-        assert_eq!(chrome.eval(errors), 0);
+        assert_eq!(browser.eval(errors), 0);
     }
 }
 
@@ -599,7 +600,7 @@ const MISPLACED_LABELS: &str = "[...document.querySelectorAll('svg.drawing')].fl
     return found; })";
 
 /// Checks the labels of pages at three widths, and those of SVG files.
-fn labels(workspace: &Workspace, chrome: &mut Chrome) {
+fn labels(workspace: &Workspace, browser: &mut Browser) {
     for scenario in [
         "partition-heals",
         "two-losses",
@@ -633,9 +634,9 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
     for page in pages {
         let is_page = page.ends_with(".html");
         if is_page {
-            chrome.open(&workspace.file(&page));
+            browser.open(&workspace.file(&page));
         } else {
-            chrome.call(
+            browser.call(
                 "Page.navigate",
                 serde_json::json!({ "url": format!("file://{}", workspace.file(&page)) }),
             );
@@ -643,12 +644,12 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
         }
 
         for width in if is_page { &[380, 800, 1_280][..] } else { &[1_280] } {
-            chrome.resize(*width, 900);
+            browser.resize(*width, 900);
             // Labels move at the event `resize`, which comes late on a busy machine.
             let mut misplaced = serde_json::Value::Null;
             for _ in 0..50 {
                 std::thread::sleep(std::time::Duration::from_millis(60));
-                misplaced = chrome.eval(MISPLACED_LABELS);
+                misplaced = browser.eval(MISPLACED_LABELS);
                 if misplaced == serde_json::json!([]) {
                     break;
                 }
@@ -670,10 +671,10 @@ const TIMED_RUNS: [(&str, u64, u64); 4] = [
 
 /// Returns the milliseconds until a page is painted, and those of the median and the slowest frame while its
 /// cursor moves.
-fn measure_page(workspace: &Workspace, chrome: &mut Chrome) -> (u64, u64, u64) {
-    chrome.new_page();
-    let painted = chrome.open(&workspace.file("timed.html"));
-    let frames = chrome.eval(
+fn measure_page(workspace: &Workspace, browser: &mut Browser) -> (u64, u64, u64) {
+    browser.new_page();
+    let painted = browser.open(&workspace.file("timed.html"));
+    let frames = browser.eval(
         "(async () => { const frames = []; let before = performance.now(); \
          for (let frame = 0; frame < 41; frame++) { \
            dispatchEvent(new KeyboardEvent('keydown', { key: frame === 0 ? '+' : frame % 20 < 10 ? 'ArrowRight' : 'ArrowLeft' })); \
@@ -686,7 +687,7 @@ fn measure_page(workspace: &Workspace, chrome: &mut Chrome) -> (u64, u64, u64) {
     (painted, frame(20), frame(39))
 }
 
-fn times(workspace: &Workspace, chrome: &mut Chrome) {
+fn times(workspace: &Workspace, browser: &mut Browser) {
     for (run, min_events, max_millis) in TIMED_RUNS {
         // These runs take long to simulate.
         if min_events >= 1_000_000 && !support::is_thorough() {
@@ -703,7 +704,7 @@ fn times(workspace: &Workspace, chrome: &mut Chrome) {
         // On a busy machine one of some attempts must be quick enough.
         let mut attempts = Vec::new();
         let mut tried =
-            (0..5).map(|_| measure_page(workspace, chrome)).inspect(|attempt| attempts.push(*attempt));
+            (0..5).map(|_| measure_page(workspace, browser)).inspect(|attempt| attempts.push(*attempt));
         let quick = tried.find(|(painted, frame, _)| *painted < 2 * max_millis && *frame < 100);
         let Some((painted, frame, slowest)) = quick else { panic!("{events} events: {attempts:?} ms") };
         println!(
@@ -713,22 +714,22 @@ fn times(workspace: &Workspace, chrome: &mut Chrome) {
 }
 
 /// Writes the pictures in docs/.
-fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
+fn pictures(workspace: &Workspace, browser: &mut Browser) {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/images");
-    let server = live::open(workspace, chrome, "quickstart");
-    live::slide(chrome, "protocol.gossip.anti_entropy", "250ms");
+    let server = live::open(workspace, browser, "quickstart");
+    live::slide(browser, "protocol.gossip.anti_entropy", "250ms");
 
     // The duration of the run would make each picture different.
-    chrome.eval("jump({ at: 9.6e6 }); showProgress('')");
-    let picture = base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_400, 900)).unwrap();
+    browser.eval("jump({ at: 9.6e6 }); showProgress('')");
+    let picture = base64::engine::general_purpose::STANDARD.decode(browser.picture(1_400, 900)).unwrap();
     std::fs::write(docs.join("seeing-live.png"), picture).unwrap();
     drop(server);
 
     let mut take = |page: &str, name: &str, height: u32| {
-        chrome.new_page();
-        chrome.open(&workspace.file(page));
+        browser.new_page();
+        browser.open(&workspace.file(page));
         let picture =
-            base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_280, height)).unwrap();
+            base64::engine::general_purpose::STANDARD.decode(browser.picture(1_280, height)).unwrap();
         let path: PathBuf = docs.join(name);
         println!("{}: {} bytes", path.display(), picture.len());
         std::fs::write(path, picture).unwrap();

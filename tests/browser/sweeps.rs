@@ -2,37 +2,37 @@
 
 use serde_json::json;
 
-use crate::{Chrome, Workspace, assert_shows, text};
+use crate::{Browser, Workspace, assert_shows, text};
 
-pub(crate) fn choice(workspace: &Workspace, chrome: &mut Chrome) {
+pub(crate) fn choice(workspace: &Workspace, browser: &mut Browser) {
     workspace.rumormill(
         "sweep within-400ms --seeds 0..6 --vary protocol.gossip.fanout=3,4 \
          --vary protocol.gossip.anti_entropy=100ms,200ms --within 1s --html choice.html",
     );
-    chrome.open(&workspace.file("choice.html"));
-    assert_shows(chrome, "h1", "keep the scenario's own bound on time_to_all_within_400ms");
+    browser.open(&workspace.file("choice.html"));
+    assert_shows(browser, "h1", "keep the scenario's own bound on time_to_all_within_400ms");
 
     let chosen = "[...document.querySelectorAll('#points .chosen')].map(({ cells }) => \
         `${cells[0].textContent} fanout ${cells[1].textContent}, anti_entropy ${cells[2].textContent}`)";
-    assert_eq!(chrome.eval(chosen), json!(["→ fanout 3, anti_entropy 100ms"]));
-    assert_shows(chrome, "h1", "is fanout 3, anti_entropy 100ms");
-    assert_shows(chrome, "#points .bad", "✕");
+    assert_eq!(browser.eval(chosen), json!(["→ fanout 3, anti_entropy 100ms"]));
+    assert_shows(browser, "h1", "is fanout 3, anti_entropy 100ms");
+    assert_shows(browser, "#points .bad", "✕");
 
-    assert_shows(chrome, "header", "a failure rate below");
-    assert!(!text(chrome, "#points").contains("interval"), "the page has one bound on the failure rate");
+    assert_shows(browser, "header", "a failure rate below");
+    assert!(!text(browser, "#points").contains("interval"), "the page has one bound on the failure rate");
 }
 
-pub(crate) fn never(workspace: &Workspace, chrome: &mut Chrome) {
+pub(crate) fn never(workspace: &Workspace, browser: &mut Browser) {
     workspace.rumormill(
         "sweep lossy-without-repair --seeds 0..6 --vary protocol.gossip.fanout=2,6,12 --within 400ms --html never.html",
     );
-    chrome.open(&workspace.file("never.html"));
-    assert_shows(chrome, "#points", "never");
+    browser.open(&workspace.file("never.html"));
+    assert_shows(browser, "#points", "never");
 
     // The highest cross is on the line that has the label "never" just below it.
     let distance = "(() => { const chart = document.querySelector('.chart svg'); \
         const middles = (text) => [...chart.querySelectorAll('text')].filter((it) => it.firstChild.textContent === text) \
           .map((it) => it.getBoundingClientRect()).map((box) => box.top + box.height / 2); \
         return Math.abs(Math.min(...middles('✕')) - middles('never')[0]); })()";
-    assert!(chrome.eval(distance).as_f64().is_some_and(|pixels| pixels < 12.0));
+    assert!(browser.eval(distance).as_f64().is_some_and(|pixels| pixels < 12.0));
 }

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 const NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
 /// A browser with one page.
-pub(crate) struct Chrome {
+pub(crate) struct Browser {
     process: Child,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
@@ -24,8 +24,8 @@ pub(crate) struct Chrome {
     _profile: TempDir,
 }
 
-impl Chrome {
-    pub(crate) fn start() -> Chrome {
+impl Browser {
+    pub(crate) fn start() -> Browser {
         let path = std::env::var("PATH").unwrap_or_default();
         let name = NAMES
             .into_iter()
@@ -61,7 +61,7 @@ impl Chrome {
         let mut process = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let stdin = process.stdin.take().unwrap();
         let stdout = BufReader::new(process.stdout.take().unwrap());
-        let mut chrome = Chrome {
+        let mut browser = Browser {
             process,
             stdin,
             stdout,
@@ -72,8 +72,8 @@ impl Chrome {
             _profile: profile,
         };
 
-        chrome.new_page();
-        chrome
+        browser.new_page();
+        browser
     }
 
     /// Switches to a new page with the default settings: scripts enabled, light colours and a wide window.
@@ -133,7 +133,7 @@ impl Chrome {
         self.open_url(&format!("file://{file}"))
     }
 
-    /// Like [`open`](Chrome::open), for an address.
+    /// Like [`open`](Browser::open), for an address.
     pub(crate) fn open_url(&mut self, url: &str) -> u64 {
         self.url = url.to_owned();
         self.call("Page.navigate", json!({ "url": url }));
@@ -217,7 +217,7 @@ impl Chrome {
     }
 }
 
-impl Drop for Chrome {
+impl Drop for Browser {
     fn drop(&mut self) {
         _ = self.process.kill();
         _ = self.process.wait();
