@@ -1,5 +1,5 @@
-//! Checks that the libraries compile without warnings with the features that users choose. The other stages
-//! build them with all features, so they see no code that is unused without one.
+//! Runs clippy on the libraries with the features that users choose. The other stages build them with all
+//! features, so they see neither code that is unused without one, nor code that replaces one.
 
 use super::{Outcome, command};
 
@@ -20,7 +20,7 @@ const BUILDS: [&str; 4] = [
 pub(super) fn check_builds() -> Outcome {
     for build in BUILDS {
         // `-D warnings` in RUSTFLAGS would build all dependencies again.
-        let line = format!("check --quiet --locked --lib {build}");
+        let line = format!("clippy --quiet --locked --lib {build}");
         let output =
             command("cargo").args(line.split(' ')).output().map_err(|error| format!("cargo: {error}"))?;
         if !output.status.success() || !output.stderr.is_empty() {

@@ -24,6 +24,7 @@ impl Root {
         None
     }
 
+    #[expect(clippy::extra_unused_type_parameters, reason = "it has the signature of the function in `fs`")]
     pub(crate) fn of_served<N: Node>(_: Option<&DataFolder>) -> Result<Option<Root>, DataError> {
         Ok(None)
     }
