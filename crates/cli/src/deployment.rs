@@ -151,7 +151,7 @@ pub(crate) struct Clients {
     pub(crate) run: Option<String>,
     /// In place of `run`: the port to which the built-in client sends HTTP requests.
     pub(crate) http: Option<u16>,
-    /// How often that client repeats a request that gets no response, or the status 5xx, 408 or 429.
+    /// How often that client repeats a request that gets no response, or the status 5xx, 408, 429 or 499.
     /// The default is 0.
     pub(crate) retries: u32,
     /// The headers of all its requests. Their values may have $ID, $KEY, and the names of `login` and [env].
