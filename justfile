@@ -35,6 +35,10 @@ thorough *NAMES:
 arm *ARGUMENTS:
     .ci/arm {{ARGUMENTS}}
 
+# the tests of the pages in Firefox, or some: just firefox live
+firefox *NAMES:
+    cargo test --profile long --test browser -- --firefox {{NAMES}}
+
 # update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
     export UPDATE_EXPECT=1 && cargo test -p gate && cargo test --lib && cargo test --profile long --test it --test library -- --include-ignored && cargo test --profile long --test long -- --skip examples:: && git diff --stat

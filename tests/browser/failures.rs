@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
-use crate::{Browser, Workspace, open, text};
+use crate::{Browser, Modifier, Workspace, open, text};
 
 const WORKLOADS: [&str; 11] = [
     "broadcast",
@@ -135,7 +135,7 @@ pub(crate) fn proofs(workspace: &Workspace, browser: &mut Browser) {
         let row = format!("document.querySelector('#{drawing} .row[data-operation]')");
         let at = browser.eval(&format!("(({{ x, y }}) => [x + 60, y + 8])({row}.getBoundingClientRect())"));
         let at = (at[0].as_f64().unwrap(), at[1].as_f64().unwrap());
-        browser.drag([at, at], false);
+        browser.drag([at, at], Modifier::None);
         assert!(!text(browser, "#now").contains('✗'), "{drawing}");
 
         let shown = format!(

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::{Browser, Workspace, assert_shows, click, open, position, text};
+use crate::{Browser, Modifier, Workspace, assert_shows, click, open, position, text};
 
 /// Clicks a message in a canvas, and checks that its details begin within the window.
 /// `marks` is a JavaScript expression for the lines of that canvas.
@@ -16,7 +16,7 @@ fn click_message(browser: &mut Browser, canvas: &str, marks: &str) {
            : nearest(run.present, (node) => layout.points[node], at, layout.radius + 4) === null))"
     ));
     let at = position(browser, canvas, ["target.at[0]", "target.at[1]"]);
-    browser.drag([at, at], false);
+    browser.drag([at, at], Modifier::None);
 
     let name = browser.eval("messageText(target.message)");
     assert_eq!(text(browser, "#details h2"), name.as_str().unwrap());

@@ -1,26 +1,17 @@
 //! The page of `view --live`. `tests/it/live.rs` tests its server.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 
 use serde_json::{Value as Json, json};
 
-use crate::{Browser, Workspace, assert_shows, click, click_node, text};
-
-/// A server that stops when it is dropped.
-pub(crate) struct Server(Child);
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        _ = self.0.kill();
-        _ = self.0.wait();
-    }
-}
+use crate::{Browser, Process, Workspace, assert_shows, click, click_node, text};
 
 /// Starts a server, and opens its page.
-pub(crate) fn open(workspace: &Workspace, browser: &mut Browser, scenario: &str) -> Server {
-    let mut server =
-        Server(workspace.command(&format!("view --live {scenario}")).stdout(Stdio::piped()).spawn().unwrap());
+pub(crate) fn open(workspace: &Workspace, browser: &mut Browser, scenario: &str) -> Process {
+    let mut server = Process(
+        workspace.command(&format!("view --live {scenario}")).stdout(Stdio::piped()).spawn().unwrap(),
+    );
     let url = BufReader::new(server.0.stdout.take().unwrap()).lines().nth(1).unwrap().unwrap();
     browser.resize(1_400, 900);
     browser.open_url(&url);
@@ -105,8 +96,6 @@ pub(crate) fn faults(workspace: &Workspace, browser: &mut Browser) {
     browser.eval("jump({ at: 15e6 }); paint()");
     press(browser, "heal");
     assert_shows(browser, "#faults", "at 14s for 1s");
-    browser
-        .call("Page.setDownloadBehavior", json!({ "behavior": "allow", "downloadPath": workspace.file("") }));
     browser.eval("save()");
 
     let command = text(browser, "#saved code");

@@ -1,5 +1,5 @@
 //! Pages in a real browser: `cargo test --test browser`.
-//! It needs Chromium, so `cargo test` alone leaves it out.
+//! It needs Chromium, so `cargo test` alone leaves it out. With `-- --firefox` it uses Firefox and Node.js.
 //!
 //! With `-- pictures` it makes the screenshots of docs/guides/seeing.md in place of the tests.
 //! Other words select tests by name; "labels" needs the pages of the others.
@@ -10,7 +10,7 @@
 #[cfg(unix)]
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command};
 
 use base64::Engine as _;
 use serde_json::Value as Json;
@@ -23,7 +23,17 @@ mod input;
 mod live;
 mod sweeps;
 
-use browser::Browser;
+use browser::{Browser, Kind, Modifier};
+
+/// A process that is killed when it is dropped.
+struct Process(Child);
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        _ = self.0.kill();
+        _ = self.0.wait();
+    }
+}
 
 /// A temporary folder for pages.
 struct Workspace(TempDir);
@@ -49,65 +59,98 @@ impl Workspace {
     }
 }
 
+/// The name of a test, and its function.
+type Test = (&'static str, fn(&Workspace, &mut Browser));
+
+const TESTS: &[Test] = &[
+    ("these tests notice an exception and a message in the console", errors),
+    ("figures are those of --json", figures),
+    ("the cluster, the text and the details show the same moment", moment),
+    ("each key does what the page says", keys),
+    ("a click or a drag selects what is below it", pointer),
+    ("a link shows the same again", links),
+    ("input: a click on a message shows it in the window", input::messages),
+    ("input: the address has the selected message", input::address),
+    ("input: a control keeps only the keys that are meant for it", input::focus),
+    ("explanation: a node in a partition says what it lacks, and why", explanations::partition),
+    ("explanation: each kind of obstacle is named", explanations::obstacles),
+    ("explanation: all messages that a node has missed are listed", explanations::missed),
+    ("explanation: a passing run has causes at any moment", explanations::causes),
+    ("explanation: a node is yellow once it should have the value", explanations::colours),
+    ("failure: code in a heading is shown as code", failures::code),
+    ("a small failure begins with its sequence diagram", failure),
+    ("failure: the page opens at it and marks it, for every workload", failures::every_workload),
+    ("failure: a crash opens at its traceback", failures::crash),
+    ("failure: proofs are whole, and their rows move the cursor", failures::proofs),
+    ("failure: the node that sent the answer is named", failures::forwarded),
+    ("failure: the page of a system is built around its diagram", failures::system),
+    ("within one instant, an answer is not the cause of its request", failures::one_instant),
+    ("a message is shown with its causes, which are links", failures::causes),
+    ("a lost value is shown with the hop that failed", lost),
+    ("one value, thousands of values, regions, thousands of nodes", sizes),
+    ("the sides of a partition are apart, and moments are in order", partitions),
+    ("requests, members and programs in other languages", workloads),
+    ("hostile names and values are not executed", hostile),
+    ("live: a slider changes the sentence, beside the run before", live::sliders),
+    ("live: faults by click, and a saved scenario with the same digest", live::faults),
+    ("live: a slow or stopped server", live::waiting),
+    ("live: keys work after a click, and a fault begins at the time of the clock", live::keys),
+    ("live: the controls of a shrunk failure describe its run", live::shrunk),
+    ("live: the heading names the loss, and captions are above the nodes", live::heavy_loss),
+    ("sweep: the heading names its bounds, and the table marks its choice", sweeps::choice),
+    ("sweep: values that never arrive are drawn at never", sweeps::never),
+    ("charts of sweeps and comparisons", charts),
+    ("labels neither overlap nor leave their drawing", labels),
+    ("how long pages take", times),
+];
+
+/// The tests that need the DevTools protocol, and so run only in Chromium.
+const CHROMIUM_TESTS: &[Test] =
+    &[("in the dark, on a small screen and on paper", other_media), ("without a script", without_script)];
+
 fn main() {
+    let has_firefox_option = std::env::args().any(|argument| argument == "--firefox");
+    let kind = if has_firefox_option { Kind::Firefox } else { Kind::Chromium };
     let workspace = Workspace(tempfile::tempdir().unwrap());
-    let mut browser = Browser::start();
+    let mut browser = Browser::start(kind, workspace.0.path());
     if std::env::args().any(|argument| argument == "pictures") {
         return pictures(&workspace, &mut browser);
     }
 
-    let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
+    let tests = select_tests(kind);
+    println!("running {} tests in {kind:?}", tests.len());
     workspace.rumormill("view quickstart");
-    for (name, test) in [
-        ("figures are those of --json", figures as fn(&Workspace, &mut Browser)),
-        ("the cluster, the text and the details show the same moment", moment),
-        ("each key does what the page says", keys),
-        ("a click or a drag selects what is below it", pointer),
-        ("a link shows the same again", links),
-        ("input: a click on a message shows it in the window", input::messages),
-        ("input: the address has the selected message", input::address),
-        ("input: a control keeps only the keys that are meant for it", input::focus),
-        ("explanation: a node in a partition says what it lacks, and why", explanations::partition),
-        ("explanation: each kind of obstacle is named", explanations::obstacles),
-        ("explanation: all messages that a node has missed are listed", explanations::missed),
-        ("explanation: a passing run has causes at any moment", explanations::causes),
-        ("explanation: a node is yellow once it should have the value", explanations::colours),
-        ("failure: code in a heading is shown as code", failures::code),
-        ("a small failure begins with its sequence diagram", failure),
-        ("failure: the page opens at it and marks it, for every workload", failures::every_workload),
-        ("failure: a crash opens at its traceback", failures::crash),
-        ("failure: proofs are whole, and their rows move the cursor", failures::proofs),
-        ("failure: the node that sent the answer is named", failures::forwarded),
-        ("failure: the page of a system is built around its diagram", failures::system),
-        ("within one instant, an answer is not the cause of its request", failures::one_instant),
-        ("a message is shown with its causes, which are links", failures::causes),
-        ("a lost value is shown with the hop that failed", lost),
-        ("one value, thousands of values, regions, thousands of nodes", sizes),
-        ("the sides of a partition are apart, and moments are in order", partitions),
-        ("requests, members and programs in other languages", workloads),
-        ("hostile names and values are not executed", hostile),
-        ("in the dark, on a small screen and on paper", other_media),
-        ("without a script", without_script),
-        ("live: a slider changes the sentence, beside the run before", live::sliders),
-        ("live: faults by click, and a saved scenario with the same digest", live::faults),
-        ("live: a slow or stopped server", live::waiting),
-        ("live: keys work after a click, and a fault begins at the time of the clock", live::keys),
-        ("live: the controls of a shrunk failure describe its run", live::shrunk),
-        ("live: the heading names the loss, and captions are above the nodes", live::heavy_loss),
-        ("sweep: the heading names its bounds, and the table marks its choice", sweeps::choice),
-        ("sweep: values that never arrive are drawn at never", sweeps::never),
-        ("charts of sweeps and comparisons", charts),
-        ("labels neither overlap nor leave their drawing", labels),
-        ("how long pages take", times),
-    ] {
-        if !filters.is_empty() && !filters.iter().any(|filter| name.contains(filter)) {
-            continue;
-        }
+    for (name, test) in tests {
         browser.new_page();
         test(&workspace, &mut browser);
         assert_eq!(browser.errors(), [""; 0], "{name}");
         println!("ok  {name}");
     }
+}
+
+/// Returns the tests for a browser whose names contain a word of the command line, or all if it has none.
+fn select_tests(kind: Kind) -> Vec<Test> {
+    let mut tests = match kind {
+        Kind::Chromium => [CHROMIUM_TESTS, TESTS].concat(),
+        Kind::Firefox => TESTS.to_vec(),
+    };
+
+    let words: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
+    tests.retain(|(name, _)| words.is_empty() || words.iter().any(|word| name.contains(word)));
+    assert!(!tests.is_empty(), "no test for {kind:?} has one of {words:?} in its name");
+    tests
+}
+
+fn errors(workspace: &Workspace, browser: &mut Browser) {
+    open(workspace, browser, "quickstart.html");
+    browser.eval("setTimeout(() => { console.log('printed'); byId('missing').click(); })");
+    text(browser, "#now");
+
+    let errors = browser.errors();
+    assert!(
+        errors.len() == 2 && errors[0].contains("printed") && errors[1].contains("TypeError"),
+        "{errors:?}"
+    );
 }
 
 fn figures(workspace: &Workspace, browser: &mut Browser) {
@@ -245,14 +288,14 @@ fn click(browser: &mut Browser, element: &str) {
          const box = it.getBoundingClientRect(); return [box.left + box.width / 2, box.top + box.height / 2]; }})()"
     ));
     let at = (at[0].as_f64().unwrap(), at[1].as_f64().unwrap());
-    browser.drag([at, at], false);
+    browser.drag([at, at], Modifier::None);
 }
 
 /// Clicks a node in the cluster.
 fn click_node(browser: &mut Browser, node: u32) {
     let [x, y] = [0, 1].map(|axis| format!("layout.points[{node}][{axis}]"));
     let at = position(browser, "map", [&x, &y]);
-    browser.drag([at, at], false);
+    browser.drag([at, at], Modifier::None);
 }
 
 fn pointer(workspace: &Workspace, browser: &mut Browser) {
@@ -261,7 +304,7 @@ fn pointer(workspace: &Workspace, browser: &mut Browser) {
     let mark = "rows.marks.find((mark) => run.messages.brought[mark.selection.message] === NEW)";
     let middle = |axis: u8| format!("({mark}.from[{axis}] + {mark}.to[{axis}]) / 2");
     let at = position(browser, "rows", [&middle(0), &middle(1)]);
-    browser.drag([at, at], false);
+    browser.drag([at, at], Modifier::None);
 
     let details = text(browser, "#details");
     assert!(details.contains("It arrived after") && details.contains("{\"type\": \""), "{details}");
@@ -271,15 +314,15 @@ fn pointer(workspace: &Workspace, browser: &mut Browser) {
     click_node(browser, 7);
     assert!(text(browser, "#details").contains("Node n7It runs at"));
     let at = position(browser, "rows", ["10", "12"]);
-    browser.drag([at, at], false);
+    browser.drag([at, at], Modifier::None);
     assert!(text(browser, "#details").contains("Node n0"));
 
     // The cursor follows a drag, and Shift selects a range.
     let ends = ["0.25", "0.75"]
         .map(|share| position(browser, "rows", [&format!("44 + (box.width - 52) * {share}"), "50"]));
-    browser.drag(ends, false);
+    browser.drag(ends, Modifier::None);
     assert_eq!(text(browser, "#clock"), "6.300000 s");
-    browser.drag(ends, true);
+    browser.drag(ends, Modifier::Shift);
     assert_eq!(
         browser.eval("[view.from, view.until].map((at) => Math.round(at / 1e4))"),
         serde_json::json!([610, 630])
@@ -492,7 +535,8 @@ fn hostile(workspace: &Workspace, browser: &mut Browser) {
 }
 
 fn other_media(workspace: &Workspace, browser: &mut Browser) {
-    browser.colours("dark");
+    let dark = serde_json::json!({ "features": [{ "name": "prefers-color-scheme", "value": "dark" }] });
+    browser.call_devtools("Emulation.setEmulatedMedia", dark);
     open(workspace, browser, "quickstart.html");
     assert_eq!(browser.eval("getComputedStyle(document.documentElement).backgroundColor"), "rgb(20, 24, 29)");
     let has = brightness(browser, 0);
@@ -503,7 +547,7 @@ fn other_media(workspace: &Workspace, browser: &mut Browser) {
     assert_eq!(browser.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
 
     // Paper has light colours, and no buttons.
-    browser.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
+    browser.call_devtools("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
     std::thread::sleep(std::time::Duration::from_millis(200));
     assert_eq!(
         browser.eval("getComputedStyle(document.documentElement).backgroundColor"),
@@ -512,11 +556,11 @@ fn other_media(workspace: &Workspace, browser: &mut Browser) {
 
     assert!(brightness(browser, 0) + 200 < brightness(browser, 24));
     assert_eq!(browser.eval("document.getElementById('bar').getBoundingClientRect().height"), 0);
-    browser.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
+    browser.call_devtools("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
 
     // The browser prints what is drawn on a canvas as lines. Without the drawings there is far less on paper.
     let printed = |browser: &mut Browser| {
-        let pdf = browser.call("Page.printToPDF", serde_json::json!({ "printBackground": true }));
+        let pdf = browser.call_devtools("Page.printToPDF", serde_json::json!({ "printBackground": true }));
         pdf["data"].as_str().unwrap().len()
     };
     let with_drawings = printed(browser);
@@ -528,8 +572,8 @@ fn other_media(workspace: &Workspace, browser: &mut Browser) {
 
 fn without_script(workspace: &Workspace, browser: &mut Browser) {
     let page = workspace.file("quickstart.html");
-    browser.call("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
-    browser.call("Page.navigate", serde_json::json!({ "url": format!("file://{page}") }));
+    browser.call_devtools("Emulation.setScriptExecutionDisabled", serde_json::json!({ "value": true }));
+    browser.navigate(&format!("file://{page}"));
     let is_loaded = |_| {
         std::thread::sleep(std::time::Duration::from_millis(25));
         browser.eval("document.getElementById('run') !== null") == true
@@ -636,10 +680,7 @@ fn labels(workspace: &Workspace, browser: &mut Browser) {
         if is_page {
             browser.open(&workspace.file(&page));
         } else {
-            browser.call(
-                "Page.navigate",
-                serde_json::json!({ "url": format!("file://{}", workspace.file(&page)) }),
-            );
+            browser.navigate(&format!("file://{}", workspace.file(&page)));
             std::thread::sleep(std::time::Duration::from_millis(100));
         }
 
