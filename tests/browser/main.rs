@@ -99,6 +99,7 @@ const TESTS: &[Test] = &[
     ("live: the heading names the loss, and captions are above the nodes", live::heavy_loss),
     ("sweep: the heading names its bounds, and the table marks its choice", sweeps::choice),
     ("sweep: values that never arrive are drawn at never", sweeps::never),
+    ("sweep: a wide window has room for all labels", sweeps::labels),
     ("charts of sweeps and comparisons", charts),
     ("labels neither overlap nor leave their drawing", labels),
     ("how long pages take", times),
@@ -630,12 +631,13 @@ fn charts(workspace: &Workspace, browser: &mut Browser) {
     }
 }
 
-/// Pairs of labels that overlap, and labels that leave their drawing.
+/// Pairs of labels that overlap, and labels that leave their drawing. The halo of a text does not count.
 const MISPLACED_LABELS: &str = "[...document.querySelectorAll('svg.drawing')].flatMap((drawing) => { \
     const frame = drawing.getBoundingClientRect(), found = []; \
     if (frame.width === 0) return found; \
     const texts = [...drawing.querySelectorAll('text:not(.mark)')].filter((text) => getComputedStyle(text).visibility !== 'hidden'); \
-    const boxes = texts.map((text) => [text.textContent, text.getBoundingClientRect()]); \
+    const toWindow = ({ x, y, width, height }, { e, f }) => new DOMRect(x + e, y + f, width, height); \
+    const boxes = texts.map((text) => [text.textContent, toWindow(text.getBBox(), text.getScreenCTM())]); \
     boxes.forEach(([name, box], at) => { \
       if (box.left < frame.left - 2 || box.right > frame.right + 2 || box.bottom > frame.bottom + 2) found.push(`${name} leaves its drawing`); \
       for (const [other, its] of boxes.slice(at + 1)) { \

@@ -36,3 +36,17 @@ pub(crate) fn never(workspace: &Workspace, browser: &mut Browser) {
         return Math.abs(Math.min(...middles('✕')) - middles('never')[0]); })()";
     assert!(browser.eval(distance).as_f64().is_some_and(|pixels| pixels < 12.0));
 }
+
+pub(crate) fn labels(workspace: &Workspace, browser: &mut Browser) {
+    workspace.rumormill(
+        "sweep within-400ms --seeds 0..2 --vary protocol.gossip.fanout=3,4 \
+         --vary protocol.gossip.anti_entropy=50ms,200ms --html labels.html",
+    );
+    browser.open(&workspace.file("labels.html"));
+    browser.eval("document.querySelectorAll('details').forEach((folded) => { folded.open = true; })");
+    assert_shows(browser, ".chart", "fanout 4, anti_entropy 200ms");
+
+    let count = |visibility| format!("document.querySelectorAll('text[visibility={visibility}]').length");
+    assert!(browser.eval(&count("visible")).as_u64() > Some(100));
+    assert_eq!(browser.eval(&count("hidden")), 0);
+}

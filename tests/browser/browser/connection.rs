@@ -2,15 +2,14 @@
 //! The protocols of both browsers have the same keys for ids, methods, results and errors.
 
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::process::{ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 
 use serde_json::{Value as Json, json};
 
 use crate::Process;
 
 pub(super) struct Connection {
-    _process: Process,
-    stdin: ChildStdin,
+    process: Process,
     stdout: BufReader<ChildStdout>,
     last_id: u64,
     /// Chromium's id for the page that gets the commands.
@@ -23,9 +22,8 @@ impl Connection {
     pub(super) fn open(command: &mut Command) -> Connection {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
-        let stdin = child.stdin.take().unwrap();
         let stdout = BufReader::new(child.stdout.take().unwrap());
-        Connection { _process: Process(child), stdin, stdout, last_id: 0, session: None, events: Vec::new() }
+        Connection { process: Process(child), stdout, last_id: 0, session: None, events: Vec::new() }
     }
 
     /// Sends a command, and waits for its result.
@@ -35,7 +33,8 @@ impl Connection {
         if let Some(session) = &self.session {
             command["sessionId"] = session.as_str().into();
         }
-        self.stdin.write_all(format!("{command}\0").as_bytes()).unwrap();
+        let stdin = self.process.0.stdin.as_mut().expect("the connection is open");
+        stdin.write_all(format!("{command}\0").as_bytes()).unwrap();
 
         loop {
             let mut bytes = Vec::new();
@@ -49,5 +48,11 @@ impl Connection {
             }
             self.events.push(message);
         }
+    }
+
+    /// Closes the stdin of the process, and waits until it has closed its stdout.
+    pub(super) fn close(&mut self) {
+        self.process.0.stdin = None;
+        _ = std::io::copy(&mut self.stdout, &mut std::io::sink());
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct Firefox {
     connection: Connection,
     /// The id of the page that gets the commands.
     context: Json,
-    _process: Process,
+    process: Process,
     _profile: TempDir,
 }
 
@@ -45,7 +45,7 @@ impl Firefox {
         let mut connection = Connection::open(Command::new(node).args([relay, &url]));
         connection.call("session.new", json!({ "capabilities": {} }));
         connection.call("session.subscribe", json!({ "events": EVENTS }));
-        Firefox { connection, context: Json::Null, _process: process, _profile: profile }
+        Firefox { connection, context: Json::Null, process, _profile: profile }
     }
 
     /// Sends a command to the page.
@@ -58,6 +58,14 @@ impl Firefox {
     fn perform(&mut self, device: &str, actions: &[Json]) {
         let source = json!({ "type": device, "id": device, "actions": actions });
         self.call("input.performActions", json!({ "actions": [source] }));
+    }
+}
+
+impl Drop for Firefox {
+    /// Lets the relay end the browser. Killing is not enough, because `firefox` may be a script that starts it.
+    fn drop(&mut self) {
+        self.connection.close();
+        _ = self.process.0.wait();
     }
 }
 

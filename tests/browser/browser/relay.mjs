@@ -13,5 +13,5 @@ for await (const chunk of process.stdin.setEncoding("utf8")) {
   for (const message of messages) socket.send(message);
 }
 
-// Firefox would outlive a test that has been killed.
+// The end of stdin ends the browser, also if the test has been killed.
 socket.send(JSON.stringify({ id: 0, method: "browser.close", params: {} }));

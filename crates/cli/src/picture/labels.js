@@ -7,6 +7,13 @@ const NAME_SHIFTS = [0, 26, -13, 39, 52];
 const overlaps = (one, other) =>
   one.left < other.right - 1 && other.left < one.right - 1 && one.top < other.bottom - 1 && other.top < one.bottom - 1;
 
+// Returns the box of a shape in the window, without its stroke. In Firefox, getBoundingClientRect would add the halo of a text.
+function measureShape(shape) {
+  const { x, y, width, height } = shape.getBBox();
+  const corner = new DOMPoint(x, y).matrixTransform(shape.getScreenCTM());
+  return new DOMRect(corner.x, corner.y, width, height);
+}
+
 function fitLabels(drawing) {
   const frame = drawing.getBoundingClientRect(), taken = [];
   if (frame.width === 0) return;
@@ -18,8 +25,8 @@ function fitLabels(drawing) {
     text.removeAttribute("textLength");
     if (text.getComputedTextLength() > frame.width - 4) text.setAttribute("textLength", frame.width - 4);
   }
-  const dots = Array.from(drawing.querySelectorAll("circle, .mark, .limit"), (dot) => dot.getBoundingClientRect());
-  for (const [text, box] of Array.from(texts, (text) => [text, text.getBoundingClientRect()])) {
+  const dots = Array.from(drawing.querySelectorAll("circle, .mark, .limit"), measureShape);
+  for (const [text, box] of Array.from(texts, (text) => [text, measureShape(text)])) {
     const isName = text.classList.contains("name"), dx = Math.max(frame.left - box.left, Math.min(frame.right - box.right, 0));
     const isFree = (box) => ![...taken, ...(isName ? dots : [])].some((other) => overlaps(box, other)) && !(isName && box.bottom > frame.bottom);
     const fitted = (isName ? NAME_SHIFTS : [0]).map((dy) => new DOMRect(box.x + dx, box.y + dy, box.width, box.height))
