@@ -61,7 +61,7 @@ fn advise_on_build() -> Option<&'static str> {
     if option_env!("HOSTS_UNOPTIMISED").is_some() {
         Some(
             "this build is not optimised. The lines for `[profile.dev]` in rumormill's \
-             docs/guides/hosts.md#set-it-up make a test about twenty times as fast",
+             docs/guides/hosts.md#set-it-up make a test many times as fast",
         )
     } else if !IS_OPTIMISED {
         Some("`cargo test --release` also optimises the simulator")
