@@ -62,7 +62,7 @@ impl Firefox {
 }
 
 impl Drop for Firefox {
-    /// Lets the relay end the browser. Killing is not enough, because `firefox` may be a script that starts it.
+    /// Lets the relay end the browser. A kill is not enough if `firefox` is a script that starts it.
     fn drop(&mut self) {
         self.connection.close();
         _ = self.process.0.wait();
