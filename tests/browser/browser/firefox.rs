@@ -30,6 +30,9 @@ impl Firefox {
     pub(super) fn start(downloads: &Path) -> Firefox {
         let name = find_program(&["firefox", "firefox-esr"]);
         let name = name.expect("Firefox was not found: apt-get install firefox-esr");
+        let node =
+            find_program(&["node"]).expect("Node.js was not found: install it from https://nodejs.org");
+
         let profile = tempfile::tempdir().unwrap();
         write_preferences(profile.path(), downloads);
 
@@ -39,8 +42,6 @@ impl Firefox {
         let mut process = Process(firefox.stdout(Stdio::null()).stderr(log).spawn().unwrap());
         let url = wait_for_url(&mut process, profile.path());
 
-        let node =
-            find_program(&["node"]).expect("Node.js was not found: install it from https://nodejs.org");
         let relay = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/browser/relay.mjs");
         let mut connection = Connection::open(Command::new(node).args([relay, &url]));
         connection.call("session.new", json!({ "capabilities": {} }));
@@ -65,7 +66,12 @@ impl Drop for Firefox {
     /// Lets the relay end the browser. A kill is not enough if `firefox` is a script that starts it.
     fn drop(&mut self) {
         self.connection.close();
-        _ = self.process.0.wait();
+        for _ in 0..100 {
+            if !matches!(self.process.0.try_wait(), Ok(None)) {
+                return;
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
     }
 }
 

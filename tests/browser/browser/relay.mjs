@@ -15,3 +15,4 @@ for await (const chunk of process.stdin.setEncoding("utf8")) {
 
 // The end of stdin ends the browser, also if the test has been killed.
 socket.send(JSON.stringify({ id: 0, method: "browser.close", params: {} }));
+setTimeout(() => process.exit(1), 10_000);
