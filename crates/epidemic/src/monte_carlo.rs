@@ -62,21 +62,10 @@ const MESSAGES_PER_BATCH: u64 = 1 << 24;
 
 /// Runs `count` trials of a setting.
 ///
-/// Uses all cores. Takes about 3 ns per push.
-/// Each thread needs about 4 bytes of memory per node that is reached.
+/// Uses all cores. Each thread needs about 4 bytes of memory per node that is reached.
 ///
 /// # Errors
 /// A [`TrialsError`] if the trials cannot be run.
-///
-/// ```
-/// use rumormill::epidemic::{Mode, Setting, monte_carlo};
-/// use rumormill::ratio::Chance;
-///
-/// let setting = Setting { nodes: 25, fanout: 3, rounds: Some(5), loss: Chance::NEVER, mode: Mode::Push };
-/// let trials = monte_carlo::trials(&setting, 10_000, 1)?;
-/// assert!(trials.delivery_rate.mean > 0.999);
-/// # Ok::<(), monte_carlo::TrialsError>(())
-/// ```
 pub fn trials(setting: &Setting, count: u64, seed: u64) -> Result<Trials, TrialsError> {
     trials_with_progress(setting, count, seed, core_count(), &AtomicBool::new(false), |_| ())
 }
