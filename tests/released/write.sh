@@ -155,9 +155,11 @@ run $walk --budget 0s
 mv failures/*.json saved/walk.json
 run $walk --budget 50runs --out walk-hunt
 grep -q '"strategy": "walks"' walk-hunt/hunt.json
-# A failure that needs a late message, as a walk has saved it.
-program=$examples/odd_nodes save_of_hunt late-messages -w channel -p datagrams --nemesis slow --latency 5 --latency-dist constant \
-  --set workload.channel.max_size=100
+# A failure with late messages, as a walk has found it. Shrinking would replace them by a slow link.
+rm -rf failures
+program=$examples/odd_nodes run hunt -w channel -p datagrams --nemesis slow --latency 5 --latency-dist constant \
+  --set workload.channel.max_size=100 --seeds 0..1 --budget 0s
+mv failures/*.json saved/late-messages.json
 grep -q '"delay":' saved/late-messages.json
 # A cluster that fails only because it must tolerate a node that is gone.
 save_of_hunt tolerates -w lin-kv --node-count 2 --nemesis crash --set tolerates=1

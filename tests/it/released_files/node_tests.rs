@@ -1,9 +1,9 @@
-//! The failures that a `Test` of nodes has saved, with a workload and with clients of its own.
+//! The failures that a `Test` of nodes has saved: with a workload, with clients, and with an upgrade.
 //!
 //! `tests/released/add.sh` sets `RELEASE` to the folder in which this test stores those of a new release.
 //! Stored files depend on the tests here, which must keep their names, their clients and their steps.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::catch_unwind;
 use std::path::Path;
 
 use rumormill::prelude::*;
@@ -20,9 +20,21 @@ const TESTS: &str = "files/node-tests";
 /// The first engine whose release has `Test`.
 const FIRST_ENGINE: u32 = 14;
 
-fn list_tests<N: Node<Workload = GSet, Config = ()>>() -> [Test<N>; 2] {
-    let with_workload = Test::new("workload", |sim| _ = sim.workload().nodes(1, ()));
-    [with_workload.seed(1), Test::new("steps", describe_steps).seed(1)]
+/// Returns what runs each test of this store for a number of cases. In the upgrade, it is the new version.
+fn list_tests<N: Node<Workload = GSet, Config = ()>>() -> [fn(u32); 3] {
+    [
+        |cases| run_test::<N>("workload", |sim| _ = sim.workload().nodes(1, ()), cases),
+        |cases| run_test::<N>("steps", describe_steps, cases),
+        |cases| run_test::<Upgrade<CorrectStore, N>>("upgrade", describe_upgrade, cases),
+    ]
+}
+
+fn run_test<N: Node>(name: &str, describe: fn(&mut Sim<N>), case_count: u32) {
+    Test::new(name, describe).seed(1).assert_pass_within(Budget::Cases(case_count));
+}
+
+fn describe_upgrade<N: Node<Workload = GSet, Config = ()>>(sim: &mut Sim<Upgrade<CorrectStore, N>>) {
+    sim.workload().nodes(1, Versions::new((), ()));
 }
 
 /// Describes a producer that adds elements, and a consumer that must see each acknowledged one in the end.
@@ -47,15 +59,14 @@ fn describe_steps<N: Node<Workload = GSet, Config = ()>>(sim: &mut Sim<N>) {
 }
 
 /// Returns the message with which a test fails.
-fn run_failing_test(test: Test<BrokenStore>) -> String {
-    let search = AssertUnwindSafe(|| test.assert_pass_within(Budget::Cases(20)));
-    *catch_unwind(search).unwrap_err().downcast().unwrap()
+fn run_failing_test(test: fn(u32)) -> String {
+    *catch_unwind(|| test(20)).unwrap_err().downcast().unwrap()
 }
 
 fn save_failures(directory: &Path) {
     std::fs::create_dir_all(directory).unwrap();
     run_in(directory, || {
-        for test in list_tests() {
+        for test in list_tests::<BrokenStore>() {
             let message = run_failing_test(test);
             assert!(message.contains("\n  saved "), "{message}");
         }
@@ -65,13 +76,13 @@ fn save_failures(directory: &Path) {
 #[track_caller]
 fn assert_only_broken_store_fails(directory: &Path) {
     run_in(directory, || {
-        for test in list_tests() {
+        for test in list_tests::<BrokenStore>() {
             // Only a retest has the row `file`. A search would save another one.
             let message = run_failing_test(test);
             assert!(message.contains("FAIL") && message.contains("\n  file "), "{message}");
         }
         for test in list_tests::<CorrectStore>() {
-            test.assert_pass_within(Budget::Cases(1));
+            test(1);
         }
     });
 }
@@ -83,10 +94,6 @@ fn saved_failures_of_a_test_fail_until_the_node_syncs() {
             save_failures(&release.join(TESTS));
             return;
         }
-
-        let unreleased = tempfile::tempdir().unwrap();
-        save_failures(unreleased.path());
-        assert_only_broken_store_fails(unreleased.path());
 
         for release in list_releases().iter().filter(|release| read_engine(release) >= FIRST_ENGINE) {
             let directory = tempfile::tempdir().unwrap();

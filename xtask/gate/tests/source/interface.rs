@@ -1,7 +1,7 @@
 //! Lists what the pages of `rumormill`, `rumormill-hosts` and `rumormill-tokio` show, and compares it with
 //! `tests/public-interface.txt`. Hidden items and those of inner packages are not promised.
 //!
-//! The list has names, not signatures: `tests/released/87641aff/check/` compiles programs that use those.
+//! The list has names, not signatures: `tests/released/b8d1f69e/check/` compiles programs that use those.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,0 @@
-//! The program: the commands of rumormill, with this node as their default: `cargo run -- run storm.json`.
-
-use std::process::ExitCode;
-
-fn main() -> ExitCode {
-    rumormill::cli::main(rumormill::protocol::all().and_default::<my_node::MyNode>("my-node"))
-}
