@@ -35,6 +35,13 @@ fn each_saved_failure_needs_its_bug() {
     }
 }
 
+/// The program lists the wrong cells. It inherits `RUMORMILL_THOROUGH`.
+#[test]
+fn the_table_of_verdicts_has_no_wrong_cell() {
+    let output = CommandOutput::new(Command::new(env!("CARGO_BIN_EXE_verdicts")).output().unwrap());
+    assert_eq!(output.code, 0, "{}{}", output.stdout, output.stderr);
+}
+
 fn run(scenario: &Value) -> CommandOutput {
     let workspace = Workspace::with("s.json", scenario.to_string());
     let mut command = Command::new(env!("CARGO_BIN_EXE_bugs"));
