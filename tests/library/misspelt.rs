@@ -148,7 +148,7 @@ const OTHERS: [&str; 23] = [
     r#"{ "protocol": { "push-pull": { "period": "100ms", "levels": 3, "anti_entropy": "5s" } } }"#,
     r#"{ "protocol": { "heartbeat": { "period": "1s", "fanout": 3, "timeout": "10s", "phi": 8.0, "phi_for": "exponential" } }, "workload": { "membership": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn", "leaves": 1 } },
          "operations": null, "expect": { "falls": ">=0" } }"#,
-    r#"{ "may_retire": true, "expect": { "digest": "0123456789abcdef", "digest_of_failure": true, "engine": 1 } }"#,
+    r#"{ "may_retire": true, "must_answer": false, "expect": { "digest": "0123456789abcdef", "digest_of_failure": true, "engine": 1 } }"#,
     r#"{ "order_dependence": "fail" }"#,
     r#"{ "order_dependence": "warn" }"#,
     r#"{ "order_dependence": "ignore" }"#,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::call_counts::count_call;
 use crate::hooks::HOST_HOOKS;
 use crate::nodes::executor::push_record;
 
@@ -53,6 +54,7 @@ impl Channel {
     /// Records that a message is about to be sent. From now on it may arrive. A retry has the same number.
     #[track_caller]
     pub fn record_send(self, message: u64) {
+        count_call(|counts| counts.sends += 1);
         self.record(Stage::Sent, message);
     }
 
@@ -65,6 +67,7 @@ impl Channel {
     /// Records that a message has reached the application.
     #[track_caller]
     pub fn record_receipt(self, message: u64) {
+        count_call(|counts| counts.receipts += 1);
         self.record(Stage::Received, message);
     }
 

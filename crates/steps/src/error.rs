@@ -3,6 +3,7 @@
 use std::fmt::{self, Debug, Display};
 use std::panic::Location;
 
+use crate::call_counts::CallCounts;
 use crate::hooks::HOST_HOOKS;
 
 mod details;
@@ -22,18 +23,39 @@ pub struct Error {
     pub(crate) details: Details,
     pub(crate) place: &'static Location<'static>,
     pub(crate) is_unknown: bool,
+    pub(crate) refusal: Option<Refusal>,
+}
+
+/// What an error says has had no effect.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Refusal {
+    /// The one request that a node has rejected.
+    Request,
+    /// The whole closure that returns the error.
+    Closure,
+}
+
+impl Error {
+    /// Returns whether a closure which has returned this error after these calls has had no effect.
+    pub(crate) fn rules_out_effect(&self, calls: CallCounts) -> bool {
+        match self.refusal {
+            Some(Refusal::Request) => calls.rejections == calls.requests,
+            Some(Refusal::Closure) => true,
+            None => false,
+        }
+    }
 }
 
 // These are functions, because users could call any public method.
 
 /// Returns an error that has only a text, and fails the test.
 pub fn to_error(text: String, place: &'static Location<'static>) -> Error {
-    Error { text, details: Details::None, place, is_unknown: false }
+    Error { text, details: Details::None, place, is_unknown: false, refusal: None }
 }
 
 /// Returns the same error as an unknown outcome.
 pub fn to_unknown(error: Error) -> Error {
-    Error { is_unknown: true, ..error }
+    Error { is_unknown: true, refusal: None, ..error }
 }
 
 /// Returns whether an error is an unknown outcome.
@@ -58,7 +80,7 @@ impl<E: Display + Debug> From<E> for Error {
             }
             None => Details::find(&error, &text),
         };
-        Error { details, text, place: Location::caller(), is_unknown: false }
+        Error { details, ..to_error(text, Location::caller()) }
     }
 }
 
@@ -68,7 +90,7 @@ impl Debug for Error {
     }
 }
 
-/// The method that marks the errors which a fault may cause.
+/// The methods that mark the errors which a fault may cause.
 #[expect(private_bounds, reason = "no other crate may implement it, so that it can grow")]
 pub trait OrUnknown<T>: Sealed {
     /// Turns an error into an *unknown outcome*: the step may or may not have had its effect.
@@ -78,6 +100,14 @@ pub trait OrUnknown<T>: Sealed {
     /// after the faults the step must succeed again.
     #[track_caller]
     fn or_unknown(self) -> Result<T>;
+
+    /// Like [`or_unknown`](OrUnknown::or_unknown), for an error with which the system says that it has done
+    /// nothing. If the call on a [`Register`](crate::Register) ends with it, no read may find its value.
+    ///
+    /// # Errors
+    /// If `self` is one.
+    #[track_caller]
+    fn or_refused(self) -> Result<T>;
 }
 
 impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
@@ -87,6 +117,10 @@ impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
             Ok(value) => Ok(value),
             Err(error) => Err(to_unknown(error.into())),
         }
+    }
+
+    fn or_refused(self) -> Result<T> {
+        self.or_unknown().map_err(|error| Error { refusal: Some(Refusal::Closure), ..error })
     }
 }
 

@@ -33,6 +33,12 @@ use workload::{Event, Events, Failure, FailureKind, History, Response, Settings,
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
 
+/// Maximum number of words that tell one error from another.
+const MAX_IDENTITY_WORDS: usize = 24;
+
+/// The seconds that a step may take at the end of a run, whatever its timeout is.
+const USUAL_STEP_SECONDS: u64 = 60;
+
 /// Returns the verdict on a run. A failed closure and a register that is not linearizable are both reported.
 /// Each later rule is checked only if nothing has failed so far, because it may be broken as a consequence.
 fn judge(settings: &Settings, history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
@@ -60,7 +66,7 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
     }
 
     if problems.is_empty() {
-        conclude_without_failure(session, history, registers.problems)
+        conclude_without_failure(session, history, events, registers.problems)
     } else {
         Judged::new(problems)
     }
@@ -68,16 +74,23 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
 
 /// Returns the verdict on a run that has broken no rule. It passes if the judge of registers has left no key
 /// `undecided`, and some step has succeeded or the test has none. Otherwise it proves nothing.
-fn conclude_without_failure(session: &dyn Session, history: &History, undecided: Vec<Problem>) -> Judged<()> {
-    let has_success =
-        history.iter().any(|entry| entry.request.step != END_OF_RUN && find_success(entry).is_some());
+fn conclude_without_failure(
+    session: &dyn Session,
+    history: &History,
+    events: &Events,
+    undecided: Vec<Problem>,
+) -> Judged<()> {
+    let has_success = history
+        .iter()
+        .any(|entry| entry.request.step != END_OF_RUN && find_success(entry).is_some())
+        || events.iter().any(|(.., event)| matches!(event, Event::Succeeds(success) if success.is_overdue));
     let is_proven = undecided.is_empty() && (has_success || !session.outline().has_steps());
     let strict = if is_proven { Verdict::Pass } else { Verdict::Unknown };
     Judged { strict, ..Judged::new(undecided) }
 }
 
-/// Returns a number that grows while the hosts work off a crowd or may still recover, or while awaited
-/// messages arrive. The simulator gives a run more time for as long as it grows.
+/// Returns a number that grows while steps and checks finish, awaited messages arrive, or the hosts have a
+/// reason to need more time. The simulator gives a run more time for as long as it grows.
 fn measure_progress(
     session: &dyn Session,
     settings: &Settings,
@@ -85,13 +98,23 @@ fn measure_progress(
     events: &Events,
     context: &RunContext<'_>,
 ) -> usize {
-    let slow_recovery = session.outline().recovery_time.saturating_sub(DEFAULT_RECOVERY_TIME);
-    let crowd_seconds = if settings.crowd.is_some() { to_crowd_seconds(history) } else { 0 };
+    let outline = session.outline();
+    let finished_counts = history.iter().map(|entry| match &entry.outcome {
+        Outcome::Ok(Response::NotYet(failure)) => failure.finished_count,
+        _ => 0,
+    });
+    let finished_count = finished_counts.max().unwrap_or(0);
 
     // These further seconds count, because the judge cannot see a backoff, or work that no client waits for.
+    let recovery_seconds = outline.recovery_time.saturating_sub(DEFAULT_RECOVERY_TIME).as_secs();
+    let crowd_seconds = if settings.crowd.is_some() { to_crowd_seconds(history) } else { 0 };
+    let slow_step_seconds = outline.step_timeout.as_secs().saturating_sub(USUAL_STEP_SECONDS);
+    let further_seconds =
+        slow_step_seconds.saturating_mul(finished_count + 1).saturating_add(recovery_seconds + crowd_seconds);
+
     let asked_at = history.iter().map(|entry| entry.invoked.at).fold(context.storm_end, Time::max);
     let seconds = asked_at.since(context.storm_end).as_millis() / 1_000;
-    let mut progress = seconds.min(crowd_seconds.saturating_add(slow_recovery.as_secs())) as usize;
+    let mut progress = (finished_count + seconds.min(further_seconds)) as usize;
     if !session.outline().channels.is_empty() {
         progress += count_awaited_arrivals(history, events, context);
     }
@@ -122,7 +145,7 @@ fn find_failure(
 ) -> Option<Problem> {
     events.iter().find_map(|(time, node, event)| {
         let Event::Fails(failure) = event else { return None };
-        *lock(&session.findings().last_remedy) = failure.find_remedy();
+        *lock(&session.findings().last_failure) = Some(failure.clone());
         let citation = cite_step(history, failure).unwrap_or(Citation::at(*time, *node)).not_before(*time);
         Some(context.cite(to_problem(*node, failure), || citation))
     })
@@ -155,8 +178,10 @@ fn judge_unknowns(
             continue;
         }
 
+        // A last step that has failed for too long is late even in a run without faults.
+        let kind = if kind == FailureKind::Uncaused { unknown.failure.kind } else { kind };
         let failure = Failure { kind, ..unknown.failure.clone() };
-        *lock(&session.findings().last_remedy) = failure.find_remedy();
+        *lock(&session.findings().last_failure) = Some(failure.clone());
         let end = unknown.period.end;
         let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
         return Some(context.cite(to_problem(node, &failure), || citation));
@@ -186,7 +211,7 @@ fn find_unfinished_host(
 
     let (problem, step) = match &entry.outcome {
         Outcome::Ok(Response::NotYet(failure)) => {
-            *lock(&session.findings().last_remedy) = failure.find_remedy();
+            *lock(&session.findings().last_failure) = Some(failure.clone());
             (to_problem(entry.node, failure), cite_step(history, failure))
         }
         _ => (to_problem(entry.node, &Failure { kind: FailureKind::NoEnd, ..Failure::default() }), None),
@@ -198,7 +223,8 @@ fn cite_step(history: &History, failure: &Failure) -> Option<Citation> {
     history.iter().find(|entry| Some(entry.request.id) == failure.id).map(|entry| Citation::of(entry.invoked))
 }
 
-/// Puts a failure on a host into words. Failures of one kind at one place in the source count as the same.
+/// Puts a failure on a host into words. Failures of one kind at one place in the source count as the same,
+/// unless their errors have other words.
 pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
     let Failure { action, kind, error, details, place, .. } = failure;
     let subject = format!("`{action}` on {node}");
@@ -211,9 +237,7 @@ pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
     let text = match kind {
         FailureKind::Error | FailureKind::Exit => format!("{subject} failed at {place}: {error}"),
         FailureKind::CalmError => format!("{subject} failed at {place}, in a run without faults: {error}"),
-        FailureKind::Uncaused => format!(
-            "{subject} failed at {place}, before any fault: {error}. If a right system may do that, let the step retry"
-        ),
+        FailureKind::Uncaused => format!("{subject} failed at {place}, before any fault: {error}"),
         FailureKind::Late => {
             format!("{subject} failed at {place}, long after the last possible cause: {error}")
         }
@@ -237,5 +261,35 @@ pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
             format!("the script ({place}) {error}. If it needs more time, call `set_time_limit`")
         }
     };
-    Problem::new(format!("{kind:?} at {place}"), text)
+    Problem::new(to_identity(failure), text)
+}
+
+/// Returns the kind of a failure's problem, as "REASON at PLACE". All errors of a long function may leave
+/// through one `?`, so it has the words of the error.
+fn to_identity(failure: &Failure) -> String {
+    use FailureKind::*;
+    let Failure { kind, place, error, .. } = failure;
+    let words = list_plain_words(error).join("-");
+    match kind {
+        Error | CalmError | Exit => format!("{kind:?} at {place}, {words}"),
+        // One defect gives both timeouts and refusals. So these are no further failure of a test.
+        Uncaused | Late | WrongClock | NoRecovery | BrokenClient => format!("{kind:?} {words} at {place}"),
+        NoState | Hang | Script | ScriptHang | NoEnd | Divergence => format!("{kind:?} at {place}"),
+    }
+}
+
+/// Returns the first different words of a text that have no digit. So numbers, ids and the length of a list
+/// make no difference.
+fn list_plain_words(text: &str) -> Vec<&str> {
+    let mut words = Vec::new();
+    let mut follows_number = false;
+    for word in text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()) {
+        // The word after a number is mostly its unit, or a noun that may be in the plural.
+        let is_number = word.contains(char::is_numeric);
+        if !is_number && !follows_number && words.len() < MAX_IDENTITY_WORDS && !words.contains(&word) {
+            words.push(word);
+        }
+        follows_number = word.chars().all(char::is_numeric);
+    }
+    words
 }

@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use rumormill_harness::allowance::Budget;
 use rumormill_harness::output::print_note;
-use rumormill_harness::thread_pool::run_on_worker;
 use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::Node;
 
@@ -21,6 +20,7 @@ pub(crate) mod executor;
 mod machine;
 mod observed;
 mod packet;
+mod remedies;
 mod saved;
 mod scenarios;
 mod search;
@@ -71,8 +71,8 @@ impl<N: Node> Test<N> {
     /// # Panics
     /// - If a run fails. It is shrunk and saved, and the message has its diagram. The test then looks for
     ///   further bugs with a tenth of its budget, and the message has their reports, too.
-    /// - If the test proves nothing, because it checks nothing, too few steps have succeeded, or the budget
-    ///   is 0.
+    /// - If the test proves nothing, because it checks nothing, its budget is 0, or something that it claims
+    ///   has hardly or never happened, such as the success of a step or the loss of a node.
     /// - If a saved failure cannot be run any more.
     /// - If two runs with one seed differ.
     #[track_caller]
@@ -80,9 +80,8 @@ impl<N: Node> Test<N> {
         budget.assert_positive();
         let seed = self.seed.unwrap_or_else(choose_test_seed);
         let session = NodeSession::open(&self.name, self.describe);
-        let search = search::prepare(&session);
 
-        match run_on_worker(|| search::check(&session, &search, budget, seed)) {
+        match search::check(&session, budget, seed) {
             Ok(note) => print_note(&note),
             Err(report) => panic!("{report}"),
         }

@@ -21,6 +21,8 @@ pub struct Outline {
     pub channels: BTreeMap<&'static str, BTreeSet<Promise>>,
     /// The longest one of any role.
     pub recovery_time: Duration,
+    /// The longest time after which any role cancels a step. It is zero if none does.
+    pub step_timeout: Duration,
     pub has_script: bool,
 }
 
@@ -74,7 +76,8 @@ impl Outline {
             faults,
             warmup: plan.warmup,
             channels: plan.channels.clone(),
-            recovery_time: plan.roles.iter().map(|role| role.recovery_time).max().unwrap_or_default(),
+            recovery_time: plan.find_recovery_time(),
+            step_timeout: plan.roles.iter().filter_map(|role| role.timeout).max().unwrap_or_default(),
             has_script: plan.has_script,
         }
     }

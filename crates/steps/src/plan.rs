@@ -9,6 +9,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
+use rumormill_engine::run::judging::lost_requests;
 pub use rumormill_engine::scenario::hosts::END_OF_RUN;
 use rumormill_node::NodeId;
 use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
@@ -21,7 +22,8 @@ use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
 pub const EVENTUALLY: &str = "eventually";
 
 /// Time after the faults for which steps may still fail. TCP retransmits far sooner.
-pub const DEFAULT_RECOVERY_TIME: Duration = Duration::from_secs(10);
+pub const DEFAULT_RECOVERY_TIME: Duration =
+    Duration::from_nanos(lost_requests::DEFAULT_RECOVERY_TIME.as_nanos());
 
 /// Maximum time to recover, which keeps later sums from overflowing.
 const MAX_RECOVERY_TIME: Duration = Duration::from_secs(10 * 24 * 3_600);
@@ -90,6 +92,11 @@ impl Plan {
         let earlier = self.channels.insert(name, promises);
         assert!(earlier.is_none(), "two channels have the name `{name}`; rename one");
         Channel { name }
+    }
+
+    /// Returns the longest time to recover of any role.
+    pub(crate) fn find_recovery_time(&self) -> Duration {
+        self.roles.iter().map(|role| role.recovery_time).max().unwrap_or_default()
     }
 
     pub fn role_of(&self, host: NodeId) -> &RolePlan {

@@ -15,11 +15,6 @@ const LONGEST_SHORT_OUTAGE: Span = Span::from_secs(30);
 
 /// Returns why the steps of a saved run no longer fit its test, if so.
 pub fn find_changed_steps(outline: &Outline, file: &Value) -> Option<String> {
-    let warmup = serde_json::from_value(file["warmup"].clone()).unwrap_or(Span::ZERO);
-    if warmup < outline.warmup.into() {
-        return Some("the test has a longer warmup now".to_owned());
-    }
-
     for operation in file["operations"].as_array()? {
         let step = &operation["request"]["type"];
         if step != END_OF_RUN && !has_step(outline, step) {
@@ -29,8 +24,14 @@ pub fn find_changed_steps(outline: &Outline, file: &Value) -> Option<String> {
     None
 }
 
-/// Returns the result for a saved run that needs a fault of the network which its test no longer allows.
-pub fn judge_network_faults(outline: &Outline, file: &Value) -> Option<Retest> {
+/// Returns the result for a saved run that its test no longer allows, because it begins too early or needs a
+/// fault of the network.
+pub fn judge_forbidden_run(outline: &Outline, file: &Value) -> Option<Retest> {
+    let warmup = serde_json::from_value(file["warmup"].clone()).unwrap_or(Span::ZERO);
+    if warmup < outline.warmup.into() {
+        return Some(Retest::Untested("the test has a longer warmup now, so remove the file".to_owned()));
+    }
+
     let fault = find_forbidden_fault(outline, file)?;
     let is_ruled_out = fault != NetworkFault::SilentDrop;
     Some(to_missing_fault(&format!("NetworkFault::{fault:?}"), is_ruled_out))

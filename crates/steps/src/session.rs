@@ -10,13 +10,13 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use rumormill_harness::thread_pool::lock;
 
 use crate::Promise;
+use crate::judge::workload::Failure;
 use crate::outline::Outline;
 
 pub mod lack;
 pub mod remedy;
 pub mod step_counts;
 
-use remedy::Remedy;
 use step_counts::StepCounts;
 
 static SESSIONS: Mutex<BTreeMap<String, Arc<dyn Session>>> = Mutex::new(BTreeMap::new());
@@ -40,8 +40,8 @@ pub struct Findings {
     pub counts: Mutex<StepCounts>,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
     pub first_failure: Mutex<Option<String>>,
-    /// The call that could excuse the failure of the latest run.
-    pub last_remedy: Mutex<Option<Remedy>>,
+    /// The error of a closure for which the judge has last failed a run.
+    pub last_failure: Mutex<Option<Failure>>,
     pub deliveries: Mutex<Deliveries>,
 }
 

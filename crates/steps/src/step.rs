@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::rc::Rc;
 
+use rumormill_engine::run::search::claims::Attempts;
 use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::rng::{Key, Stream};
 
 use crate::Result;
+use crate::call_counts::watch_calls;
 use crate::judge::workload::{Event, Execution, Reading, TimedCall};
 
 /// The logarithm of the largest random size, 256 KiB. That is four times the buffer of a connection and the
@@ -29,12 +31,30 @@ pub(crate) trait Recorder {
     fn take_position(&self) -> HistoryIndex;
 
     fn emit(&self, event: Event);
+
+    /// Counts calls of the method of [`Register`] with this name.
+    fn count_attempts(&self, method: &'static str, attempts: Attempts);
+}
+
+/// One attempt at a step or a check.
+#[derive(Clone, Copy)]
+pub struct Attempt {
+    pub id: u64,
+    /// The id of the first attempt. A retry has the same random numbers, so that it meets the same key.
+    pub seed: u64,
+}
+
+impl Attempt {
+    pub(crate) fn first(id: u64) -> Attempt {
+        Attempt { id, seed: id }
+    }
 }
 
 /// One execution of a step.
 #[non_exhaustive]
 pub struct Step {
     id: u64,
+    seed: u64,
     host_index: usize,
     rng: RefCell<Stream>,
     calls: RefCell<BTreeMap<String, RegisterCall>>,
@@ -52,10 +72,17 @@ enum RegisterCall {
 }
 
 impl Step {
-    pub(crate) fn new(id: u64, host_index: usize, began: HistoryIndex, recorder: Rc<dyn Recorder>) -> Step {
-        let rng = RefCell::new(Key::new(id, "step").stream());
+    pub(crate) fn new(
+        attempt: Attempt,
+        host_index: usize,
+        began: HistoryIndex,
+        recorder: Rc<dyn Recorder>,
+    ) -> Step {
+        let Attempt { id, seed } = attempt;
+        let rng = RefCell::new(Key::new(seed, "step").stream());
         Step {
             id,
+            seed,
             host_index,
             rng,
             calls: RefCell::default(),
@@ -76,7 +103,7 @@ impl Step {
     }
 
     /// Returns a random number below `bound`. Unlike those of `rand`, it stays the same while a run is
-    /// shrunk.
+    /// shrunk, and when the step is retried after the faults. So take unique numbers from [`id`](Step::id).
     ///
     /// # Panics
     /// If `bound` is 0.
@@ -92,7 +119,7 @@ impl Step {
     /// more. A quarter of the sizes are within one byte of a power of two, where windows and buffers end. As
     /// with [`random_below`](Step::random_below), the size stays the same while a run is shrunk.
     pub fn random_size(&self) -> usize {
-        let min_bits = Key::new(self.id / IDS_PER_RANGE, "sizes").stream().pick_one(&MIN_SIZE_BITS);
+        let min_bits = Key::new(self.seed / IDS_PER_RANGE, "sizes").stream().pick_one(&MIN_SIZE_BITS);
         let mut rng = self.rng.borrow_mut();
         let size = if rng.below(4) == 0 {
             let power_of_two = 1 << (min_bits + rng.below(MAX_SIZE_BITS + 1 - min_bits));
@@ -113,6 +140,18 @@ impl Step {
         !self.calls.borrow().is_empty()
     }
 
+    /// Tells the judge that the writes which last as long as this step have had no effect.
+    pub(crate) fn refuse_writes(&self) {
+        let execution =
+            Some(Execution { id: self.id, began: self.began, ended: self.recorder.take_position() });
+        for (key, call) in &*self.calls.borrow() {
+            if *call == RegisterCall::Write {
+                let call = TimedCall { key: key.clone(), finds: None, writes: Some(self.id), execution };
+                self.recorder.emit(Event::Refused(call));
+            }
+        }
+    }
+
     /// Returns the value that it has read from each register.
     pub(crate) fn into_reads(self) -> BTreeMap<String, Option<u64>> {
         let mut reads = BTreeMap::new();
@@ -131,7 +170,8 @@ impl Step {
 /// For [`read`](Register::read), [`write`](Register::write), [`update`](Register::update) and
 /// [`compare_and_set`](Register::compare_and_set), that instant lies within their closure, and a step may
 /// make any number of them. They return the error of their closure. A write may then take effect at any later
-/// time.
+/// time, unless that error is a refusal: one from [`or_refused`](crate::OrUnknown::or_refused), or the
+/// definite rejection of a node, if each request of the closure has had one.
 ///
 /// For [`begin_write`](Register::begin_write) and [`record_read`](Register::record_read), it lies within the
 /// step, which may make no other call on that key.
@@ -145,17 +185,17 @@ pub struct Register<'a> {
 impl Register<'_> {
     /// Runs a closure that reads the register, and returns its value, or `None` if it is empty.
     pub async fn read(self, read: impl AsyncFnOnce() -> Result<Option<u64>>) -> Result<Option<u64>> {
-        let call = self.begin_call();
+        let call = self.begin_call("read");
         let value = read().await?;
-        self.end_call(Event::Completes, TimedCall { finds: Some(value.into()), ..call });
+        self.complete_call("read", TimedCall { finds: Some(value.into()), ..call });
         Ok(value)
     }
 
     /// Runs a closure that writes the value which it gets, and returns that value.
     pub async fn write(self, write: impl AsyncFnOnce(u64) -> Result) -> Result<u64> {
-        let (value, call) = self.begin_change(None);
-        write(value).await?;
-        self.end_call(Event::Completes, call);
+        let (value, call) = self.begin_change("write", None);
+        self.await_change(&call, write(value)).await?;
+        self.complete_call("write", call);
         Ok(value)
     }
 
@@ -163,9 +203,9 @@ impl Register<'_> {
     /// transaction. The closure writes the value which it gets, and returns the one that it has replaced.
     /// This method returns the same.
     pub async fn update(self, update: impl AsyncFnOnce(u64) -> Result<Option<u64>>) -> Result<Option<u64>> {
-        let (value, call) = self.begin_change(None);
-        let replaced = update(value).await?;
-        self.end_call(Event::Completes, TimedCall { finds: Some(replaced.into()), ..call });
+        let (value, call) = self.begin_change("update", None);
+        let replaced = self.await_change(&call, update(value)).await?;
+        self.complete_call("update", TimedCall { finds: Some(replaced.into()), ..call });
         Ok(replaced)
     }
 
@@ -177,16 +217,30 @@ impl Register<'_> {
         expected: Option<u64>,
         write: impl AsyncFnOnce(u64) -> Result<bool>,
     ) -> Result<bool> {
-        let (value, call) = self.begin_change(Some(expected.into()));
-        let has_written = write(value).await?;
-        self.end_call(if has_written { Event::Completes } else { Event::Refused }, call);
+        let (value, call) = self.begin_change("compare_and_set", Some(expected.into()));
+        let has_written = self.await_change(&call, write(value)).await?;
+        if has_written {
+            self.complete_call("compare_and_set", call);
+        } else {
+            self.end_call(Event::Refused, call);
+        }
         Ok(has_written)
     }
 
-    fn begin_call(&self) -> TimedCall {
+    /// Runs the closure of a call that writes, and tells the judge if its error is a refusal.
+    async fn await_change<T>(&self, call: &TimedCall, change: impl Future<Output = Result<T>>) -> Result<T> {
+        let (result, calls) = watch_calls(change, |_| {}).await;
+        if result.as_ref().is_err_and(|error| error.rules_out_effect(calls)) {
+            self.end_call(Event::Refused, call.clone());
+        }
+        result
+    }
+
+    fn begin_call(&self, method: &'static str) -> TimedCall {
         let Step { id, calls, timed_writes, recorder, .. } = self.step;
         assert!(!calls.borrow().contains_key(&self.key), "{}", self.describe_second_call());
         timed_writes.borrow_mut().entry(self.key.clone()).or_default();
+        recorder.count_attempts(method, Attempts::BEGUN);
 
         let began = recorder.take_position();
         let execution = Some(Execution { id: *id, began, ended: began });
@@ -195,8 +249,8 @@ impl Register<'_> {
 
     /// Returns a new value, and the call that writes it. The judge gets the call at once, because its closure
     /// may never return.
-    fn begin_change(&self, expected: Option<Reading>) -> (u64, TimedCall) {
-        let call = self.begin_call();
+    fn begin_change(&self, method: &'static str, expected: Option<Reading>) -> (u64, TimedCall) {
+        let call = self.begin_call(method);
         let mut timed_writes = self.step.timed_writes.borrow_mut();
         let write_count = timed_writes.entry(self.key.clone()).or_default();
         let value = self.step.id + VALUE_STRIDE * *write_count;
@@ -207,6 +261,11 @@ impl Register<'_> {
         (value, call)
     }
 
+    fn complete_call(&self, method: &'static str, call: TimedCall) {
+        self.step.recorder.count_attempts(method, Attempts::SUCCEEDED);
+        self.end_call(Event::Completes, call);
+    }
+
     fn end_call(&self, to_event: fn(TimedCall) -> Event, call: TimedCall) {
         let ended = self.step.recorder.take_position();
         let execution = call.execution.map(|execution| Execution { ended, ..execution });
@@ -214,7 +273,8 @@ impl Register<'_> {
     }
 
     /// Records that the step is about to write, and returns the value that it must write.
-    /// If the step succeeds, the write must have taken effect. Otherwise it may do so at any later time.
+    /// If the step succeeds, the write must have taken effect. Otherwise it may do so at any later time,
+    /// unless the error of the step is a refusal.
     ///
     /// # Panics
     /// If the step has already made a call on this key.

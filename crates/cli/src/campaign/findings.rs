@@ -49,6 +49,7 @@ pub(crate) mod shrink;
 use budget::COSTLY_EVENTS;
 use comparison::Repetition;
 use drawable::Drawable;
+pub(crate) use drawable::DrawnRun;
 use failing_run::{FailingRun, ObservedRun};
 use shrink::SearchLimits;
 
@@ -429,9 +430,9 @@ impl Examiner<'_> {
             }
         }
 
-        examined
-            .drawables
-            .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
+        let drawn =
+            DrawnRun { scenario: scenario.clone(), timeline: shrunk.timeline, summary: summary.clone() };
+        examined.drawables.insert(path.clone(), Drawable::Recorded(Box::new(drawn)));
 
         let mut needs = name_network_effects(&faults, summary);
         needs.extend(shrunk.needs);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rumormill_engine::run::judging::warnings::groups::{Addition, list_counted_in_search};
 use rumormill_engine::run::judging::warnings::{WarningTopic, is_about_differing_runs};
+use rumormill_engine::run::search::claims::Claims;
 use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario, move_requests};
 use rumormill_engine::run::search::plan::mix::Strategy;
 use rumormill_engine::run::search::plan::pace::RequestLog;
@@ -206,6 +207,7 @@ impl MeasuredRun {
         outcome.warnings = list_counted_in_search(scenario, summary, addition);
         outcome.forgiven.merge(planned.forgiven);
         reach.walks = planned.walk_count;
+        reach.claims = Claims::of_run(scenario, summary);
 
         #[cfg(all(unix, feature = "programs"))]
         let spins = summary.problems.iter().any(crate::process::is_spin);

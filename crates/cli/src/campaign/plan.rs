@@ -158,7 +158,7 @@ impl Plan {
 
     pub(super) fn to_run(&self, protocol: &dyn Protocol, seed: u64) -> PlannedRun {
         let (strategies, deal) = match &self.runs {
-            Runs::WithWalks(plan) => return rust_nodes::to_run(plan.draw(seed)),
+            Runs::WithWalks(plan) => return rust_nodes::to_run(plan.draw_with_focused_runs(seed)),
             Runs::Dealt(strategies, deal) => (strategies, deal),
         };
 

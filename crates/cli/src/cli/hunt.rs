@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use clap::builder::Resettable;
 use rumormill_engine::IS_OPTIMISED;
-use rumormill_engine::run::Summary;
+use rumormill_engine::run::Protocol;
+use rumormill_engine::run::search::cures::list_cures;
 use rumormill_engine::run::search::plan::deal::SEEDS_PER_SHARD;
 use rumormill_engine::sim::fault::NemesisKind;
-use rumormill_engine::watch::selection::Timeline;
 use rumormill_engine::watch::sequence_diagram::terminal::DiagramStyle;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::file_names::{from_os, to_path};
@@ -27,6 +27,7 @@ use super::progress::progress_output;
 use super::settings::{ScenarioArgs, load_settings};
 use super::tested_program::{load_to_run, load_with_program};
 use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
+use crate::campaign::findings::DrawnRun;
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::hunt::EndedHunt;
 use crate::campaign::hunt_setup::{Hunt, TimeLimits};
@@ -203,7 +204,7 @@ fn run_hunt(
         print(out, &result.to_json())?;
     } else {
         let run = with_deadline(deadline, || first_failure?.into_run(subject, interrupt));
-        let diagram = run.map(|(timeline, summary)| draw_failure(terminal, &timeline, &summary));
+        let diagram = run.map(|run| draw_failure(terminal, subject.protocol, &run));
         let cost = describe_cost(terminal, now() - started_at);
         print(out, &format_hunt(&result, &diagram.unwrap_or_default(), terminal, &cost, closing_rows))?;
     }
@@ -326,10 +327,12 @@ fn find_lack_of_time(time_limits: TimeLimits, ended: &EndedHunt) -> Option<LackO
 }
 
 /// Returns the diagram of a failure, followed by advice if there is any.
-fn draw_failure(terminal: Terminal, timeline: &Timeline, summary: &Summary) -> String {
+fn draw_failure(terminal: Terminal, protocol: &dyn Protocol, run: &DrawnRun) -> String {
+    let DrawnRun { scenario, timeline, summary } = run;
     let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
     let diagram = terminal.draw_diagram_without(&[], timeline, summary, lines);
-    let advice = [list_advice_rows(timeline, summary), list_silence_rows(summary)].concat();
+    let cures = list_cures(protocol, scenario, summary).iter().map(|cure| Row::text("note", cure)).collect();
+    let advice = [list_advice_rows(timeline, summary), list_silence_rows(summary), cures].concat();
     if advice.is_empty() { diagram } else { format!("{diagram}\n{}", format_rows(terminal, &advice)) }
 }
 

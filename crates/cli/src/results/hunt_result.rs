@@ -212,6 +212,8 @@ pub(crate) enum Obstacle {
     OnlyStressRuns,
     NoFault,
     FewSuccesses,
+    /// A type of request has never succeeded, or no run has lost a node despite `tolerates`.
+    UnexercisedClaim,
 }
 
 impl Finding {
@@ -415,8 +417,10 @@ impl HuntResult {
             Some(Obstacle::NoFault)
         } else if self.tally.unknown_by_faults > 0 && self.judged_fault_runs == 0 {
             Some(Obstacle::NoJudgedFault)
+        } else if self.reached.has_few_successes() {
+            Some(Obstacle::FewSuccesses)
         } else {
-            self.reached.has_few_successes().then_some(Obstacle::FewSuccesses)
+            self.reached.claims.describe_unexercised().map(|_| Obstacle::UnexercisedClaim)
         }
     }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rumormill_engine::run::Summary;
 use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
 use rumormill_engine::run::judging::summary::describes_state;
+use rumormill_engine::run::search::claims::Claims;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::FaultKind;
 pub(crate) use rumormill_engine::sim::fault::group::FaultGroup;
@@ -65,6 +66,8 @@ pub(crate) struct Reach {
     /// The walks that were screened. Only one of each batch is a run of the hunt.
     #[serde(default)]
     pub(crate) walks: u64,
+    #[serde(default)]
+    pub(crate) claims: Claims,
 }
 
 impl Reach {
@@ -83,6 +86,7 @@ impl Reach {
 
         self.steps.add(&other.steps);
         self.walks += other.walks;
+        self.claims.add(&other.claims);
         self.recoveries += other.recoveries;
         self.busiest_changes += other.busiest_changes;
         self.requests += other.requests;

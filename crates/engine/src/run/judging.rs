@@ -8,6 +8,7 @@
 pub mod fault_effects;
 pub(crate) mod figures;
 mod late_power_loss;
+pub mod lost_requests;
 mod order;
 pub mod patience;
 pub(crate) mod pipeline;

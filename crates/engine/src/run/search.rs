@@ -6,6 +6,8 @@
 
 pub mod advice;
 pub mod anchors;
+pub mod claims;
+pub mod cures;
 pub mod explicit;
 pub mod explore;
 pub mod finding;

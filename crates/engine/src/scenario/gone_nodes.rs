@@ -112,6 +112,14 @@ impl FaultLog for JudgedFaults<'_> {
         self.scenario.deviations.iter().filter_map(to_period).collect()
     }
 
+    fn has_unreliable_network(&self) -> bool {
+        let network = &self.scenario.network;
+        network.loss != Chance::NEVER
+            || network.links.iter().any(|link| link.loss.is_some_and(|loss| loss != Chance::NEVER))
+            || network.bandwidth.is_some()
+            || network.longest.is_some()
+    }
+
     fn may_block_forever(&self) -> bool {
         let has_severe_fault = self.history.faults.iter().any(|fault| is_lasting(fault) && !is_mild(fault));
         has_severe_fault || !self.gone().is_empty()

@@ -37,6 +37,24 @@ impl Scenario {
         self.has_steps() || self.is_of_node_test()
     }
 
+    /// Returns words that tell its user how to set a key which a `Test` takes from `sim.scenario`.
+    pub(crate) fn advise_key(&self, key: &str, json: &str) -> String {
+        if self.is_of_node_test() {
+            format!(r##"call `sim.scenario(r#"{{ "{key}": {json} }}"#)`"##)
+        } else {
+            format!(r#"write "{key}": {json} in the scenario"#)
+        }
+    }
+
+    /// Returns words that tell its user how to say that the others must serve while so many nodes are gone.
+    pub(crate) fn advise_tolerates(&self, count: usize) -> String {
+        if self.is_of_node_test() {
+            format!("call `.tolerates({count})` on the nodes")
+        } else {
+            self.advise_key("tolerates", &count.to_string())
+        }
+    }
+
     /// Returns the folder for the failures of its `Test`.
     pub(crate) fn to_own_folder(&self) -> String {
         if self.is_of_node_test() { to_node_test_folder(&self.name) } else { to_host_folder(&self.name) }

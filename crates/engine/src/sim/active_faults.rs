@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::node::adapters::shuffles_senders;
 use rumormill_node::node::invariants::history::StateLoss;
 use rumormill_node::node::roles::layout::{RoleLayout, find_host_faults};
 
@@ -260,6 +261,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let roles = RoleLayout::of::<N>(&self.config);
         if let Some(roles) = &roles {
             bound_rate(&mut self.faults.all[index].fault, roles);
+        }
+        // The clock of a traced program begins at a date, so it can go back further.
+        if const { !N::IS_EXTERNAL } {
+            self.env.clocks.limit_setback(&mut self.faults.all[index].fault, self.now);
         }
 
         let fault = self.faults.all[index].clone();
@@ -571,11 +576,40 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::DURABILITY.needs_sync() } {
             self.unblock(id);
         }
+        // A program has one queue on its stdin, or else chooses among its sockets itself.
+        if const { !N::IS_EXTERNAL } {
+            self.shuffle_senders(id, inbox.make_contiguous());
+        }
         while let Some(input) = inbox.pop_front() {
             self.handle_queued(id, input);
         }
         if const { Self::HAS_STREAMS } {
             self.wake_streams(id);
+        }
+    }
+
+    /// Groups the queued inputs of a node by their senders, in a random order, if the run takes that rare
+    /// path. A real process has a socket for each sender, and reads any of them first when it wakes.
+    fn shuffle_senders(&self, id: NodeId, inbox: &mut [QueuedInput<N>]) {
+        let key = self.env.keys.key_at(self.now).with(u64::from(id.0)).with(self.now.as_nanos());
+        let to_rank = |input: &QueuedInput<N>| {
+            let sender = match input {
+                QueuedInput::Start => return None,
+                QueuedInput::Message { src, .. } => key.with(0).with(u64::from(src.0)),
+                QueuedInput::Request { operation } => {
+                    key.with(1).with(u64::from(self.endpoints_of(*operation).0.0))
+                }
+                QueuedInput::Timer { .. } => key.with(2),
+                QueuedInput::ServiceResponse(_) | QueuedInput::FromClientHost(_) => key.with(3),
+            };
+            Some(sender.stream().next_word())
+        };
+
+        if let Some(paths) = &self.rare_paths
+            && !inbox.is_sorted_by_key(to_rank)
+            && shuffles_senders(paths, self.now, key.stream().next_word())
+        {
+            inbox.sort_by_cached_key(to_rank);
         }
     }
 

@@ -4,11 +4,13 @@
 //! A skewed clock shows `since + offset + rate x (now - since)`, where `since` is the start of the fault. So
 //! a rate without an offset causes no jump when the fault begins. When the fault ends, the clock shows the
 //! virtual time again, which may be a jump back. A node's monotonic clock follows only the rates.
+//!
+//! No clock shows a time before 0, so a fault sets one back by at most the time so far.
 
 use std::collections::BTreeMap;
 
-use super::fault::Skew;
 use super::fault::machine::{ClockStep, Hosts};
+use super::fault::{FaultKind, Skew};
 use super::network::{FaultIndex, NodeBits};
 use crate::base::id::NodeId;
 use crate::base::ratio::Rate;
@@ -35,7 +37,47 @@ struct ActiveSkew {
     rate: Rate,
 }
 
+impl ActiveSkew {
+    fn to_local_time(&self, now: Time) -> Time {
+        self.since + self.rate.to_local_span(now - self.since) + self.offset
+    }
+}
+
 impl Clocks {
+    /// Limits how far a fault that begins now sets clocks back, so that each of them keeps running.
+    /// That also holds when the other faults end, in any order.
+    pub(crate) fn limit_setback(&self, fault: &mut FaultKind, now: Time) {
+        let (offset, earliest) = match fault {
+            FaultKind::Skew(skew) => {
+                (&mut skew.offset, skew.nodes.iter().map(|node| now + self.sum_setbacks(node)).min())
+            }
+            FaultKind::ClockStep(step) => {
+                (&mut step.by, step.nodes.iter().map(|node| self.find_earliest_time(node, now)).min())
+            }
+            _ => return,
+        };
+
+        // Whole milliseconds read better in a diagram. The clock stays above 0.
+        let room_nanos = earliest.unwrap_or(now).as_nanos().saturating_sub(1);
+        let limit_nanos = (room_nanos - room_nanos % Span::from_millis(1).as_nanos()) as i64;
+        *offset = Offset::from_nanos(offset.as_nanos().max(-limit_nanos));
+    }
+
+    /// Returns the earliest time that the clock of a node would show if some of its faults ended now.
+    fn find_earliest_time(&self, node: NodeId, now: Time) -> Time {
+        let skews = self.skews.values().filter(|skew| skew.nodes.contains(node));
+        skews.map(|skew| skew.to_local_time(now)).fold(now, Time::min) + self.sum_setbacks(node)
+    }
+
+    /// Returns the sum of the steps that set the clock of a node back.
+    fn sum_setbacks(&self, node: NodeId) -> Offset {
+        Offset::from_nanos(self.list_step_nanos(node).map(|nanos| nanos.min(0)).fold(0, i64::saturating_add))
+    }
+
+    fn list_step_nanos(&self, node: NodeId) -> impl Iterator<Item = i64> {
+        self.steps.values().filter(move |(nodes, _)| nodes.contains(node)).map(|(_, by)| by.as_nanos())
+    }
+
     /// Skews the clocks of the fault's nodes from `since` on.
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
@@ -110,19 +152,8 @@ impl Clocks {
     /// A clock is never set back to time 0, because a node may take that for the start of the cluster.
     #[cold]
     fn skewed_time(&self, node: NodeId, now: Time) -> Time {
-        let skewed = match self.skew_of(node) {
-            Some(ActiveSkew { since, offset, rate, .. }) => {
-                *since + rate.to_local_span(now - *since) + *offset
-            }
-            None => now,
-        };
-
-        let mut step_nanos: i64 = 0;
-        for (nodes, by) in self.steps.values() {
-            if nodes.contains(node) {
-                step_nanos = step_nanos.saturating_add(by.as_nanos());
-            }
-        }
+        let skewed = self.skew_of(node).map_or(now, |skew| skew.to_local_time(now));
+        let step_nanos = self.list_step_nanos(node).fold(0, i64::saturating_add);
 
         // The clock shows at least 1 ns, except at the virtual time 0.
         let earliest = now.min(Time::from_nanos(1));

@@ -28,6 +28,10 @@ pub struct Counters {
     pub cut: u64,
     /// Messages dropped because the receiver was down or absent, or went down while they waited for it.
     pub down: u64,
+    /// Messages dropped because the receiver was absent. `down` includes them.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub to_absent: u64,
     /// Requests of clients that were dropped because the node was down.
     pub requests_dropped: u64,
     /// Timers that fired.

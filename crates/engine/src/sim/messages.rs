@@ -402,9 +402,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 self.counters.cut += 1;
                 self.faults.drops_by_fault[fault] += 1;
             }
-            Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
-                self.counters.down += 1
+            Cause::Absent => {
+                self.counters.down += 1;
+                self.counters.to_absent += 1;
             }
+            Cause::Down | Cause::CrashedWhilePaused | Cause::Unread => self.counters.down += 1,
             Cause::UnderWay => {
                 unreachable!("a message gets the cause `UnderWay` only after the end of the run")
             }

@@ -26,6 +26,8 @@ use crate::base::time::{Span, Time};
 
 mod flow;
 
+use super::Citation;
+use super::fault_period::find_first_disturbance;
 use flow::{Flow, list_connections, list_flows};
 
 pub use rumormill_node::workload::channel::{Channel, Event, Inbox, Message, Request, Response};
@@ -38,6 +40,11 @@ const EXTENSION_INTERVAL: Span = Span::from_millis(25);
 const EXTENSION_BATCH: u32 = 40;
 /// Time after the end of a fault in which the fault explains that a node gives up its connection.
 const DISCONNECTION_DELAY: Span = Span::from_secs(10);
+
+/// Time without a message after which a transport may close its connection as idle.
+const MIN_IDLE_TIME: Span = Span::from_secs(2);
+/// Time before such an end in which a message may have come too late to prevent it.
+const CLOSING_TIME: Span = Span::from_millis(500);
 
 type Sending = EntryOf<Channel>;
 type Events = Vec<(Time, NodeId, Event)>;
@@ -152,6 +159,9 @@ impl Workload for Channel {
         let mut problems: Vec<_> = flows.iter().filter_map(|flow| flow.violation.clone()).collect();
         // Messages that never arrived are reported only if no other rule was broken.
         if problems.is_empty() {
+            problems.extend(find_uncaused_disconnection(history, events, context));
+        }
+        if problems.is_empty() {
             problems.extend(flows.iter().filter_map(|flow| flow.describe_undelivered()));
         }
 
@@ -176,6 +186,31 @@ impl Workload for Channel {
             .with("received", Metric::Count(received as u64))
             .with_omission(describe_omission(&flows, history, events, context))
     }
+}
+
+/// Returns the problem of a node that has given up its connection before any fault, unless that was idle.
+fn find_uncaused_disconnection(
+    history: &[Sending],
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Option<Problem> {
+    let calm_end = find_first_disturbance(context);
+    let &(at, node, _) =
+        events.iter().find(|(at, _, event)| *event == Event::Disconnected && *at < calm_end)?;
+
+    let has_arrived = |entry: &Sending| {
+        events.iter().any(|(.., event)| *event == Event::Received { message: message_of(entry) })
+    };
+    let mut accepted = history.iter().filter(|entry| is_accepted(entry));
+    let in_use = accepted.rfind(|entry| {
+        let age = at.since(entry.invoked.at);
+        age > CLOSING_TIME && (age < MIN_IDLE_TIME || !has_arrived(entry))
+    })?;
+
+    let text = format!("{node} gave up its connection while that was in use, although there was no fault");
+    Some(
+        context.cite(Problem::new(ProblemKind::GaveUp, text), || Citation::at(at, node).with(in_use.invoked)),
+    )
 }
 
 /// Counts the connections that have ended, and the messages that a run without problems has not delivered.

@@ -235,6 +235,10 @@ impl FaultLog for WithCitations<'_> {
         self.faults.list_message_faults()
     }
 
+    fn has_unreliable_network(&self) -> bool {
+        self.faults.has_unreliable_network()
+    }
+
     fn may_block_forever(&self) -> bool {
         self.faults.may_block_forever()
     }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::RunContext;
 use super::citation::CitationLog;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -75,11 +76,28 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
         Vec::new()
     }
 
+    /// Returns whether the network may lose or hold back a message even without a fault.
+    #[doc(hidden)]
+    fn has_unreliable_network(&self) -> bool {
+        false
+    }
+
     /// Returns where a judge's citations go, or `None` if the caller needs no evidence.
     #[doc(hidden)]
     fn citations(&self) -> Option<&CitationLog> {
         None
     }
+}
+
+/// Returns the time until which nothing has disturbed the nodes or their messages.
+pub(crate) fn find_first_disturbance(context: &RunContext<'_>) -> Time {
+    if context.fault_log.has_unreliable_network() {
+        return Time::ZERO;
+    }
+
+    let of_nodes = context.faults().into_iter().map(|fault| fault.from);
+    let of_messages = context.fault_log.list_message_faults().into_iter().map(|period| period.start);
+    of_nodes.chain(of_messages).fold(Time::MAX, Time::min)
 }
 
 /// A run without faults.

@@ -66,6 +66,9 @@ rumormill_node::identifiers! {
         Corrupted = "corrupted",
         // Fewer nodes serve a type of request than in a new cluster.
         Refuses = "refuses",
+        // Without any fault, a node has left a request unanswered, or has ended a connection that was in use.
+        LostRequest = "lost request",
+        GaveUp = "gave up",
     }
 }
 

@@ -72,6 +72,8 @@ fn title(kind: ProblemKind) -> &'static str {
         ProblemKind::Silent | ProblemKind::NoFinalAnswer | ProblemKind::NoMemberList => "no final answer",
         ProblemKind::NoFinalWrite => "no write accepted",
         ProblemKind::Refuses => "node refuses forever",
+        ProblemKind::LostRequest => "request lost without a fault",
+        ProblemKind::GaveUp => "connection given up without a fault",
         ProblemKind::WrongAnswer => "wrong type of response",
         ProblemKind::Invented => "value invented",
         ProblemKind::NeverShown | ProblemKind::NeverArrived => "value lost",

@@ -12,7 +12,7 @@ use super::file_operation::FileOperation;
 use super::kernel::ThreadStall;
 pub use super::library::wrappers::has_opaque_parts;
 use super::log::{LogQueue, NoteSink};
-use super::rare_paths::SwitchSlot;
+use super::rare_paths::{RarePathSwitch, SwitchSlot};
 pub use super::stdio::sleeper::offer_sleep;
 use super::{Context, Invariants, Node, QueuedEffect};
 use crate::base::id::NodeId;
@@ -34,8 +34,19 @@ pub(crate) const SPLIT_SEGMENTS: &str = "split segments";
 /// The rare path on which the client of a test stalls between two calls of a step.
 pub const SLOW_CLIENTS: &str = "slow clients";
 
+/// The rare path on which a node that wakes takes the inputs of different senders in another order.
+pub const SHUFFLED_SENDERS: &str = "shuffled senders";
+
+/// The rare path on which a node keeps its power when the fault ends that has failed its sync.
+pub const LATE_POWER_LOSS: &str = "late power loss";
+
 /// The rare paths that the simulator asks for, and not a node.
-pub const OWN_PATHS: [&str; 4] = [SLOW_CLIENTS, SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS];
+pub const OWN_PATHS: [&str; 5] = [SHUFFLED_SENDERS, SLOW_CLIENTS, SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS];
+
+/// Returns whether a node that wakes now takes the path [`SHUFFLED_SENDERS`]. `word` is a random one.
+pub fn shuffles_senders(paths: &RarePathSwitch, now: Time, word: u64) -> bool {
+    paths.decide(SHUFFLED_SENDERS, now, &mut || word)
+}
 
 /// Returns whether a log line is the note about a rare path of the simulator, and not about one of a node.
 pub fn is_note_of_own_path(line: &str) -> bool {

@@ -4,7 +4,7 @@
 //! requests instead, steps that wait for their turn would count as concurrent, and those after the faults
 //! would be missing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rumormill_engine::workload::citation::cite_sources;
 use rumormill_engine::workload::lin_kv::{LinKv, Request, Response};
@@ -67,8 +67,20 @@ fn list_calls(history: &History, events: &Events) -> Vec<(u64, EntryOf<LinKv>)> 
     let successes = list_successes(history, events);
     let mut calls = Vec::new();
 
+    // A write that was refused has become a call with times of its own.
+    let mut refused = BTreeSet::new();
+    for (.., event) in events {
+        if let Event::Refused(TimedCall { execution: Some(execution), .. }) = event {
+            refused.insert(execution.began);
+        }
+    }
+
     for (_, node, event) in events {
         let Event::Writes { key, value: id, began: Some(began) } = event else { continue };
+        if refused.contains(began) {
+            continue;
+        }
+
         let (ended, outcome) = match successes.get(id) {
             Some((_, execution, _)) => (execution.ended, Outcome::Ok(Response::WriteOk)),
             None => (*began, Outcome::Info(Reason::TimedOut)),
@@ -92,20 +104,9 @@ fn list_timed_calls(events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
     let mut calls = BTreeMap::new();
     for (_, node, event) in events {
         let (Event::Begins(call) | Event::Completes(call) | Event::Refused(call)) = event else { continue };
-        let TimedCall { key, finds, writes, execution: Some(Execution { id, began, ended }) } = call else {
-            continue;
-        };
+        let Some(Execution { id, began, ended }) = &call.execution else { continue };
 
-        let key = to_value(key);
-        let (request, success) = match (*finds, writes.as_ref().map(to_value)) {
-            (Some(reading), None) => (Request::Read { key }, to_read_outcome(reading)),
-            (None, Some(value)) => (Request::Write { key, value }, Outcome::Ok(Response::WriteOk)),
-            (Some(reading), Some(to)) => {
-                let from = if let Reading::Value(value) = reading { to_value(&value) } else { to_value(&()) };
-                (Request::Cas { key, from, to }, Outcome::Ok(Response::CasOk))
-            }
-            (None, None) => unreachable!("a call finds or writes a value"),
-        };
+        let (request, success) = to_register_call(call);
         let outcome = match event {
             Event::Completes(_) => success,
             Event::Refused(_) => to_rejection(ErrorCode::Abort),
@@ -114,6 +115,25 @@ fn list_timed_calls(events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
         calls.insert(*began, (*id, to_entry(*node, (*began, *ended), request, outcome)));
     }
     calls.into_values().collect()
+}
+
+/// Returns a call as a request of `lin-kv`, with its outcome if it completes.
+fn to_register_call(call: &TimedCall) -> (Request, Outcome<Response>) {
+    let key = to_value(&call.key);
+    let Some(written) = call.writes else {
+        let reading = call.finds.expect("a call that writes nothing finds a value");
+        return (Request::Read { key }, to_read_outcome(reading));
+    };
+
+    // A call that finds one value and writes another at one instant is a compare-and-set.
+    // An empty register compares equal to `null`.
+    let to = to_value(&written);
+    let from = match call.finds {
+        None => return (Request::Write { key, value: to }, Outcome::Ok(Response::WriteOk)),
+        Some(Reading::Value(value)) => to_value(&value),
+        Some(Reading::Nothing) => to_value(&()),
+    };
+    (Request::Cas { key, from, to }, Outcome::Ok(Response::CasOk))
 }
 
 fn to_read_outcome(reading: Reading) -> Outcome<Response> {

@@ -22,7 +22,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::causes::SeenCauses;
 use super::crowds::{aim_crowd, insert_crowd};
 use super::delivery::Message;
-use crate::error::{Details, Error};
+use crate::error::{Details, Error, Refusal};
 use crate::names::intern;
 use crate::outline::Outline;
 use crate::plan::END_OF_RUN;
@@ -40,7 +40,7 @@ const FIRST_ID_BOUND: u64 = 20_000;
 /// The mean number of steps that begin together in a run with bursts.
 const MEAN_BURST_SIZE: u64 = 3;
 
-/// Time after which the simulator no longer waits for the response to a step.
+/// Time after which the simulator no longer waits for the response to a step. An event then has its result.
 pub const REQUEST_TIMEOUT: Span = Span::from_secs(30);
 
 const FINAL_REQUEST: Request = Request { step: END_OF_RUN, id: 0 };
@@ -118,7 +118,7 @@ pub enum Event {
         #[serde(skip)]
         began: Option<HistoryIndex>,
     },
-    /// A step that has used registers has succeeded, and no client waits for its response.
+    /// A step has succeeded, and no client waits for its response. After the faults, it has used registers.
     Succeeds(Success),
     Fails(Failure),
     /// A step has an unknown outcome, and no client waits for its response.
@@ -178,6 +178,9 @@ pub struct Success {
     /// `None` if it has used no register.
     #[serde(skip)]
     pub execution: Option<Execution>,
+    /// Whether it is a step of the load that has outlasted [`REQUEST_TIMEOUT`].
+    #[serde(skip)]
+    pub is_overdue: bool,
 }
 
 /// What a step has read from a register. It is no `Option`, because diagrams leave out a `null`.
@@ -237,6 +240,12 @@ pub struct Failure {
     /// Whether no node has done anything since the end of the run has begun.
     #[serde(skip)]
     pub is_of_idle_nodes: bool,
+    /// Whether the error is the definite rejection of a node.
+    #[serde(skip)]
+    pub is_rejection: bool,
+    /// How many steps and checks the end of the run has finished so far, on all hosts.
+    #[serde(skip)]
+    pub finished_count: u64,
 }
 
 /// As for [`Success`], the hash has only what is written as JSON.
@@ -279,6 +288,7 @@ impl Failure {
         Failure {
             error: error.text.clone(),
             details: error.details.clone(),
+            is_rejection: error.refusal == Some(Refusal::Request),
             ..Failure::without_error(kind, action, error.place)
         }
     }
@@ -287,27 +297,20 @@ impl Failure {
     pub fn find_remedy(&self) -> Option<Remedy> {
         use FailureKind::*;
         match self.kind {
+            Error | CalmError if self.is_rejection => Some(Remedy::TryCall),
             // A string is probably a check of the test.
             Error | CalmError => (self.details != Details::Message).then_some(Remedy::OrUnknown),
             Exit => Some(Remedy::Restart),
             Hang => Some(Remedy::Timeout),
             BrokenClient => Some(Remedy::Reconnect),
             Late => Some(Remedy::RecoversWithin),
-            Uncaused | WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd | Divergence => None,
+            Uncaused => Some(Remedy::Retry),
+            WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd | Divergence => None,
         }
     }
 
     pub fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
-        Failure {
-            action: action.to_owned(),
-            kind,
-            error: String::new(),
-            details: Details::None,
-            place: place.to_string(),
-            id: None,
-            culprit: None,
-            is_of_idle_nodes: false,
-        }
+        Failure { action: action.to_owned(), kind, place: place.to_string(), ..Failure::default() }
     }
 }
 

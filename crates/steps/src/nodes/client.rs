@@ -7,18 +7,27 @@ use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
+use rumormill_engine::run::search::claims::Attempts;
+use rumormill_engine::watch::descriptions::payload_type;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::adapters::SLOW_CLIENTS;
+use rumormill_node::node::wire::round_trip::number_variant;
 use rumormill_node::node::{ErrorCode, Rejection, RequestOf, ResponseOf};
 use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
 use rumormill_node::{Node, NodeId};
 
 use super::executor::{Executor, TaskState, sleep, timeout, wait_for};
-use crate::Result;
-use crate::error::{to_error, to_unknown};
+use crate::call_counts::count_call;
+use crate::error::{Refusal, to_error};
+use crate::names::intern;
+use crate::session::remedy::Remedy;
+use crate::{Error, Result};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The least timeout in a trial of [`Remedy::WithTimeout`].
+const TRIED_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The shortest stall in milliseconds, and the number of its doublings. So stalls last up to 4 s, which
 /// outlasts usual leases and elections.
@@ -40,8 +49,13 @@ pub(super) struct Outgoing<N: Node> {
 
 /// The calls of all clients of a run.
 pub(super) struct Mailbox<N: Node> {
-    /// The members that take requests.
+    /// The nodes that take requests, and those of them that shrinking has removed.
     pub(super) servers: RefCell<Vec<NodeId>>,
+    pub(super) absent: RefCell<BTreeSet<NodeId>>,
+    /// The call that this run tries.
+    pub(super) remedy: Cell<Option<Remedy>>,
+    /// The requests so far, by the number of their type, each with its name.
+    pub(super) attempts: RefCell<BTreeMap<u64, (&'static str, Attempts)>>,
     /// The nodes that have got a final request, which the simulator sends only to those that are not gone.
     pub(super) remaining: RefCell<BTreeSet<NodeId>>,
     call_count: Cell<u32>,
@@ -54,6 +68,9 @@ impl<N: Node> Default for Mailbox<N> {
     fn default() -> Mailbox<N> {
         Mailbox {
             servers: RefCell::default(),
+            absent: RefCell::default(),
+            remedy: Cell::new(None),
+            attempts: RefCell::default(),
             remaining: RefCell::default(),
             call_count: Cell::new(0),
             outgoing: RefCell::default(),
@@ -71,16 +88,43 @@ impl<N: Node> Mailbox<N> {
         true
     }
 
-    /// Returns the servers. Once any of them has got its final request, it returns only those that have,
-    /// because the others may be gone forever.
+    /// Counts a request that is about to be sent, and returns the number of its type.
+    fn count_request(&self, request: &RequestOf<N>) -> u64 {
+        count_call(|counts| counts.requests += 1);
+        let number = number_variant(request);
+        let mut attempts = self.attempts.borrow_mut();
+        let to_entry = || (intern(&payload_type(request)), Attempts::default());
+        attempts.entry(number).or_insert_with(to_entry).1.add(Attempts::BEGUN);
+        number
+    }
+
+    /// Counts the answer to a request whose type has this number.
+    fn count_answer(&self, number: u64, answer: &Answer<N>) {
+        let code = answer.as_ref().err().map(|rejection| rejection.code);
+        if code.is_some_and(ErrorCode::is_definite) {
+            count_call(|counts| counts.rejections += 1);
+        }
+        if !code.is_some_and(is_unknown_outcome) {
+            self.attempts.borrow_mut().entry(number).and_modify(|(_, sum)| sum.add(Attempts::SUCCEEDED));
+        }
+    }
+
+    /// Returns the servers that are in the run. Once any of them has got its final request, it returns only
+    /// those that have, because the others may be gone forever.
     pub(super) fn list_servers(&self) -> Vec<NodeId> {
         let remaining = self.remaining.borrow();
         let mut servers = self.servers.borrow().clone();
+        servers.retain(|node| !self.absent.borrow().contains(node));
         if servers.iter().any(|node| remaining.contains(node)) {
             servers.retain(|node| remaining.contains(node));
         }
         servers
     }
+}
+
+/// Returns whether a fault may cause an error with this code, so that it does not fail the test.
+fn is_unknown_outcome(code: ErrorCode) -> bool {
+    !code.is_definite() || code == ErrorCode::TemporarilyUnavailable
 }
 
 /// The means by which a step sends requests to the nodes.
@@ -103,16 +147,17 @@ impl<N: Node> Client<N> {
     /// # Errors
     /// A timeout and the codes `Timeout`, `TemporarilyUnavailable` and `Crash` are
     /// [unknown outcomes](crate::OrUnknown). Any other code fails the test if the step returns it.
+    /// All codes except `Timeout` and `Crash` say that the request has had no effect, which a
+    /// [`Register`](crate::Register) checks.
     #[track_caller]
     pub fn call(&self, request: RequestOf<N>) -> impl Future<Output = Result<ResponseOf<N>>> {
         let place = Location::caller();
         async move {
             self.try_call(request).await.map_err(|Rejection { code, text }| {
-                if code.is_definite() && code != ErrorCode::TemporarilyUnavailable {
-                    to_error(format!("{code:?}: {text}"), place)
-                } else {
-                    to_unknown(to_error(text, place))
-                }
+                let is_unknown = is_unknown_outcome(code);
+                let text = if is_unknown { text } else { format!("{code:?}: {text}") };
+                let refusal = code.is_definite().then_some(Refusal::Request);
+                Error { is_unknown, refusal, ..to_error(text, place) }
             })
         }
     }
@@ -127,28 +172,32 @@ impl<N: Node> Client<N> {
         let Mailbox { call_count, outgoing, open_calls, .. } = &*self.mailbox;
         let node = self.node();
         let id = CallId(call_count.replace(call_count.get() + 1));
+        let type_number = self.mailbox.count_request(&request);
         outgoing.borrow_mut().push(Outgoing { node, id, request });
         open_calls.borrow_mut().insert(id, None);
 
         let take_answer = |_: &Executor| open_calls.borrow_mut().get_mut(&id)?.take();
-        let answer = timeout(self.timeout, wait_for(take_answer)).await;
-        open_calls.borrow_mut().remove(&id);
-        answer.unwrap_or_else(|| {
-            let text = format!("no answer from {node} within {}", format_span(self.timeout.into()));
+        let is_patient = self.mailbox.remedy.get() == Some(Remedy::WithTimeout);
+        let time = if is_patient { self.timeout.max(TRIED_TIMEOUT) } else { self.timeout };
+        let answer = timeout(time, wait_for(take_answer)).await.unwrap_or_else(|| {
+            let text = format!("no answer from {node} within {}", format_span(time.into()));
             Err(Rejection { code: ErrorCode::Timeout, text })
-        })
+        });
+
+        open_calls.borrow_mut().remove(&id);
+        self.mailbox.count_answer(type_number, &answer);
+        answer
     }
 
     /// Returns a client that sends its requests to this node.
     ///
     /// # Panics
-    /// If that takes no requests, or is not in the cluster. Shrinking removes nodes, so choose one of
-    /// [`nodes`](Client::nodes), or one that a response has named.
+    /// If that takes no requests, or is no node of the test.
     #[must_use]
     #[track_caller]
     pub fn at(&self, node: NodeId) -> Client<N> {
         let is_server = self.mailbox.servers.borrow().contains(&node);
-        assert!(is_server, "{node} takes no requests in this run; choose one of `client.nodes()`");
+        assert!(is_server, "{node} takes no requests; choose one of `client.nodes()`");
         Client { node: Some(node), ..self.clone() }
     }
 
@@ -160,15 +209,25 @@ impl<N: Node> Client<N> {
 
     /// Returns the node that gets the requests. Without [`at`](Client::at), each step has a random one.
     pub fn node(&self) -> NodeId {
-        let TaskState { step_id, target, .. } = Executor::current().task.get();
-        self.node.or(target).unwrap_or_else(|| {
+        if let Some(node) = self.node {
+            return node;
+        }
+        if let Some(Remedy::At(number)) = self.mailbox.remedy.get() {
+            return NodeId(number);
+        }
+
+        let task = &Executor::current().task;
+        task.update(|task| TaskState { has_used_target: true, ..task });
+        let TaskState { seed, target, .. } = task.get();
+        target.unwrap_or_else(|| {
             // The node with the lowest draw stays the same when shrinking removes others.
-            let draw = |node: &NodeId| Key::new(step_id, "node").with(node.0.into()).stream().next_word();
+            let draw = |node: &NodeId| Key::new(seed, "node").with(node.0.into()).stream().next_word();
             self.nodes().into_iter().min_by_key(draw).expect("some node takes requests")
         })
     }
 
-    /// Returns the nodes that take requests. After the faults, it leaves out those that are gone forever.
+    /// Returns the nodes that take requests. It leaves out those that shrinking has removed, and after the
+    /// faults those that are gone forever.
     pub fn nodes(&self) -> Vec<NodeId> {
         self.mailbox.list_servers()
     }
@@ -195,7 +254,7 @@ async fn stall_by_chance() {
     }
 
     // The length follows from the step, so it stays the same while a run is shrunk.
-    let mut rng = Key::new(task.step_id, "stall").with(task.call_count).stream();
+    let mut rng = Key::new(task.seed, "stall").with(task.call_count).stream();
     let shortest = MIN_STALL_MILLIS << rng.below(STALL_DOUBLINGS);
     let length = Span::from_millis(shortest + rng.below(shortest));
     handler.note(&format_args!("stalls for {}", format_span(length)));

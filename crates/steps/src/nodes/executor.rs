@@ -28,11 +28,13 @@ thread_local! {
 /// What belongs to the task that is being polled.
 #[derive(Clone, Copy, Default)]
 pub(super) struct TaskState {
-    /// The id of its latest step, and the number of that step's calls so far.
-    pub(super) step_id: u64,
+    /// The seed of its latest step, and the number of that step's calls so far.
+    pub(super) seed: u64,
     pub(super) call_count: u64,
-    /// The node at which its step must succeed, if it is one of the last steps.
+    /// The node at which its step must succeed, if it is a check or one of the last steps.
     pub(super) target: Option<NodeId>,
+    /// Whether it has asked for that node, and has not chosen all its nodes itself.
+    pub(super) has_used_target: bool,
 }
 
 struct Task {

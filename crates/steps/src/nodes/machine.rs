@@ -128,16 +128,17 @@ impl<N: Node> Machine<N> {
 
     /// Spawns the task of a step, unless the run has failed or the client does not admit it.
     fn begin_or_skip_step(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
-        match &self.kind {
-            Kind::Client(RunningClient { process, executor, .. })
-                if !self.run.progress.has_failed.get() && admit(&**process, request) =>
-            {
-                self.run.progress.causes.borrow_mut().note_step(ctx.host_time());
-                executor.spawn(serve(Rc::clone(process), request, call));
-                self.run_client(ctx);
-            }
-            Kind::Client(_) | Kind::Node(_) => ctx.reply(call, Response::Skipped),
+        let progress = &self.run.progress;
+        let Kind::Client(client) = &self.kind else {
+            return ctx.reply(call, Response::Skipped);
+        };
+        if progress.has_failed.get() || !admit(&*client.process, request) {
+            return ctx.reply(call, Response::Skipped);
         }
+
+        progress.causes.borrow_mut().note_step(ctx.host_time());
+        client.executor.spawn(serve(Rc::clone(&client.process), request, call));
+        self.run_client(ctx);
     }
 
     /// Begins the end of the run. The call is answered at once if the result is known, and else by a timer.

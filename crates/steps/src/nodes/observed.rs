@@ -59,7 +59,7 @@ impl<N: Node> Node for Observed<N> {
     type Durable = N::Durable;
 
     fn start(config: &Config, durable: N::Durable, ctx: &mut Context<'_, Self>) -> Self {
-        let sim = config.find_run(|session| session.to_sim::<N>());
+        let sim = config.find_run(|session| session.to_sim::<N>(config));
         let surroundings = Surroundings::with_config(sim.config(), ctx);
         let start = |durable, ctx: &mut Context<'_, N>| N::start(ctx.config(), durable, ctx);
         let hosted = Hosted::start(durable, surroundings, ctx, &Self::EMBEDDING, start);

@@ -21,20 +21,24 @@ use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_r
 use rumormill_node::base::text::printable;
 use serde_json::{Value, json};
 
+use super::scenarios::apply_claims;
 use super::session::NodeSession;
-use crate::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
+use crate::saved_run::{find_changed_steps, judge_forbidden_fault, judge_forbidden_run};
+
+/// Repeats the run that the user has asked for, if that is one of this test, and returns its report.
+/// A replay always ends its test with an error.
+pub(super) fn replay_if_requested(session: &NodeSession) -> Result<(), String> {
+    let Some(request) = ReplayRequest::read()? else { return Ok(()) };
+    if request.is_below_any(&to_node_test_folder(&session.name)) {
+        return Err(replay_file(session, &request));
+    }
+    print_note(&format!("`{}` runs as usual: {REPLAY_VARIABLE} names none of its files", session.name));
+    Ok(())
+}
 
 /// Returns the number of failures that are fixed. The error has the reports on all others.
-/// A replay always ends its test with an error.
 pub(super) fn retest_all(session: &NodeSession, budget: Budget) -> Result<u64, String> {
     let folder = to_node_test_folder(&session.name);
-    if let Some(request) = ReplayRequest::read()? {
-        if request.is_below_any(&folder) {
-            return Err(replay_file(session, &request));
-        }
-        print_note(&format!("`{}` runs as usual: {REPLAY_VARIABLE} names none of its files", session.name));
-    }
-
     let _quiet = QuietThread::begin();
     let folder = Path::new(&folder);
     let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
@@ -106,6 +110,7 @@ fn read_for_test(session: &NodeSession, path: &Path) -> Result<Value, Box<dyn Er
         test.clone_from(&name);
     }
     file["name"] = name;
+    apply_claims(session, &mut file);
     Ok(file)
 }
 
@@ -117,7 +122,7 @@ fn retest_file(session: &NodeSession, path: &Path, limit: StageLimit<'_>) -> Res
 
     let text = file.to_string();
     if let Some(outcome) =
-        judge_network_faults(&session.outline, &file).or_else(|| judge_gone_nodes(session, &text))
+        judge_forbidden_run(&session.outline, &file).or_else(|| judge_gone_nodes(session, &text))
     {
         return Ok(outcome);
     }
@@ -137,13 +142,19 @@ fn retest_file(session: &NodeSession, path: &Path, limit: StageLimit<'_>) -> Res
 
 /// Returns the result for a saved run in which more nodes are gone forever than its test now tolerates.
 fn judge_gone_nodes(session: &NodeSession, text: &str) -> Option<Retest> {
-    let limit = session.tolerates?;
     let scenario = read(session.protocol, "the file", text).ok()?;
-    let is_beyond_claim =
-        scenario.tolerates != Some(limit) && scenario.list_gone_nodes().len() > limit as usize;
-    is_beyond_claim.then(|| {
-        Retest::Untested(format!("it loses more nodes than `.tolerates({limit})`, so remove the file"))
-    })
+    let gone_count = scenario.list_gone_nodes().len();
+    let file_limit = session.file.find_tolerates();
+    match session.tolerates.or(file_limit) {
+        Some(limit) if scenario.tolerates != Some(limit) && gone_count > limit as usize => Some(
+            Retest::Untested(format!("it loses more nodes than `.tolerates({limit})`, so remove the file")),
+        ),
+        // As for a fault that is merely missing, this may be an oversight.
+        None if scenario.tolerates > Some(0) && gone_count > 0 => {
+            Some(Retest::Outdated("it loses a node, and the test no longer calls `.tolerates`".to_owned()))
+        }
+        Some(_) | None => None,
+    }
 }
 
 /// Returns why a file is no longer a run of its test, if so. Shrinking may have removed the last nodes and

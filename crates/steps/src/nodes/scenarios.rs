@@ -5,6 +5,7 @@
 
 use rumormill_engine::run::read;
 use rumormill_engine::run::search::plan::Scenarios;
+use rumormill_engine::run::search::plan::focused_runs::FocusedRuns;
 use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
@@ -16,6 +17,7 @@ use serde_json::{Map, Value, json};
 use super::session::NodeSession;
 use crate::fault::FaultSet as _;
 use crate::judge::workload::REQUEST_TIMEOUT;
+use crate::plan::DEFAULT_RECOVERY_TIME;
 use crate::{Fault, NetworkFault};
 
 /// The times between two faults in milliseconds, each as often as it should be drawn. The first is the usual
@@ -25,13 +27,12 @@ const PACES: [u64; 4] = [1_000, 1_000, 300, 3_000];
 const INTERVALS_PER_RUN: u64 = 10;
 const STEPS_PER_INTERVAL: f64 = 10.0;
 
-/// The steps of the run without faults, and their highest rate per second, which is no flood.
-const CALM_STEPS: f64 = 200.0;
-const MAX_CALM_RATE: f64 = 10.0;
+/// The time that the run which counts the copies of keys gets to spread them, besides the time to recover.
+const COUNTING_SETTLE: Span = Span::from_secs(60);
 
 /// The keys that a test takes from a scenario file: always, and with a built-in workload.
 const TAKEN_KEYS: [&str; 5] = ["network", "disk", "faults", "nemesis", "tolerates"];
-const WORKLOAD_KEYS: [&str; 2] = ["workload", "topology"];
+const WORKLOAD_KEYS: [&str; 4] = ["workload", "topology", "may_retire", "must_answer"];
 /// The keys that say nothing about a run.
 const LABEL_KEYS: [&str; 4] = ["$schema", "format", "name", "about"];
 
@@ -74,6 +75,11 @@ impl ScenarioKeys {
 
     pub(super) fn has_faults(&self) -> bool {
         self.has_key("faults") || self.has_key("nemesis")
+    }
+
+    /// Returns the number of nodes whose loss the file tolerates.
+    pub(super) fn find_tolerates(&self) -> Option<u32> {
+        serde_json::from_value(self.taken.get("tolerates")?.clone()).ok()
     }
 
     /// Returns a time that the file sets for its nemesis.
@@ -153,7 +159,26 @@ fn to_json(session: &NodeSession) -> Value {
     if let Some(count) = session.tolerates {
         json["tolerates"] = json!(count);
     }
+    apply_claims(session, &mut json);
     json
+}
+
+/// Writes what a test demands and excuses today into one of its scenarios, which may be a saved one.
+pub(super) fn apply_claims(session: &NodeSession, json: &mut Value) {
+    if let Some(counts) = session.copy_counts.get() {
+        json["protocol"][NODE_TEST_PROTOCOL]["copy_counts"] = json!(counts);
+    }
+    for key in ["may_retire", "must_answer"] {
+        if let Some(value) = session.file.taken.get(key) {
+            json[key] = value.clone();
+        }
+    }
+
+    // The judge of steps knows the time to recover itself.
+    let recovery_time = session.outline.recovery_time;
+    if session.workload.is_some() && recovery_time > DEFAULT_RECOVERY_TIME {
+        json["settle"] = json!(Span::from(recovery_time));
+    }
 }
 
 fn set_load(json: &mut Value, rate: f64, time_limit: Span) {
@@ -199,21 +224,24 @@ pub(super) fn to_plan(session: &NodeSession) -> Scenarios {
         delay: file.find_nemesis_time("delay").is_none(),
         size: false,
     };
+    let focused = FocusedRuns {
+        calm: session.outline.has_steps().then(|| to_calm(session)),
+        stormy: variants[0].clone(),
+        recovery_time: session.outline.recovery_time.into(),
+    };
     Scenarios {
         usual: variants[0].clone(),
         variants: variants.into(),
         open,
         idle_cost: IdleCost::Low,
         clients: session.outline.list_clients(),
+        focused,
     }
 }
 
-/// Returns a run with steps and without faults, which lasts three times as long as the nodes may need to
-/// start. Among faults, nearly every unknown outcome has an excuse.
-pub(super) fn to_calm(session: &NodeSession, seed: u64) -> Scenario {
-    let length = Span::from(3 * session.outline.recovery_time);
-    let mut json = to_json(session);
-    set_load(&mut json, MAX_CALM_RATE.min(CALM_STEPS / length.as_secs_f64()), length);
+/// Returns a scenario without faults.
+fn to_calm(session: &NodeSession) -> Scenario {
+    let mut json = if session.workload.is_some() { to_json(session) } else { to_paced(session, PACES[0]) };
     json["nemesis"] = Value::Null;
     json["faults"] = json!([]);
 
@@ -222,5 +250,10 @@ pub(super) fn to_calm(session: &NodeSession, seed: u64) -> Scenario {
         json["network"] = json!({ "latency": "1ms" });
         json["protocol"][NODE_TEST_PROTOCOL]["is_calm"] = json!(true);
     }
-    Scenario { seed, ..to_scenario(session, &json) }
+    to_scenario(session, &json)
+}
+
+/// Returns the run that shows how many nodes hold each key.
+pub(super) fn to_counting(session: &NodeSession) -> Scenario {
+    Scenario { settle: COUNTING_SETTLE + session.outline.recovery_time.into(), ..to_calm(session) }
 }

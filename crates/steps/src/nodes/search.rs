@@ -1,21 +1,21 @@
-//! The stages of a test of nodes: saved failures, the engine's search, a run without faults, and the rules
-//! for a pass.
+//! The stages of a test of nodes: saved failures, the engine's search, and the rules for a pass.
 
 use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::run::strategy::further_failures::collect_reports;
-use rumormill_engine::run::strategy::test_search::{SearchEnd, TestSearch};
+use rumormill_engine::run::strategy::test_search::{SearchEnd, TestSearch, run_quietly};
 use rumormill_engine::run::testing::examination::{Examination, ReportedFailure, limit_by_budget};
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::allowance::{Allowance, Budget};
 use rumormill_harness::overflow_checks;
 use rumormill_harness::panics::QuietThread;
-use rumormill_harness::thread_pool::lock;
+use rumormill_harness::thread_pool::{lock, run_on_worker};
 use rumormill_node::base::text::{format_count, printable};
 use rumormill_node::node::upgrade::RUNS_NEW_VERSION;
 use rumormill_node::rng::Key;
 
-use super::saved::retest_all;
-use super::scenarios::{to_calm, to_plan, to_usual_text};
+use super::remedies::describe_remedy;
+use super::saved::{replay_if_requested, retest_all};
+use super::scenarios::{to_counting, to_plan, to_usual_text};
 use super::session::NodeSession;
 use super::sim::NETWORK_FAULTS;
 use crate::Fault;
@@ -26,20 +26,40 @@ use crate::session::lack::{NoVerdict, StepLack};
 /// A shorter search may have missed a restart by chance, so its pass only notes that.
 const MIN_RUNS_FOR_UPGRADE: u64 = 100;
 
-/// Returns the search of a test.
+/// Takes a test through its stages. Returns the note of its pass, or its report.
 ///
 /// # Panics
 /// If its scenario is not valid, or the nodes have no method for their durable state.
-pub(super) fn prepare(session: &NodeSession) -> TestSearch {
+pub(super) fn check(session: &NodeSession, budget: Budget, seed: u64) -> Result<String, String> {
+    run_on_worker(|| replay_if_requested(session))?;
+    count_copies(session);
+
     let search = TestSearch::of_nodes((session.to_storms)(&to_usual_text(session)));
     if session.workload.is_none() {
         search.plan(to_plan(session));
     }
-    search
+    run_on_worker(|| retest_and_search(session, &search, budget, seed))
 }
 
-/// Takes a test through its stages. Returns the note of its pass, or its report.
-pub(super) fn check(
+/// Makes a run without faults that shows how many nodes hold each key, if the test compares keys.
+fn count_copies(session: &NodeSession) {
+    if session.seen_copies.iter().all(Option::is_none) {
+        return;
+    }
+
+    let scenario = to_counting(session);
+    run_quietly(|| _ = session.protocol.run_for(&scenario, &[]));
+    let seen = session.seen_copies.iter().map(|seen| seen.as_ref()?.get());
+    session.copy_counts.get_or_init(|| seen.map(|counts| counts.map_or(0, |it| *it.start())).collect());
+}
+
+/// Returns whether the test compares keys, and no two nodes have ever listed the same one.
+fn has_uncompared_keys(session: &NodeSession) -> bool {
+    let mut seen = session.seen_copies.iter().flatten().map(|seen| seen.get());
+    session.node_count() > 1 && seen.any(|counts| counts.is_none_or(|counts| *counts.end() < 2))
+}
+
+fn retest_and_search(
     session: &NodeSession,
     search: &TestSearch,
     budget: Budget,
@@ -70,14 +90,14 @@ fn search_runs(
         SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
     }
 
-    // This run belongs to each pass, so no budget cuts it short.
-    if session.outline.has_steps()
-        && let Some(failing) =
-            search.try_run(to_calm(session, seed), Allowance::start_exactly(Budget::Cases(1)))
-    {
-        return Err(examine(&failing));
+    if let Some(report) = search.describe_unexercised() {
+        return Err(report);
     }
-
+    if has_uncompared_keys(session) {
+        return Err("UNKNOWN  This test proves nothing: no two nodes have listed the same key in `converges_by_key`. \
+                    If each key has only one node, remove that call.\n"
+            .to_owned());
+    }
     if search.count_runs() >= MIN_RUNS_FOR_UPGRADE && search.has_missed(RUNS_NEW_VERSION) {
         return Err("UNKNOWN  This test proves nothing: no node has run the new version, because none was restarted. \
                     Allow `Fault::Kill` or `Fault::Crash`, in the scenario's nemesis if it has one.\n"
@@ -122,7 +142,9 @@ fn examine_failure(
     };
 
     search.assert_deterministic(examination.reduction.scenario());
-    Some(ReportedFailure { known: examination.to_known(), report: examination.report() })
+    let known = examination.to_known();
+    let remedy = describe_remedy(session, search, examination.reduction.scenario());
+    Some(ReportedFailure { known, report: examination.report() + &remedy })
 }
 
 /// Returns the report on a search in which too many runs are like this one, which has no verdict.
@@ -165,7 +187,7 @@ fn describe_pass(session: &NodeSession, search: &TestSearch, seed: u64, fixed_co
     if session.workload.is_some() {
         text += &search.describe_requests();
     }
-    text + &search.describe_faults() + &search.describe_caveats(&[])
+    text + &search.describe_faults() + &search.describe_caveats(&[]) + &search.warn_of_low_coverage()
 }
 
 /// Returns the names of the faults that the test leaves out, unless its scenario file chooses them.

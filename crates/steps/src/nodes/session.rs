@@ -2,7 +2,7 @@
 
 use std::any::Any;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use rumormill_engine::run::strategy::{Storms, storms};
 use rumormill_engine::run::{Protocol, of};
@@ -13,12 +13,14 @@ use rumormill_node::{Members, Node};
 use serde::{Deserialize, Serialize};
 
 use super::Describe;
+use super::convergence::{Copies, SeenCopies};
 use super::machine::Machine;
 use super::scenarios::ScenarioKeys;
 use super::sim::Sim;
 use crate::Fault;
 use crate::outline::{Outline, RoleOutline};
 use crate::process::progress::RunSlot;
+use crate::session::remedy::Remedy;
 use crate::session::{Findings, OpenSession, Session, find_typed_session};
 
 /// The settings of the protocol in a scenario. Those of the nodes come from the test, with their own type.
@@ -31,6 +33,12 @@ pub(super) struct Config {
     /// Whether a reliable network replaces that of the test's scenario file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_calm: bool,
+    /// For each call of `converges`, the fewest nodes that list a key in a run without faults.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    copy_counts: Vec<usize>,
+    /// The call that this run tries, before a report advises it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    remedy: Option<Remedy>,
     #[serde(skip)]
     run: RunSlot<dyn Any>,
 }
@@ -62,6 +70,10 @@ pub(super) struct NodeSession {
     pub(super) syncs: bool,
     pub(super) tolerates: Option<u32>,
     pub(super) file: ScenarioKeys,
+    /// For each call of `converges` that has keys, how many nodes have listed them.
+    pub(super) seen_copies: Vec<Option<Arc<SeenCopies>>>,
+    /// What a run without faults has shown of that.
+    pub(super) copy_counts: OnceLock<Vec<usize>>,
 }
 
 impl NodeSession {
@@ -94,15 +106,32 @@ impl NodeSession {
             syncs: N::DURABILITY.needs_sync(),
             tolerates: sim.tolerates,
             file,
+            seen_copies: sim.convergences.iter().map(|check| check.has_keys.then(Arc::default)).collect(),
+            copy_counts: OnceLock::new(),
         };
         OpenSession::new(name, session)
     }
 
-    /// Calls the closure of the test for a run.
-    pub(super) fn to_sim<N: Node>(&self) -> Sim<N> {
-        let sim = Sim::new(self.describe.downcast_ref().expect("a session has the type of its nodes"));
+    pub(super) fn node_count(&self) -> u32 {
+        self.outline.hosts.iter().filter(|host| host.role == 0).count() as u32
+    }
+
+    /// Calls the closure of the test for a run with these settings.
+    pub(super) fn to_sim<N: Node>(&self, config: &Config) -> Sim<N> {
+        let mut sim = Sim::new(self.describe.downcast_ref().expect("a session has the type of its nodes"));
         let is_same = Outline::of(&sim.plan) == self.outline;
         assert!(is_same, "the closure of `Test::new` must add the same nodes, clients and steps in each run");
+
+        for (index, (check, seen)) in sim.convergences.iter_mut().zip(&self.seen_copies).enumerate() {
+            let copy_count = config.copy_counts.get(index).copied().unwrap_or(0);
+            let node_count = self.node_count() as usize;
+            check.copies = seen.clone().map(|seen| Copies { copy_count, node_count, seen });
+        }
+
+        sim.mailbox.remedy.set(config.remedy);
+        for role in &mut sim.plan.roles {
+            role.reconnects |= config.remedy == Some(Remedy::Reconnect);
+        }
         sim
     }
 }

@@ -110,7 +110,7 @@ impl<N: Node> Sim<N> {
     /// Adds the nodes n0, n1 and so on, with their settings.
     ///
     /// They are paused, and their clocks are wrong. If they store anything, they are also killed and crashed.
-    /// Shrinking removes nodes, so let them find each other through `ctx.nodes()`.
+    /// Shrinking removes the nodes to which nothing is sent, and `ctx.nodes()` then lacks them.
     ///
     /// # Panics
     /// If `count` is 0, if the test has nodes already, or if they are async nodes with streams.
@@ -200,8 +200,8 @@ impl<N: Node> Sim<N> {
     }
 
     /// Takes the keys `network`, `disk`, `faults`, `nemesis` and `tolerates` from the text of a scenario
-    /// file, and with a [`workload`](Sim::workload) also `workload` and `topology`. A pass names the keys
-    /// that it has ignored.
+    /// file, and with a [`workload`](Sim::workload) also `workload`, `topology`, `may_retire` and
+    /// `must_answer`. A pass names the keys that it has ignored.
     pub fn scenario(&mut self, text: &str) -> &mut Sim<N> {
         self.scenario = Some(text.to_owned());
         self
@@ -220,7 +220,9 @@ impl<N: Node> Nodes<'_, N> {
     }
 
     /// Like [`converges`](Nodes::converges), for shards: all nodes that list a key must come to have the same
-    /// value for it. A node that should have a key but lacks it must list it, too, for example with `None`.
+    /// value for it. Each key must also be listed by as many nodes as every key is in a run without faults,
+    /// less those that are gone. If some keys have more owners than others, let each owner list its keys even
+    /// if it lacks them, for example with `None`.
     #[track_caller]
     pub fn converges_by_key<K, V, I>(self, list_values: impl Fn(NodeId, &N) -> I + 'static) -> Self
     where
@@ -254,7 +256,8 @@ impl<N: Node> Nodes<'_, N> {
     }
 
     /// Says for how long after their start or the faults the nodes may still make steps fail.
-    /// The default is 10 s. They also get as long as the faults have lasted.
+    /// The default is 10 s. They also get as long as the faults have lasted. A longer time also extends the
+    /// wait for checks, convergence and a workload's last requests.
     pub fn recovers_within(self, time: Duration) -> Self {
         self.0.plan.roles[0].set_recovery_time(time);
         self
@@ -283,7 +286,7 @@ impl<S: 'static> Clients<'_, S> {
     ///
     /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) that has a cause.
     /// After the faults, every step that has begun must return, and each must succeed once more at every
-    /// node.
+    /// node. That is retried with the same random numbers, and must work within the time to recover.
     ///
     /// # Panics
     /// If the name is taken, or is not one word.
@@ -293,10 +296,11 @@ impl<S: 'static> Clients<'_, S> {
         self
     }
 
-    /// Adds a check that each of these clients makes when all faults and steps have ended.
+    /// Adds a check that each of these clients makes at every node, when all faults and steps have ended.
     ///
     /// Any error means "not yet": the check is repeated, and fails the test if it has not succeeded after
-    /// about two minutes of virtual time. A panic fails the test at once.
+    /// about two minutes of virtual time. Unknown outcomes must end within the time to recover. A panic fails
+    /// the test at once.
     #[track_caller]
     pub fn eventually(self, check: impl AsyncFn(&mut S) -> Result + 'static) -> Self {
         self.plan.add_check(check);

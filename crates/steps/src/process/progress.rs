@@ -11,6 +11,7 @@ use rumormill_node::NodeId;
 use rumormill_node::time::Time;
 
 use super::admission::StepCosts;
+use super::consumers::Consumers;
 use crate::Promise;
 use crate::channel::{Record, Stage};
 use crate::judge::causes::Causes;
@@ -77,11 +78,14 @@ pub struct Progress {
     /// All messages that must arrive, including those of the last steps and of hosts that have gone down.
     /// They delay no verdict.
     pub(super) promised: RefCell<Awaited>,
+    pub(super) consumers: Consumers,
     pub counts: RefCell<StepCounts>,
     pub causes: RefCell<Causes>,
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
     /// The steps of all hosts that have not returned.
     pub(crate) open_step_count: Cell<usize>,
+    /// The steps that have returned since the end has begun, and the checks and last steps that have succeeded.
+    pub(super) finished_count: Cell<u64>,
     /// The failures of a `main` that may belong to a crash loop.
     pub early_exit_count: Cell<u64>,
     pub is_ending: Cell<bool>,
@@ -117,6 +121,11 @@ impl Progress {
         }
     }
 
+    /// Counts a step or a check that the end of the run no longer waits for.
+    pub(super) fn count_finished(&self) {
+        self.finished_count.update(|count| count + u64::from(self.is_ending.get()));
+    }
+
     /// Returns whether a host has nothing left to do.
     pub fn has_ended(&self, host: NodeId) -> bool {
         self.has_failed.get() || self.duties[host.index()].get() == Duty::Nothing
@@ -127,6 +136,10 @@ impl Progress {
     /// A task may send forever. So a message that is acknowledged after the end has begun does not delay the
     /// last steps, and an acknowledgement after those steps is ignored.
     pub fn admit_record(&self, plan: &Plan, record: Record, host: NodeId) -> bool {
+        if record.stage == Stage::Received {
+            self.consumers.count_receipt();
+        }
+
         let is_late = record.stage == Stage::Acknowledged && self.is_ending.get();
         if is_late && self.have_all_ended() {
             return false;

@@ -1,9 +1,12 @@
 //! The ways in which the steps of a test prove nothing, although no run has failed.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
+use rumormill_engine::run::search::claims::Attempts;
 use rumormill_engine::workload::Problem;
 use rumormill_harness::thread_pool::lock;
+use rumormill_node::base::text::printable;
 
 use super::Session;
 use super::step_counts::RareStep;
@@ -12,6 +15,10 @@ use super::step_counts::RareStep;
 pub enum StepLack {
     Successes(RareStep),
     Reads,
+    /// No call of the method of a register with this name has succeeded.
+    RegisterCalls(&'static str),
+    /// No node has served a request of this type.
+    Requests(&'static str),
     /// Nothing was checked on the channel with this name.
     Messages(&'static str),
 }
@@ -26,11 +33,21 @@ impl StepLack {
         if counts.has_unchecked_registers() {
             return Some(StepLack::Reads);
         }
+        if let Some(method) = find_unsuccessful(&counts.register_calls) {
+            return Some(StepLack::RegisterCalls(method));
+        }
+        if let Some(name) = find_unsuccessful(&counts.requests) {
+            return Some(StepLack::Requests(name));
+        }
 
         let deliveries = lock(&session.findings().deliveries);
         let mut channels = session.outline().channels.keys().copied();
         channels.find(|channel| !deliveries.checked.contains(channel)).map(StepLack::Messages)
     }
+}
+
+fn find_unsuccessful(attempts: &BTreeMap<&'static str, Attempts>) -> Option<&'static str> {
+    attempts.iter().find(|(_, attempts)| attempts.have_all_failed()).map(|(name, _)| *name)
 }
 
 impl fmt::Display for StepLack {
@@ -44,6 +61,16 @@ impl fmt::Display for StepLack {
             StepLack::Reads => f.write_str(
                 "no read of a register has found a value. Let one step call `begin_write`, and another \
                  `record_read` with the same key",
+            ),
+            StepLack::RegisterCalls(method) => write!(
+                f,
+                "no call of `{method}` on a register has succeeded. If the system lacks it, remove that call"
+            ),
+            StepLack::Requests(name) => write!(
+                f,
+                "no request `{}` has succeeded. If the nodes mean to leave that type out, let them reject it with \
+                 error 10, `NotSupported`",
+                printable(name)
             ),
             StepLack::Messages(channel) => write!(
                 f,

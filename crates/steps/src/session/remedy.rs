@@ -1,6 +1,15 @@
-//! The calls with which a test says that an error is expected.
+//! The calls with which a test says that an error is expected, and the trial that shows whether one works.
 
+use rumormill_engine::run::search::cures::is_clean;
+use rumormill_engine::run::{Protocol, read};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::thread_pool::lock;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::Session;
+use crate::judge::workload::Failure;
 
 /// A call that may excuse a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -12,9 +21,41 @@ pub enum Remedy {
     Restart,
     RecoversWithin,
     WithoutCrashes,
+    Retry,
+    TryCall,
+    WithTimeout,
+    /// All requests go to the node with this number.
+    At(u32),
+    Warmup,
+    PollInCheck,
+}
+
+/// Repeats a run, and returns the error of a closure for which it fails, if any.
+pub fn find_failure(session: &dyn Session, protocol: &dyn Protocol, scenario: &Scenario) -> Option<Failure> {
+    lock(&session.findings().last_failure).take();
+    let verdict = protocol.run_for(scenario, &[]).verdict;
+    lock(&session.findings().last_failure).take().filter(|_| verdict == Verdict::Fail)
 }
 
 impl Remedy {
+    /// Returns whether a run passes as if its test had this call.
+    pub fn cures(self, protocol: &dyn Protocol, scenario: &Scenario) -> bool {
+        // These change no run, and excuse the error by definition.
+        if matches!(self, Remedy::RecoversWithin | Remedy::Retry | Remedy::TryCall | Remedy::PollInCheck) {
+            return true;
+        }
+
+        let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
+        let settings = &mut json["protocol"][&scenario.protocol.name];
+        settings["remedy"] = json!(self);
+        if self == Remedy::WithoutCrashes {
+            settings["syncing_roles"] = json!([]);
+        }
+
+        let cured = read(protocol, "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"));
+        is_clean(&protocol.run_for(&cured, &[]))
+    }
+
     pub fn describe(self) -> &'static str {
         match self {
             Remedy::OrUnknown => {
@@ -31,12 +72,30 @@ impl Remedy {
                 "a new start works. If a supervisor would restart the program after this error, add `.restart()`"
             }
             Remedy::RecoversWithin => {
-                "look for a lost wake-up, or a broken connection that stays in a pool. If the hosts may need \
-                 this long, as with a backoff, add `.recovers_within(time)`"
+                "look for a lost wake-up, or for a connection or a lock that stays broken. If the system may \
+                 need this long, as with a backoff, add `.recovers_within(time)`"
             }
             Remedy::WithoutCrashes => {
                 "a host that syncs a file is also killed and crashed. If it does not claim to survive that, \
                  add `.without_faults([Fault::Kill, Fault::Crash])`"
+            }
+            Remedy::Retry => "if a right system may fail like this without a fault, let the step retry",
+            Remedy::TryCall => "if a right node may reject this request, handle that with `client.try_call`",
+            Remedy::WithTimeout => {
+                "the run passes if the clients wait longer. If an answer may take that long, use \
+                 `client.with_timeout(time)`"
+            }
+            Remedy::At(_) => {
+                "the run passes if all requests go to one node. If the others need not serve them, use \
+                 `client.at(node)`"
+            }
+            Remedy::Warmup => {
+                "the run passes if the clients begin later. If the nodes may need that long to start, add \
+                 `sim.warmup(time)`. If they also do after a restart, add `.recovers_within(time)` instead"
+            }
+            Remedy::PollInCheck => {
+                "a step that sends messages is not repeated while one is missing. If the same step polls for \
+                 them, also poll in `.eventually`"
             }
         }
     }

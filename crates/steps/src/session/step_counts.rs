@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rumormill_engine::run::search::claims::Attempts;
 use rumormill_node::base::text::format_count;
 
 use crate::judge::workload::{Event, Reading, TimedCall};
@@ -21,6 +22,10 @@ pub struct StepCounts {
     pub read_count: u64,
     /// The reads that have found a value.
     pub hit_count: u64,
+    /// The calls on registers, by the name of their method.
+    pub(crate) register_calls: BTreeMap<&'static str, Attempts>,
+    /// The requests of clients to nodes, by their type.
+    pub(crate) requests: BTreeMap<&'static str, Attempts>,
     /// How often a `main` has failed, and was started again.
     pub restart_count: u64,
     /// How often a host has started as the new version of an upgrade.
@@ -73,6 +78,12 @@ impl StepCounts {
         self.upgrade_count += run.upgrade_count;
         self.note_open_steps(run.max_open_count);
 
+        for (method, attempts) in &run.register_calls {
+            self.register_calls.entry(method).or_default().add(*attempts);
+        }
+        for (name, attempts) in &run.requests {
+            self.requests.entry(name).or_default().add(*attempts);
+        }
         for (&(role, step), counts) in &run.steps {
             let total = self.counts_of(role, step);
             total.successes += counts.successes;
@@ -80,11 +91,6 @@ impl StepCounts {
             total.runs += 1;
             total.runs_with_success += u64::from(counts.successes > 0);
         }
-    }
-
-    /// Returns the number of steps that have succeeded, or have an unknown outcome.
-    pub fn count_steps(&self) -> u64 {
-        self.steps.values().map(|outcomes| outcomes.successes + outcomes.unknowns).sum()
     }
 
     /// Returns a step that has succeeded too rarely for these runs to prove anything.

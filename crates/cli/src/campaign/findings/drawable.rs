@@ -9,17 +9,24 @@ use crate::cancellation::is_past_deadline;
 use crate::interrupt::Interrupt;
 use crate::subject::Subject;
 
+/// A failing run with its events.
+pub(crate) struct DrawnRun {
+    pub(crate) scenario: Scenario,
+    pub(crate) timeline: Timeline,
+    pub(crate) summary: Summary,
+}
+
 pub(crate) enum Drawable {
     /// The smallest run that the shrinker has found.
-    Recorded(Box<(Timeline, Summary)>),
+    Recorded(Box<DrawnRun>),
     /// A failure that was not shrunk, and whose events nobody has kept.
     Unrecorded(Box<Scenario>),
 }
 
 impl Drawable {
-    /// Returns the events and the summary of the failure, which may take one more run.
+    /// Returns the failure with its events, which may take one more run.
     /// `None` after a signal or the deadline, or if that run does not fail.
-    pub(crate) fn into_run(self, subject: Subject, interrupt: &Interrupt) -> Option<(Timeline, Summary)> {
+    pub(crate) fn into_run(self, subject: Subject, interrupt: &Interrupt) -> Option<DrawnRun> {
         match self {
             Drawable::Recorded(run) => Some(*run),
             Drawable::Unrecorded(_) if interrupt.is_set() || is_past_deadline() => None,
@@ -28,7 +35,8 @@ impl Drawable {
                 let options =
                     RecordOptions { wants_timeline: true, will_shrink: true, ..RecordOptions::default() };
                 let run = tracing::run(subject.protocol, &scenario, options, interrupt).ok()?;
-                (!is_past_deadline()).then_some((run.timeline?, run.summary))
+                let drawn = DrawnRun { scenario: *scenario, timeline: run.timeline?, summary: run.summary };
+                (!is_past_deadline()).then_some(drawn)
             }
         }
     }

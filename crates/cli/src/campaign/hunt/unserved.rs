@@ -40,6 +40,7 @@ impl UnservedRuns {
             | Obstacle::TooLittleTime
             | Obstacle::OnlyKnownFailures
             | Obstacle::OnlyStressRuns
+            | Obstacle::UnexercisedClaim
             | Obstacle::NoFault => return None,
         };
 

@@ -9,7 +9,7 @@ use rumormill_engine::run::search::plan::loads::find_size_path;
 use rumormill_engine::run::search::plan::mix::Strategy;
 use rumormill_engine::run::search::plan::omissions::Omission;
 use rumormill_engine::run::search::plan::{Case, Plan, Scenarios};
-use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
+use rumormill_engine::run::search::walks::OpenSettings;
 use rumormill_engine::sim::fault::NemesisKind;
 
 use crate::campaign::save::has_key;
@@ -47,13 +47,9 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
         scenario
     };
 
-    let scenarios = Scenarios {
-        usual: to_scenario(&planner.load_with_steps(given.clone(), planner.time_limit, planner.rate)?),
-        variants: planner.basis.variants.iter().map(to_scenario).collect(),
-        open: find_open_settings(planner),
-        idle_cost: IdleCost::Low,
-        clients: Vec::new(),
-    };
+    let usual = to_scenario(&planner.load_with_steps(given.clone(), planner.time_limit, planner.rate)?);
+    let variants = planner.basis.variants.iter().map(to_scenario).collect();
+    let scenarios = Scenarios::of_workload(usual, variants, find_open_settings(planner));
 
     let plan = Plan::from_scenarios(planner.hunt.subject.protocol, scenarios);
     match plan.explain_absence(Strategy::Walks) {

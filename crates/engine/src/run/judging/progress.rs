@@ -12,12 +12,10 @@ use crate::scenario::roles::RoleMembers;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Problem, Verdict};
 
-/// The sentence that says how to keep searches from taking nodes away.
-pub(crate) const OUTAGE_OPT_OUT: &str =
-    "If the nodes need not survive that, write \"tolerates\": 0 in the scenario, and no search tries it";
-
-/// The same for a `Test` of nodes.
-const TEST_OPT_OUT: &str = "If the nodes need not survive that, call `.tolerates(0)` on them";
+/// Returns the sentence that says how to keep searches from taking nodes away.
+pub(crate) fn describe_outage_opt_out(scenario: &Scenario) -> String {
+    format!("If the nodes need not survive that, {}, and no search tries it", scenario.advise_tolerates(0))
+}
 
 /// The nodes of a run that are gone forever, and what follows for the others.
 pub(crate) struct Progress {
@@ -128,7 +126,7 @@ pub(super) fn name_unclaimed_outage(summary: &mut Summary, scenario: &Scenario) 
 
     let gone: Vec<NodeId> = scenario.list_gone_nodes().into_keys().collect();
     if let [node] = gone[..] {
-        let opt_out = if scenario.is_of_node_test() { TEST_OPT_OUT } else { OUTAGE_OPT_OUT };
+        let opt_out = describe_outage_opt_out(scenario);
         summary.extend_first_problem(&format!("{node} is gone forever. {opt_out}"));
     }
 }

@@ -1,5 +1,6 @@
 //! What a summary says about the rare paths and the varied settings of a Rust node.
 
+use rumormill_node::node::adapters::SHUFFLED_SENDERS;
 use rumormill_node::node::rare_paths::{RarePathSwitch, RarePathUse};
 
 use super::Summary;
@@ -22,7 +23,8 @@ impl Summary {
 /// Returns the rare paths about which nodes have asked, and which no seed of the scenario takes.
 pub fn list_untried_paths(scenario: &Scenario, summary: &Summary) -> Vec<&'static str> {
     let never_taken = rare_path_uses(summary).iter().filter(|path| path.chance == Chance::NEVER);
-    let names: Vec<_> = never_taken.map(|path| path.name).collect();
+    // This path belongs to any pause, and says nothing about the code of the nodes.
+    let names: Vec<_> = never_taken.map(|path| path.name).filter(|name| *name != SHUFFLED_SENDERS).collect();
     // Most nodes have no rare paths, and then their settings need not be read.
     if names.is_empty() || scenario.protocol.draws_rare_paths() { Vec::new() } else { names }
 }

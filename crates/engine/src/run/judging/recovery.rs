@@ -216,7 +216,8 @@ impl PastFaults {
         }
         let settle = format_span(scenario.settle);
         let more = format_span(RECOVERY_TIME);
-        format!("Nodes have {settle} and another {more} to recover; `settle` extends that")
+        let setting = if scenario.is_of_node_test() { "`.recovers_within(time)`" } else { "`settle`" };
+        format!("Nodes have {settle} and another {more} to recover; {setting} extends that")
     }
 
     fn is_wiped(&self, node: NodeId) -> bool {

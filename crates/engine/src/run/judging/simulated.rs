@@ -10,6 +10,7 @@ use rumormill_node::node::file_support::has_files;
 
 use super::Summary;
 use super::late_power_loss::LatePowerLoss;
+use super::lost_requests::find_lost_request;
 use super::order::{Repeater, SimulatedRepeater};
 use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
@@ -20,7 +21,8 @@ use super::recovery::{
 };
 use super::silence::NodeWaits;
 use super::summary::{
-    FinalAnswers, has_result, list_nodes_without_clients, screen_history, summarize_excusing,
+    FinalAnswers, has_result, list_nodes_without_clients, resolve_citation, screen_history,
+    summarize_excusing,
 };
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
@@ -182,17 +184,27 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
     fn judge_history(&self, positions: Option<&[usize]>, figures: Option<&[&str]>) -> Summary {
         let SimulatedCluster { sim, scenario, .. } = self;
         let faults = self.judged_faults();
+        let context = to_run_context(sim, &faults);
         let mut summary = summarize_excusing::<N::Workload>(
             list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>()),
             self.load,
             &select(sim.history(), positions),
             sim.collector(),
-            &to_run_context(sim, &faults),
+            &context,
             sim.counters(),
             figures,
         );
         summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
         summary.roles = scenario.members_by_role::<N>();
+
+        if summary.verdict != Verdict::Fail
+            && let Some((problem, citation)) =
+                find_lost_request::<N::Workload>(scenario, sim.history(), &sim.counters(), &context)
+        {
+            let mut evidence = resolve_citation::<N::Workload>(sim.history(), citation, sim.now());
+            evidence.renumber(&sim.operation_indices());
+            summary.fail_by_stop(problem, evidence);
+        }
 
         if N::Workload::final_request().is_none() {
             // No final answer can be missing then. The final phase has only other requests, such as those of
@@ -229,6 +241,10 @@ impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
 
         let faults = self.judged_faults();
         let context = to_run_context(&self.sim, &faults);
+        if find_lost_request::<N::Workload>(self.scenario, history, &self.sim.counters(), &context).is_some()
+        {
+            return Verdict::Fail;
+        }
         screen_history::<N::Workload>(self.load, history, self.sim.collector(), &context)
     }
 

@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 
-use super::summary::FinalAnswers;
+use super::summary::{FinalAnswers, describes_state};
 use crate::base::hash::IndexMap;
 use crate::base::ratio::Quotient;
 use crate::node::ErrorCode;
@@ -19,11 +19,22 @@ pub struct Tallies {
     ok_count: u64,
     fail_count: u64,
     info_count: u64,
+    /// Those that were ok, that got an error which tells the state, or whose type the node does not support.
+    #[serde(skip)]
+    served_count: u64,
 }
 
 impl Tallies {
     fn add<W: Workload>(&mut self, outcome: &Outcome<W::Response>) {
         self.count += 1;
+        self.served_count += u64::from(match outcome {
+            Outcome::Ok(_) => true,
+            Outcome::Fail(Reason::Rejected(error)) => {
+                describes_state(error.code) || error.code == ErrorCode::NotSupported
+            }
+            Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => false,
+        });
+
         match outcome {
             Outcome::Ok(_) => {
                 self.ok_count += 1;
@@ -148,6 +159,11 @@ impl Stats {
     /// Returns each kind of operation, with the numbers of those that were ok and of all.
     pub(crate) fn list_successes(&self) -> impl Iterator<Item = (&'static str, [u64; 2])> {
         self.by_f.iter().map(|(name, counts)| (*name, [counts.ok_count, counts.count]))
+    }
+
+    /// Returns each kind of operation, with the numbers of all and of those that a node has served.
+    pub(crate) fn list_served(&self) -> impl Iterator<Item = (&'static str, [u64; 2])> {
+        self.by_f.iter().map(|(name, counts)| (*name, [counts.count, counts.served_count]))
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -157,6 +157,7 @@ enum Warning<'a> {
     FewResults { invoked: u64, answered: u64, noun: &'static str, dropped: u64 },
     NoRegion(NodeId),
     EndlessMessages(Idle),
+    LimitedSetback { index: usize, at: Time },
 }
 
 impl WarningCause for Discriminant<Warning<'_>> {
@@ -185,6 +186,7 @@ impl Warning<'_> {
             }
             Warning::NoNemesisFaults(_)
             | Warning::ShortenedFault { .. }
+            | Warning::LimitedSetback { .. }
             | Warning::EndedBeforeFaults { .. }
             | Warning::MissedDeviation { .. }
             | Warning::NoRegion(_) => WarningKind::about(Faults, &variant),
@@ -204,6 +206,12 @@ impl fmt::Display for Warning<'_> {
                 "faults[{index}] ({name}) should last until {}, but faults end with the load, at {}. Raise `time_limit`, or shorten the fault",
                 format_time(written_end),
                 format_time(storm_end)
+            ),
+            Warning::LimitedSetback { index, at } => write!(
+                f,
+                "faults[{index}] sets a clock back by less than it says, because it begins at {}, and no clock shows a time before 0. Let it \
+                 begin later, or set the other clocks ahead",
+                format_time(at)
             ),
             Warning::NoNemesisFaults(timing) => {
                 write!(f, "the nemesis injected no faults: {timing}. {}", timing.advice())
@@ -341,6 +349,10 @@ impl Summary {
         if let Some(warning) = self.find_shortened_fault(scenario) {
             warnings.push(warning);
         }
+        // The faults of a scenario that lists its requests were drawn or shrunk.
+        if scenario.operations.is_none() {
+            warnings.extend(self.find_limited_setback(scenario));
+        }
         if let Some(warning) = no_region_warning(scenario, &members) {
             warnings.push(warning);
         }
@@ -451,6 +463,17 @@ impl Summary {
             }
         }
         None
+    }
+
+    /// Returns a warning about the first written fault that would have set a clock to a time before 0.
+    fn find_limited_setback(&self, scenario: &Scenario) -> Option<Warning<'static>> {
+        let is_limited = |(written, played): (&Fault, &Fault)| match (&written.fault, &played.fault) {
+            (FaultKind::Skew(written), FaultKind::Skew(played)) => written.offset != played.offset,
+            (FaultKind::ClockStep(written), FaultKind::ClockStep(played)) => written.by != played.by,
+            _ => false,
+        };
+        let index = scenario.faults.iter().zip(&self.faults).position(is_limited)?;
+        Some(Warning::LimitedSetback { index, at: scenario.faults[index].at })
     }
 
     /// Returns whether the figure `warnings` counts a fault that had no effect for this cause.

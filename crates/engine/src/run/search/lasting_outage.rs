@@ -15,7 +15,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
-use crate::run::judging::progress::OUTAGE_OPT_OUT;
+use crate::run::judging::progress::describe_outage_opt_out;
 use crate::run::judging::warnings::WarningKind;
 use crate::run::judging::warnings::groups::WarningGroup;
 use crate::run::search::protocol::options::RunOptions;
@@ -135,8 +135,8 @@ impl LastingOutage {
         }
 
         let mut temporary = self.to_temporary(Span::FOREVER);
-        temporary.about =
-            format!("A search has taken a node away until the end of the load. {OUTAGE_OPT_OUT}.");
+        let opt_out = describe_outage_opt_out(&temporary);
+        temporary.about = format!("A search has taken a node away until the end of the load. {opt_out}.");
         protocol.run_for(&temporary, &[]).find_unsafe_problem().is_some().then_some(temporary)
     }
 
@@ -245,7 +245,7 @@ impl Candidates {
         let Step { at, receiver, leader } = finder.step;
 
         let takes_leader = choice == OutageChoice::LeaderAlone || stream.below(2) == 0;
-        let nodes = self.draw_nodes(if takes_leader { leader } else { receiver }, stream);
+        let nodes = self.draw_nodes(if takes_leader { leader } else { receiver }, choice, stream);
 
         let mut scenario = base.clone();
         for node in &nodes {
@@ -256,7 +256,7 @@ impl Candidates {
     }
 
     /// Draws the nodes that go, mostly as many as may. Each role keeps a node. `first` goes if it can.
-    fn draw_nodes(&self, first: NodeId, stream: &mut Stream) -> Vec<NodeId> {
+    fn draw_nodes(&self, first: NodeId, choice: OutageChoice, stream: &mut Stream) -> Vec<NodeId> {
         let mut nodes = Vec::new();
         for role in &self.roles {
             let mut shuffled = role.clone();
@@ -269,7 +269,7 @@ impl Candidates {
         stream.shuffle(&mut nodes);
         nodes.sort_by_key(|node| *node != first);
 
-        let takes_fewer = stream.below(4) == 0;
+        let takes_fewer = stream.below(4) == 0 && choice == OutageChoice::Drawn;
         let count =
             if takes_fewer { 1 + stream.below(self.max_count as u64) as usize } else { self.max_count };
         nodes.truncate(count);

@@ -7,6 +7,7 @@ use std::ops::Range;
 
 use super::lasting_outage::{LastingOutage, OutageChoice, Standstill, UnclaimedFailure};
 use super::protocol::Protocol;
+use super::unknown_runs::is_lost_to_wipes;
 use super::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, WalkReach, Walks, list_replicas};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
@@ -22,9 +23,11 @@ use crate::sim::fault::{Nemesis, NemesisKind};
 use crate::sim::reactive::steering::Steering;
 use crate::sim::script::{Script, scale};
 use crate::sim::step::Clients;
+use crate::workload::Verdict;
 use crate::workload::forgiven::Forgiven;
 
 pub mod deal;
+pub mod focused_runs;
 pub mod loads;
 pub mod mix;
 pub mod omissions;
@@ -34,6 +37,7 @@ pub mod trials;
 pub(crate) mod variety;
 
 use deal::Turn;
+use focused_runs::FocusedRuns;
 use loads::find_time_limit;
 use mix::{Mix, Strategy};
 use scenario_trials::ScenarioTrials;
@@ -65,6 +69,8 @@ pub struct Scenarios {
     pub idle_cost: IdleCost,
     /// The nodes that only send requests to others, and so never lead.
     pub clients: Vec<NodeId>,
+    /// What the runs without faults and those with one kind are made from.
+    pub focused: FocusedRuns,
 }
 
 /// What a seed runs.
@@ -91,6 +97,8 @@ pub struct Case {
     pub(crate) summary: Option<Summary>,
     /// How the cluster stops if its outage has no end, which the scenario does not claim to survive.
     pub standstill: Option<Standstill>,
+    /// Whether drawing it has made a run with such an outage.
+    pub(crate) has_tried_outage: bool,
 }
 
 impl Case {
@@ -107,6 +115,7 @@ impl Case {
             failing_walk: None,
             summary: None,
             standstill: None,
+            has_tried_outage: false,
         }
     }
 }
@@ -144,6 +153,11 @@ impl Plan {
         Plan { larger_count, ..self }
     }
 
+    /// Returns the scenario with the usual load.
+    pub(crate) fn usual(&self) -> &Scenario {
+        &self.scenarios.usual
+    }
+
     /// Returns why no seed has a strategy, or `None` if some have it.
     pub fn explain_absence(&self, strategy: Strategy) -> Option<&'static str> {
         self.mix.explain_absence(strategy)
@@ -160,6 +174,39 @@ impl Plan {
             Strategy::Nemesis => Some(Case::new(strategy, self.to_whole_run(self.draw_variant(seed)))),
         };
         case.unwrap_or_else(|| self.draw_largest(seed))
+    }
+
+    /// Returns the [further runs](focused_runs) that belong to the case of a seed.
+    pub(crate) fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
+        self.scenarios.list_focused_runs(seed)
+    }
+
+    /// Like [`draw`](Plan::draw), for a caller that makes one run for each seed. This makes the further runs
+    /// of the case, and one that fails takes its place.
+    pub fn draw_with_focused_runs(&self, seed: u64) -> Case {
+        let mut case = self.draw(seed);
+        if case.failing_walk.is_some() {
+            return case;
+        }
+
+        for scenario in self.list_focused_runs(seed) {
+            let summary = self.protocol.run_for(&scenario, &[]);
+            if summary.verdict == Verdict::Fail && !is_lost_to_wipes(self.protocol, &scenario, &summary) {
+                return Case::new(case.strategy, scenario);
+            }
+            case.walk_count += 1;
+        }
+        case
+    }
+
+    /// Returns a short run without faults, unless the user has ruled those out.
+    pub(crate) fn draw_calm(&self, seed: u64) -> Option<Scenario> {
+        self.scenarios.to_first_calm(seed)
+    }
+
+    /// Returns those of these seeds whose cases take nodes away forever.
+    pub(crate) fn filter_lasting_outages(&self, seeds: Range<u64>) -> impl Iterator<Item = u64> {
+        seeds.filter(|seed| self.mix.turn_of(*seed).0 == Strategy::LastingOutages)
     }
 
     /// Returns the case with the largest load, which replaces one that was too small for a verdict.
@@ -235,7 +282,8 @@ impl Plan {
             case.scenario = outage.to_temporary(find_longest_outage(self.scenarios.usual.nemesis.as_ref()?));
 
             // A test of hosts has no way to say whether it tolerates an outage.
-            match if usual.is_of_hosts() { None } else { outage.try_unclaimed(self.protocol) } {
+            case.has_tried_outage = !usual.is_of_hosts();
+            match if case.has_tried_outage { outage.try_unclaimed(self.protocol) } else { None } {
                 Some(UnclaimedFailure::Unsafe(scenario)) => case.scenario = *scenario,
                 Some(UnclaimedFailure::Standstill(standstill)) => case.standstill = Some(standstill),
                 None => {}
@@ -246,6 +294,12 @@ impl Plan {
 }
 
 impl Scenarios {
+    /// Returns those of a search whose clients are those of a workload.
+    pub fn of_workload(usual: Scenario, variants: Vec<Scenario>, open: OpenSettings) -> Scenarios {
+        let focused = FocusedRuns::of_workload(&usual);
+        Scenarios { usual, variants, open, idle_cost: IdleCost::Low, clients: Vec::new(), focused }
+    }
+
     fn to_walks(&self, variant: &Scenario, batch_number: u64) -> Option<Walks> {
         let mut scenario = variant.clone();
         if self.open.delay {

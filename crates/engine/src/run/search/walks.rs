@@ -8,21 +8,24 @@
 //! choose its faults, and `cluster` carries them out. `shortening` reduces a walk that fails. A screening
 //! does not write, so a bug that only the write of the recovery shows is found in one walk of each batch.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
+use rumormill_node::node::roles::layout::RoleLayout;
 
 use super::explicit::explicit_without_run;
 use super::protocol::Protocol;
 use super::shrink::times::{set_storm_end, storm_end};
 use crate::base::id::NodeId;
-use crate::base::rng::Key;
+use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::active_faults::is_ruled_out;
 use crate::sim::deviations::{Deviation, Late};
+use crate::sim::fault::group::FaultGroup;
 use crate::sim::fault::{Fault, NemesisKind};
 use crate::sim::late_messages::{LateChange, Lateness, MessagePlace};
 use crate::sim::script::scale;
@@ -236,6 +239,9 @@ pub(crate) struct WalkReach {
     pub(crate) walks_with_faults: u64,
     /// The `sometimes` conditions that have held in any.
     pub(crate) conditions: BTreeSet<&'static str>,
+    /// The numbers of their faults, by group. `None` stands for those of single messages.
+    pub(crate) faults: BTreeMap<Option<FaultGroup>, u64>,
+    pub(crate) request_count: u64,
 }
 
 /// The totals of a batch of walks so far.
@@ -250,7 +256,8 @@ struct BatchCounts {
 }
 
 impl BatchCounts {
-    fn add(&mut self, walk: &Walk, screening: &Screening) {
+    /// Adds a walk. Faults that its `roles` rule out have hit nothing.
+    fn add(&mut self, walk: &Walk, screening: &Screening, roles: Option<&RoleLayout>) {
         self.walks += 1;
         self.events += START_EVENTS + screening.event_count;
         self.faults += walk.count_faults() as u64;
@@ -258,6 +265,13 @@ impl BatchCounts {
         self.reach
             .conditions
             .extend(screening.reached.iter().filter(|(_, held)| *held).map(|(name, _)| name));
+
+        self.reach.request_count += walk.requests.len() as u64;
+        *self.reach.faults.entry(None).or_default() += walk.deviations.len() as u64;
+        for fault in walk.faults.iter().filter(|fault| roles.is_none_or(|roles| !is_ruled_out(fault, roles)))
+        {
+            *self.reach.faults.entry(Some(FaultGroup::with_length(fault))).or_default() += 1;
+        }
     }
 }
 
@@ -339,6 +353,7 @@ impl Walks {
         let mut rarity = Rarity::default();
         let mut best = BestWalk::new(self.idle_cost);
         let mut counts = BatchCounts::default();
+        let roles = protocol.role_layout(&self.scenario.protocol);
 
         while counts.events < self.size.batch_events(self.idle_cost) {
             let key = Key::new(self.scenario.seed, "walk").with(counts.walks);
@@ -355,7 +370,7 @@ impl Walks {
             }
 
             let (walk, recipe) = walker.finish();
-            counts.add(&walk, &screening);
+            counts.add(&walk, &screening, roles.as_ref());
 
             let (verdict, forgiven) = match screening.verdict {
                 Verdict::Pass => (Verdict::Pass, screening.forgiven),
@@ -405,9 +420,15 @@ impl Walks {
             && !self.uses_packets()
     }
 
-    /// Returns the first allowed move that restarts one node.
-    fn find_single_restart(&self) -> Option<Move> {
-        self.moves.iter().copied().find(|allowed| matches!(allowed, Move::Restart(_)))
+    /// Draws an allowed move that restarts one node. Kills and crashes show different bugs.
+    fn draw_single_restart(&self, stream: &mut Stream) -> Option<Move> {
+        let mut restarts = self.moves.clone();
+        restarts.retain(|allowed| matches!(allowed, Move::Restart(_)));
+        match restarts[..] {
+            [] => None,
+            [only] => Some(only),
+            _ => Some(stream.pick_one(&restarts)),
+        }
     }
 
     /// Returns whether replicas talk over TCP or UDP. Until a walk has shown that, busy hosts are assumed to.

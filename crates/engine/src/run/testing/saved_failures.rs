@@ -22,6 +22,7 @@ use crate::run::search::finding::Finding;
 use crate::run::search::outdated::{explain_outdated, may_be_harmless};
 use crate::run::search::protocol::{Protocol, of, read_file};
 use crate::run::search::retest::{AnsweredRun, Effort, Trial, TrialVerdict, expect_pass, retest};
+use crate::run::search::shrink::{lacks_receivers, with_all_nodes};
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::file::ScenarioFile;
@@ -223,6 +224,14 @@ impl<'a> SavedFailure<'a> {
         let SavedFailure { protocol, ref document, ref file } = *self;
         let _quiet = QuietThread::begin();
         let own = AnsweredRun::run(protocol, protocol, &file.scenario, None);
+
+        // A fix may let a node send to one that shrinking has removed.
+        if lacks_receivers(&file.scenario, &own.summary) && !file.scenario.absent.is_empty() {
+            let scenario = with_all_nodes(&file.scenario);
+            let file = ScenarioFile { scenario, ..file.clone() };
+            return SavedFailure { protocol, document: document.clone(), file }.retest(keep_going);
+        }
+
         let effort = Effort { runs: None, jobs: 1 };
         let Some(neighbours) = retest(protocol, file, &own, effort, &mut |_, count| keep_going(count.made))
         else {

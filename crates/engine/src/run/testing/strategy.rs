@@ -72,12 +72,12 @@ pub struct Storms {
     /// Only a test with walks has a plan, and counts its cases.
     plan: OnceLock<Plan>,
     cases: Mutex<Cases>,
-    /// Draws further runs for a case. Only tests of hosts have any.
-    draw_further_runs: Option<DrawFurtherRuns>,
+    /// Draws a further run for a case. Only tests of hosts have one.
+    draw_further_run: Option<DrawFurtherRun>,
 }
 
-/// Gets the usual scenario and a seed, and returns the further runs that belong to its case.
-type DrawFurtherRuns = fn(&Scenario, u64) -> Vec<Scenario>;
+/// Gets the usual scenario and a seed, and returns the further run that belongs to its case, if any.
+type DrawFurtherRun = fn(&Scenario, u64) -> Option<Scenario>;
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
 /// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
@@ -118,7 +118,7 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
         notes_omissions: true,
         plan: OnceLock::new(),
         cases: Mutex::default(),
-        draw_further_runs: None,
+        draw_further_run: None,
     }
 }
 
@@ -168,7 +168,7 @@ impl Storms {
     }
 
     /// Runs and judges the case that the plan has for a seed.
-    /// Unless that fails, a test of hosts may add further runs to it.
+    /// Unless that fails, it adds the further runs of the plan, and that of a test of hosts.
     fn run_case(&self, seed: u64) -> JudgedCase {
         let Storm { protocol, scenario, .. } = &self.template;
         let mut case = JudgedCase::run(*protocol, self.plan(), scenario, seed);
@@ -176,7 +176,8 @@ impl Storms {
             return case;
         }
 
-        for run in self.draw_further_runs.map(|draw| draw(scenario, seed)).unwrap_or_default() {
+        let own_run = self.draw_further_run.and_then(|draw| draw(scenario, seed));
+        for run in own_run.into_iter().chain(self.plan().list_focused_runs(seed)) {
             if case.verdict != StormVerdict::Fails {
                 case.add_extra_run(self.run_single(run));
             }
@@ -188,8 +189,11 @@ impl Storms {
     /// the nodes are kept.
     fn run_single(&self, scenario: Scenario) -> JudgedCase {
         let _quiet = QuietThread::begin();
-        let summary = self.template.protocol.run_for(&scenario, &[]);
-        JudgedCase::new(self.template.protocol, scenario, &summary, Addition::Walk)
+        let Storm { protocol, scenario: given, .. } = &self.template;
+        let summary = protocol.run_for(&scenario, &[]);
+        let mut case = JudgedCase::new(*protocol, scenario, &summary, Addition::Walk);
+        case.forgive_loss_to_wipes(*protocol, given, &summary);
+        case
     }
 
     /// Counts those of the runs that have measured the nodes which have failed or were forgiven something.

@@ -18,6 +18,7 @@ use crate::node::Node;
 use crate::run::judging::Summary;
 use crate::run::judging::silence::list_waiting_rows;
 use crate::run::search::advice::list_advice;
+use crate::run::search::cures::list_cures;
 use crate::run::search::finding::Finding;
 use crate::run::search::passing_runs::{add_neighbours, run_with_timeline};
 use crate::run::search::protocol::Protocol;
@@ -141,12 +142,13 @@ fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: 
     let mut focus = Focus::new(summary.evidence(), &summary.problems);
     focus.routine_request = scenario.is_of_node_test().then_some(END_OF_RUN);
     focus.has_client_nodes = scenario.is_of_node_test() && scenario.has_steps();
+    let cures = list_cures(protocol, scenario, summary).into_iter().map(|it| ("note", it)).collect();
     let (diagram, timeline) = draw(protocol, scenario, &focus);
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
 
     let views = summary.rows.iter().filter(|(label, _)| *label == VIEW_LABEL).cloned().collect();
     let callers = list_callers(protocol, scenario, summary).into_iter().map(|it| ("in", it)).collect();
-    let rows = [callers, views, list_advice(&timeline, summary), list_waiting_rows(summary)].concat();
+    let rows = [callers, views, list_advice(&timeline, summary), list_waiting_rows(summary), cures].concat();
     for (label, row) in rows {
         text += &format!("  {label:<6}  {row}\n");
     }

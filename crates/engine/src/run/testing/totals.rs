@@ -1,26 +1,35 @@
-//! What the runs of a test have tested: their successful requests, their faults that took effect, and their
-//! `sometimes` conditions. A pass prints that, so that the user can tell what it is worth.
+//! What the runs of a test have tested: their successful requests, their faults, and their `sometimes`
+//! conditions. A pass prints that, so that the user can tell what it is worth.
 
 use std::collections::BTreeMap;
 
-use crate::base::text::{format_thousands, printable};
+use crate::base::text::{format_count, format_thousands, printable};
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultEffect, fault_effects};
+use crate::run::search::claims::Claims;
+use crate::run::search::walks::WalkReach;
 use crate::scenario::Scenario;
+use crate::scenario::hosts::END_OF_RUN;
 use crate::sim::fault::group::FaultGroup;
 
 /// The words for one deviation of a message, and for several.
 const MESSAGE_FAULT_NAMES: [&str; 2] = ["fault of one message", "faults of one message"];
 
-/// The totals of some whole runs.
+/// The totals of some runs. Walks have no summary, so the outcomes of their requests are missing.
 #[derive(Debug, Default)]
 pub(super) struct RunTotals {
     /// For each type of request, the numbers of successful ones and of all.
     requests: BTreeMap<&'static str, [u64; 2]>,
-    /// The number of faults that took effect, by their group. `None` stands for those of single messages.
+    /// The number of faults by their group, without those that are known to have had no effect.
+    /// `None` stands for those of single messages.
     faults: BTreeMap<Option<FaultGroup>, u64>,
     /// For each `sometimes` condition, whether it has held.
     conditions: BTreeMap<&'static str, bool>,
+    /// The number of requests in the loads.
+    pub(super) request_count: u64,
+    /// The number of nodes that were gone forever.
+    pub(super) gone_node_count: u64,
+    pub(super) claims: Claims,
 }
 
 impl RunTotals {
@@ -38,8 +47,16 @@ impl RunTotals {
             }
         }
 
-        let requests = summary.stats.list_successes().collect();
-        let mut totals = RunTotals { requests, faults, ..RunTotals::default() };
+        let requests: BTreeMap<_, _> = summary.stats.list_successes().collect();
+        let of_load = requests.iter().filter(|(name, _)| **name != END_OF_RUN);
+        let mut totals = RunTotals {
+            request_count: of_load.map(|(_, [_, count])| count).sum(),
+            requests,
+            faults,
+            conditions: BTreeMap::new(),
+            gone_node_count: scenario.list_gone_nodes().len() as u64,
+            claims: Claims::of_run(scenario, summary),
+        };
         totals.add_conditions(summary.reached.iter().copied());
         totals
     }
@@ -54,10 +71,23 @@ impl RunTotals {
             *self.faults.entry(*group).or_default() += count;
         }
         self.add_conditions(other.conditions.clone());
+        self.request_count += other.request_count;
+        self.gone_node_count += other.gone_node_count;
+        self.claims.add(&other.claims);
+    }
+
+    /// Adds a batch of walks to the totals of the run that has repeated one of them.
+    pub(super) fn add_walks(&mut self, walks: WalkReach) {
+        for (group, count) in walks.faults.into_iter().filter(|(_, count)| *count > 0) {
+            let total = self.faults.entry(group).or_default();
+            *total = count.max(*total);
+        }
+        self.add_conditions(walks.conditions.into_iter().map(|name| (name, true)));
+        self.request_count = self.request_count.max(walks.request_count);
     }
 
     /// Adds conditions, each with whether it has held. They may come from runs that have no summary.
-    pub(super) fn add_conditions(&mut self, conditions: impl IntoIterator<Item = (&'static str, bool)>) {
+    fn add_conditions(&mut self, conditions: impl IntoIterator<Item = (&'static str, bool)>) {
         for (name, has_held) in conditions {
             *self.conditions.entry(name).or_default() |= has_held;
         }
@@ -73,14 +103,17 @@ impl RunTotals {
         to_line("successful requests", &requests)
     }
 
-    /// Returns the same for the faults that took effect.
+    /// Returns the same for the faults.
     pub(super) fn describe_faults(&self) -> String {
         let mut faults = Vec::new();
         for (group, count) in &self.faults {
             let [one, several] = group.map_or(MESSAGE_FAULT_NAMES, FaultGroup::names);
             faults.push(format!("{} {}", format_thousands(*count), if *count == 1 { one } else { several }));
         }
-        to_line("faults that took effect", &faults)
+        if self.gone_node_count > 0 {
+            faults.push(format_count(self.gone_node_count, "node") + " gone forever");
+        }
+        to_line("faults", &faults)
     }
 
     /// Returns a line with the conditions that have never held, if there are any. It begins with a line

@@ -7,15 +7,13 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 
 use crate::base::time::Time;
+use crate::node::adapters::LATE_POWER_LOSS;
 use crate::node::rare_paths::RarePathSwitch;
 use crate::node::volume::{Image, PAGE, to_pages};
 
 /// The rare path on which a failing disk completes a sync. Without it, no later sync of a handler could be
 /// the first one to fail.
 const SPARED_SYNC: &str = "sync despite a failing disk";
-
-/// The rare path on which a node keeps its power when the fault ends that has failed its sync.
-const LATE_POWER_LOSS: &str = "late power loss";
 
 /// Returns whether a node whose sync has failed keeps its power for now.
 /// `word` is a random one for this node.

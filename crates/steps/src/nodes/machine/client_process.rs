@@ -20,7 +20,8 @@ use crate::nodes::packet::Packet;
 use crate::plan::{Plan, State};
 use crate::process::ending::end_run;
 use crate::process::progress::{Duty, Progress};
-use crate::process::{Activity, Process, StepEffect};
+use crate::process::{Activity, Process, StepEffect, Targets};
+use crate::step::Attempt;
 
 /// A client with its tasks.
 pub(super) struct RunningClient<N: Node> {
@@ -160,21 +161,32 @@ impl<N: Node> Process for ClientProcess<N> {
         SeenCauses { faulted_at, has_closed_connection: false }
     }
 
-    fn begin_step(&self, id: u64) {
-        Executor::current().task.update(|task| TaskState { step_id: id, call_count: 0, ..task });
+    fn begin_step(&self, attempt: Attempt) {
+        Executor::current().task.update(|task| TaskState { seed: attempt.seed, call_count: 0, ..task });
     }
 
-    /// Assigns the nodes to the clients of the role in round-robin order, so that a healthy node cannot hide
-    /// a broken one. Each client has at least one round, even if no node is left for it.
-    fn begin_last_round(&self, round: usize) -> bool {
+    /// Each client has at least one round, even if no node is left for it.
+    fn begin_last_round(&self, round: usize, targets: Targets) -> bool {
+        let task = &Executor::current().task;
+        let servers = self.run.sim.mailbox.list_servers();
+        let target = match targets {
+            // A check that chooses its nodes itself would do the same in each round.
+            Targets::All if round > 0 && !task.get().has_used_target => None,
+            Targets::All => servers.get(round).copied(),
+            Targets::Share => servers.get(self.find_turn(round)).copied(),
+            Targets::Random => None,
+        };
+        task.update(|task| TaskState { target, has_used_target: false, ..task });
+        round == 0 || target.is_some()
+    }
+}
+
+impl<N: Node> ClientProcess<N> {
+    /// Returns the position of its node in a round, if the clients of its role take the nodes in turn.
+    fn find_turn(&self, round: usize) -> usize {
         let hosts = &self.plan().hosts;
         let mut peers = self.run.clients.clone();
         peers.retain(|id| hosts[id.index()].role == hosts[self.me.index()].role);
-
-        let servers = self.run.sim.mailbox.list_servers();
-        let own_rank = peers.partition_point(|id| *id < self.me);
-        let target = servers.get(round * peers.len() + own_rank).copied();
-        Executor::current().task.update(|task| TaskState { target, ..task });
-        round == 0 || target.is_some()
+        round * peers.len() + peers.partition_point(|id| *id < self.me)
     }
 }

@@ -44,15 +44,16 @@ pub(super) struct Run<N: Node> {
 impl<N: Node> Run<N> {
     /// Begins a run with these members, which include the clients.
     pub(super) fn new(session: Arc<NodeSession>, config: &Config, members: &Members) -> Run<N> {
-        let sim = session.to_sim::<N>();
+        let sim = session.to_sim::<N>(config);
         let node_count = sim.node_count().min(members.id_count());
-        let absent = (0..node_count).map(NodeId).filter(|id| !members.contains(*id));
-        let nodes = Members::all(node_count).without(&NodeSet::from_nodes(absent));
+        let absent: BTreeSet<_> = (0..node_count).map(NodeId).filter(|id| !members.contains(*id)).collect();
+        let nodes = Members::all(node_count).without(&NodeSet::from_nodes(absent.iter().copied()));
 
         // The servers are the nodes whose roles take requests.
         let layout = RoleLayout::of::<N>(sim.config());
         let inner_nodes = layout.map(|layout| layout.nodes_without_clients(node_count)).unwrap_or_default();
-        sim.mailbox.servers.replace(nodes.clone().without(&inner_nodes).iter().collect());
+        sim.mailbox.servers.replace(Members::all(node_count).without(&inner_nodes).iter().collect());
+        sim.mailbox.absent.replace(absent);
 
         let duties = list_duties(&sim, members, &nodes);
         Run {
@@ -151,6 +152,8 @@ fn list_duties<N: Node>(sim: &Sim<N>, members: &Members, nodes: &Members) -> Vec
 
 impl<N: Node> Drop for Run<N> {
     fn drop(&mut self) {
-        lock(&self.session.findings.counts).add_run(&self.progress.counts.borrow());
+        let mut counts = self.progress.counts.borrow_mut();
+        counts.requests.extend(self.sim.mailbox.attempts.take().into_values());
+        lock(&self.session.findings.counts).add_run(&counts);
     }
 }

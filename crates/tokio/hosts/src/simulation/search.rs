@@ -219,6 +219,7 @@ fn check_stages(
 
     let mut note = describe_pass(session, search, fixed_count);
     note += outages.describe_omission();
+    note += &search.describe_faults();
     note += &search.describe_caveats(repetition_warning.as_slice());
     note += &warn_of_low_coverage(session, search, allowance);
     note += &warn_of_clock_errors(session, search);
@@ -257,7 +258,7 @@ fn check_no_lost_failure(session: &Session) -> Result<(), TestError> {
 
 fn new_search(session: &Session) -> TestSearch {
     let usual = scenarios::to_usual(session);
-    TestSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::list_further_runs)
+    TestSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::draw_further_run)
 }
 
 /// Makes the first runs without faults, and then searches with faults for as long as the budget allows.

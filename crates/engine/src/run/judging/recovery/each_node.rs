@@ -291,12 +291,12 @@ impl<'a, 'c> EachNode<'a, 'c> {
             _ => "every node of a new cluster serves it".to_owned(),
         };
         let text = format!(
-            "{}, {} kept refusing `{}`, although {comparison}: {node} {}. If a node may refuse forever, write \
-             \"may_retire\": true in the scenario",
+            "{}, {} kept refusing `{}`, although {comparison}: {node} {}. If a node may refuse forever, {}",
             self.course.name_moment(),
             abbreviate_nodes(refusing),
             self.rounds.cluster.describe(attempt),
-            attempt.describe_outcome()
+            attempt.describe_outcome(),
+            self.course.scenario.advise_key("may_retire", "true")
         );
 
         let citation = Citation::of(attempt.invoked).with_all(last_success(node)).with_nodes([node]);

@@ -9,8 +9,8 @@ use super::scenario_trials::ScenarioTrials;
 use super::trials::{Calibration, calibrate};
 use crate::base::time::{Span, Time};
 use crate::run::search::shrink::times::{set_storm_end, storm_end};
+use crate::run::search::walks::OpenSettings;
 use crate::run::search::walks::size::{set_key, set_rate};
-use crate::run::search::walks::{IdleCost, OpenSettings};
 use crate::scenario::document::Document;
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::script::scale;
@@ -102,13 +102,7 @@ pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
 pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
     let ScenarioTrials { given, open, .. } = *trials;
     let Some(nemesis) = &given.nemesis else {
-        return Scenarios {
-            usual: given.clone(),
-            variants: Vec::new(),
-            open,
-            idle_cost: IdleCost::Low,
-            clients: Vec::new(),
-        };
+        return Scenarios::of_workload(given.clone(), Vec::new(), open);
     };
 
     let (pace, cost) = measure_nodes(trials);
@@ -134,7 +128,7 @@ pub(super) fn choose(trials: &mut ScenarioTrials<'_>) -> Scenarios {
 
     let usual = Load::usual(interval, nemesis.delay, given_time_limit, cost);
     let variants = usual.list_variants().map(with_load).into();
-    Scenarios { usual: with_load(usual), variants, open, idle_cost: IdleCost::Low, clients: Vec::new() }
+    Scenarios::of_workload(with_load(usual), variants, open)
 }
 
 /// Returns how slow and how costly the nodes are. Both are defaults if neither the interval nor the rate is

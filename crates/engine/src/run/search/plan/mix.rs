@@ -30,7 +30,7 @@ pub enum Strategy {
 impl Strategy {
     /// Of those whose turn comes at once, the first gets the earlier seed.
     pub const ALL: [Strategy; 4] =
-        [Strategy::Walks, Strategy::Nemesis, Strategy::LastingOutages, Strategy::Failovers];
+        [Strategy::Walks, Strategy::LastingOutages, Strategy::Nemesis, Strategy::Failovers];
 
     /// Returns its name in results.
     pub const fn name(self) -> &'static str {

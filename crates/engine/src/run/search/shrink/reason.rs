@@ -48,6 +48,8 @@ pub(super) struct Symptom {
     identity: String,
     /// Whether any request was acknowledged.
     has_acknowledgements: bool,
+    /// Whether each node to which another one has sent is in the run.
+    has_all_receivers: bool,
     /// The kind of the problem, if it is that of a check which may depend on the load.
     pub(super) check_of_load: Option<String>,
     max_events: u64,
@@ -70,6 +72,7 @@ impl Symptom {
             fingerprint: summary.fingerprint(scenario)?,
             identity: identify_failure(scenario, summary)?,
             has_acknowledgements: has_acknowledged(summary),
+            has_all_receivers: !lacks_receivers(scenario, summary),
             check_of_load: may_depend_on_load(summary).then(|| summary.problems[0].kind.to_string()),
             max_events: summary
                 .counters
@@ -82,10 +85,12 @@ impl Symptom {
         })
     }
 
-    /// Returns whether a run fails with the same identity, and acknowledges a request if the original did.
+    /// Returns whether a run fails with the same identity. If the original did, it must also acknowledge a
+    /// request, and have each node to which another one sends.
     pub(super) fn is_shown_by(&self, candidate: &Scenario, summary: &Summary) -> bool {
         identify_failure(candidate, summary).as_ref() == Some(&self.identity)
             && (!self.has_acknowledgements || has_acknowledged(summary))
+            && !(self.has_all_receivers && lacks_receivers(candidate, summary))
     }
 
     /// Returns whether a run lacks this failure: it passes, or it is a system that fails in another way.
@@ -171,6 +176,7 @@ impl Reason {
     /// original has them:
     /// - It passes without faults and message loss.
     /// - It acknowledges a request.
+    /// - It has each node to which another one sends.
     /// - It tolerates the nodes that are gone.
     /// - Its topology is connected. This is checked only if the original fails even without faults, or if
     ///   `candidate` has dead links. In all other cases, a split topology already violates the first
@@ -222,6 +228,12 @@ pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
         return None;
     }
     Some(summary.list_lost_values())
+}
+
+/// Returns whether a node has sent to one that is absent, and so may wait for it forever.
+/// A system file says itself which of its nodes the others can do without.
+pub(crate) fn lacks_receivers(scenario: &Scenario, summary: &Summary) -> bool {
+    summary.counters.to_absent > 0 && scenario.system.is_none()
 }
 
 fn has_acknowledged(summary: &Summary) -> bool {

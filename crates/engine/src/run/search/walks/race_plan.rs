@@ -27,6 +27,8 @@ const LOST_PERCENT: u64 = 45;
 pub(super) struct RacePlan {
     /// The number of nodes that get a request at once.
     pub(super) concurrent_requests: usize,
+    /// The one way in which its nodes restart, if they may.
+    pub(super) restart: Option<Move>,
     /// The probability that a node restarts right after it has sent a single message, such as a vote.
     pub(super) restart_chance: f64,
     /// `None` if leaders stay.
@@ -43,11 +45,11 @@ pub(super) struct LeaderRemoval {
 }
 
 impl RacePlan {
-    pub(super) fn draw(walks: &Walks, stream: &mut Stream) -> RacePlan {
-        let may_restart = walks.find_single_restart().is_some();
+    pub(super) fn draw(walks: &Walks, restart: Option<Move>, stream: &mut Stream) -> RacePlan {
         RacePlan {
+            restart,
             concurrent_requests: stream.pick_one(&[1, 2]),
-            restart_chance: if may_restart { stream.pick_one(&[0.0, 0.15, 0.4]) } else { 0.0 },
+            restart_chance: if restart.is_some() { stream.pick_one(&[0.0, 0.15, 0.4]) } else { 0.0 },
             leader_removal: LeaderRemoval::draw(walks, stream),
         }
     }

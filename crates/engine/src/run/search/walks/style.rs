@@ -198,7 +198,8 @@ impl Style {
 
         // Each entry of this list lets a further percent of the steps have a turn. Bursts share these turns.
         let mut moves = Vec::new();
-        if let Some(restart) = walks.find_single_restart()
+        let restart = walks.draw_single_restart(stream);
+        if let Some(restart) = restart
             && stream.below(5) == 0
         {
             moves.extend([restart; 2]);
@@ -223,7 +224,7 @@ impl Style {
             late_messages: draw_late_messages_of_race(walks, stream),
             max_requests: usize::MAX,
             spare_nodes: NodeSet::default(),
-            race: Some(RacePlan::draw(walks, stream)),
+            race: Some(RacePlan::draw(walks, restart, stream)),
             ..self
         }
     }

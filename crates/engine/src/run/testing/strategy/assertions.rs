@@ -7,7 +7,7 @@ use rumormill_harness::allowance::Budget;
 use rumormill_harness::batch::Batch;
 use rumormill_harness::output::print_note;
 use rumormill_harness::thread_pool::{core_count, lock, run_on_worker};
-use rumormill_harness::variables::draw_first_seed;
+use rumormill_harness::variables::{SEEDS_PER_CYCLE, draw_first_seed};
 
 use super::Storms;
 use super::further_failures::collect_reports;
@@ -42,7 +42,7 @@ impl Storms {
     ///
     /// Each test tries new seeds, unless the variable `PROPTEST_RNG_SEED` fixes them. The variable
     /// `PROPTEST_CASES` replaces the budget. A pass prints what was tried and left out, the share of
-    /// successful requests, the faults that took effect, each `sometimes` condition that never held, the
+    /// successful requests, the faults, each `sometimes` condition that never held, the
     /// warnings of its runs, and what they were forgiven.
     ///
     /// With the variable `RUMORMILL_REPLAY=FILE` or `FILE:EVENT`, the test does not search. If the file is
@@ -58,6 +58,7 @@ impl Storms {
     ///   The test then looks for further bugs with a tenth of its budget, and the message has all reports.
     /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
     ///   them too little to judge, and one in a hundred may have no verdict for another reason.
+    /// - If a type of request has never succeeded, or no run has lost a node despite `tolerates`.
     /// - If the nodes are not deterministic, or the budget is 0.
     #[track_caller]
     pub fn assert_pass_within(self, budget: Budget) {
@@ -72,8 +73,10 @@ impl Storms {
             // This measures the nodes. If the time ends meanwhile, the plan has the default pace.
             self.warn_if_abandoned(allowance, || allowance.spend(|| self.plan()));
 
-            let case = self.count_calibration_runs().or_else(|| self.search_cycle(None, allowance))?;
-            Some(self.describe_end(case, allowance))
+            match self.count_calibration_runs().or_else(|| self.search_cycle(None, allowance)) {
+                Some(case) => Some(self.describe_end(case, allowance)),
+                None => self.describe_unexercised(),
+            }
         });
         match failure {
             Some(message) => panic!("{message}"),
@@ -103,6 +106,9 @@ impl Storms {
         while final_case.is_none() && !lock(&self.cases).may_pass() {
             final_case = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
         }
+        if final_case.is_none() {
+            final_case = self.exercise_claims(first_seed);
+        }
 
         if final_case.as_ref().is_none_or(|case| case.verdict != StormVerdict::Fails) {
             self.check_determinism(allowance);
@@ -111,6 +117,41 @@ impl Storms {
             lock(&self.cases).abandonment_warning = batch.abandonment_warning;
         }
         final_case
+    }
+
+    /// Makes the runs that belong to each pass, if the budget has ended before them: one without faults, and
+    /// one without the nodes whose loss the scenario tolerates. Returns the first that ends the test, if any.
+    fn exercise_claims(&self, first_seed: u64) -> Option<JudgedCase> {
+        let next_seed = lock(&self.cases).next_seed.max(first_seed);
+        let calm_seed = first_seed + SMALL_BATCH_COUNT;
+        if next_seed <= calm_seed
+            && let Some(scenario) = self.plan().draw_calm(calm_seed)
+        {
+            let case = self.run_single(scenario);
+            if case.ends_test() {
+                return Some(case);
+            }
+            lock(&self.cases).add_further_run(&case);
+        }
+
+        for seed in self.plan().filter_lasting_outages(next_seed..first_seed + SEEDS_PER_CYCLE) {
+            if !lock(&self.cases).totals.claims.lacks_gone_nodes() {
+                break;
+            }
+
+            let case = self.run_case(seed);
+            if case.ends_test() {
+                return Some(case);
+            }
+            lock(&self.cases).add_further_run(&case);
+        }
+        None
+    }
+
+    /// Returns the message of a test that has found no failure, but has not exercised one of its claims.
+    pub(super) fn describe_unexercised(&self) -> Option<String> {
+        let lack = lock(&self.cases).totals.claims.describe_unexercised()?;
+        Some(format!("UNKNOWN  This test proves nothing: {lack}.\n"))
     }
 
     /// Asserts that the first small walk of the search and its first whole run are deterministic. Each is
@@ -144,6 +185,7 @@ impl Storms {
         let first_seed = batch.first_seed();
         let count = |seed, mut case: JudgedCase| {
             lock(&self.cases).add(&mut case);
+            lock(&self.cases).next_seed = seed + 1;
             if case.ends_test() {
                 return ControlFlow::Break(case);
             }
@@ -212,7 +254,7 @@ impl Storms {
         text += &cases.totals.describe_requests();
         text += &cases.totals.describe_faults();
         text += &cases.totals.describe_unseen();
-        text + &cases.describe_caveats(&[])
+        text + &cases.describe_caveats(&[]) + &cases.warn_of_low_coverage(&self.template.scenario)
     }
 }
 
@@ -259,7 +301,7 @@ mod tests {
             storms.describe_pass()
         };
 
-        assert!(!abandon_after(Budget::Seconds(100_000), Duration::ZERO).contains("warning"));
+        assert!(!abandon_after(Budget::Seconds(100_000), Duration::ZERO).contains("abandoned"));
         let line = abandon_after(Budget::Seconds(0), Duration::from_secs(1));
         assert!(line.contains("warning: a case took most of the budget, and was abandoned"), "{line}");
     }
@@ -277,7 +319,7 @@ mod tests {
             lines[1].starts_with("successful requests: broadcast ") && lines[1].contains(" % of "),
             "{note}"
         );
-        assert!(lines[2].starts_with("faults that took effect: ") && !lines[2].ends_with("none"), "{note}");
+        assert!(lines[2].starts_with("faults: ") && !lines[2].ends_with("none"), "{note}");
     }
 
     #[test]

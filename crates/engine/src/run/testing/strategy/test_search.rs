@@ -6,7 +6,7 @@ use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::{lock, run_on_worker};
 
 use super::verdicts::JudgedCase;
-use super::{DrawFurtherRuns, Storms};
+use super::{DrawFurtherRun, Storms};
 use crate::run::judging::Summary;
 use crate::run::judging::warnings::groups::Addition;
 use crate::run::search::known_failures::{KnownFailure, isolate_further_failure};
@@ -60,9 +60,9 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
 pub struct TestSearch(Storms);
 
 impl TestSearch {
-    /// Prepares a search whose cases also make the runs of `draw_further_runs`.
-    pub fn new(storms: Storms, draw_further_runs: DrawFurtherRuns) -> TestSearch {
-        TestSearch(Storms { draw_further_runs: Some(draw_further_runs), ..storms.once() })
+    /// Prepares a search whose cases also make the run of `draw_further_run`.
+    pub fn new(storms: Storms, draw_further_run: DrawFurtherRun) -> TestSearch {
+        TestSearch(Storms { draw_further_run: Some(draw_further_run), ..storms.once() })
     }
 
     /// Prepares a search that panics if the nodes are not deterministic.
@@ -86,7 +86,7 @@ impl TestSearch {
         lock(&self.0.cases).totals.describe_requests()
     }
 
-    /// Returns the lines with the faults that took effect, and with the conditions that have never held.
+    /// Returns the lines with the faults, and with the conditions that have never held.
     pub fn describe_faults(&self) -> String {
         let cases = lock(&self.0.cases);
         cases.totals.describe_faults() + &cases.totals.describe_unseen()
@@ -146,9 +146,20 @@ impl TestSearch {
         cases.count + cases.walk_count
     }
 
-    /// Returns the number of faults in those runs and walks.
-    pub fn count_faults(&self) -> u64 {
-        lock(&self.0.cases).fault_count
+    /// Returns the message of a test that has found no failure, but has not exercised one of its claims.
+    pub fn describe_unexercised(&self) -> Option<String> {
+        self.0.describe_unexercised()
+    }
+
+    /// Returns the line that warns of a pass which has tried little, if that is due.
+    pub fn warn_of_low_coverage(&self) -> String {
+        let usual = self.0.plan().usual();
+        lock(&self.0.cases).warn_of_low_coverage(usual)
+    }
+
+    /// Returns a short run without faults, if the plan has any.
+    pub fn draw_calm(&self, seed: u64) -> Option<Scenario> {
+        self.0.plan().draw_calm(seed)
     }
 
     /// Returns the lines with the warnings of the runs, the `others`, and what was forgiven.

@@ -7,6 +7,7 @@ use rumormill_harness::abandonment::spare_work;
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 
+use crate::base::text::format_thousands;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::count_forgiven;
 use crate::run::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
@@ -39,6 +40,11 @@ const LEAST_RUNS_WITH_FAULTS: u64 = 40;
 
 /// Maximum number of cases that it makes for that. They may have few faults, or none.
 const MAX_LEAST_CASES: u64 = 10;
+
+/// A pass with fewer faults or fewer requests warns of low coverage, if its test has any.
+/// The three shallow bugs of `benches/trials/hosts-raft` need up to half as many on average.
+const ENOUGH_FAULTS: u64 = 5_000;
+const ENOUGH_REQUESTS: u64 = 10_000;
 
 /// Maximum number of runs that a test keeps for each thing which its pass illustrates.
 const MAX_EXAMPLES: usize = 4;
@@ -100,12 +106,7 @@ impl JudgedCase {
         let mut case = JudgedCase::new(protocol, scenario, &summary, addition);
         case.forgive_loss_to_wipes(protocol, given, &summary);
         if let Some(standstill) = drawn.standstill.filter(|_| case.verdict == StormVerdict::Passes) {
-            let remedy = if given.is_of_node_test() {
-                "call `.tolerates(1)` on the nodes"
-            } else {
-                "write \"tolerates\": 1 in the scenario"
-            };
-            case.warnings.push(standstill.to_warning(remedy));
+            case.warnings.push(standstill.to_warning(&given.advise_tolerates(1)));
         }
         case.add_warnings(earlier_warnings);
 
@@ -115,13 +116,19 @@ impl JudgedCase {
         case.walk_count = drawn.walk_count;
         case.fault_count = case.fault_count.max(drawn.walk_fault_count);
         case.runs_with_faults = case.runs_with_faults.max(drawn.walk_reach.walks_with_faults);
-        case.totals.add_conditions(drawn.walk_reach.conditions.into_iter().map(|name| (name, true)));
+        case.totals.add_walks(drawn.walk_reach);
+        case.totals.gone_node_count += u64::from(drawn.has_tried_outage);
         case
     }
 
     /// Leaves the case without a verdict if the nemesis draws wipes, and these have destroyed every copy of
     /// what its run has lost. No node can prevent that.
-    fn forgive_loss_to_wipes(&mut self, protocol: &dyn Protocol, given: &Scenario, summary: &Summary) {
+    pub(super) fn forgive_loss_to_wipes(
+        &mut self,
+        protocol: &dyn Protocol,
+        given: &Scenario,
+        summary: &Summary,
+    ) {
         let draws_wipes = given.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
         if draws_wipes && is_lost_to_wipes(protocol, &self.scenario, summary) {
             self.verdict = StormVerdict::Unknown(UnknownCause::Faults);
@@ -228,12 +235,14 @@ pub(super) struct Cases {
     /// The part of the tally that the search has drawn. The rule for verdicts applies to it.
     drawn: UnknownCount,
     pub(super) walk_count: u64,
-    pub(super) fault_count: u64,
+    fault_count: u64,
     /// The number of runs with a fault in the cases that the search has drawn.
     runs_with_faults: u64,
     pub(super) totals: RunTotals,
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
+    /// The seed after the last one that the search has counted.
+    pub(super) next_seed: u64,
     /// The first small walk of the search and its first whole run, until their determinism has been checked.
     pub(super) unchecked_walk: Option<Scenario>,
     pub(super) unchecked_run: Option<Scenario>,
@@ -291,6 +300,16 @@ impl Cases {
         self.tally.add(CountedRun { verdict, unknown_cause, unknown_text: "", warnings, forgiven });
 
         self.count += 1;
+        self.add_totals(case);
+    }
+
+    /// Counts a case that the budget does not include. Its runs are not among the cases of the tally.
+    pub(super) fn add_further_run(&mut self, case: &JudgedCase) {
+        self.walk_count += 1;
+        self.add_totals(case);
+    }
+
+    fn add_totals(&mut self, case: &JudgedCase) {
         self.walk_count += case.walk_count;
         self.fault_count += case.fault_count;
         self.totals.add(&case.totals);
@@ -310,6 +329,29 @@ impl Cases {
     /// Returns whether the search has drawn any case, and not too many of its cases lack a verdict.
     pub(super) fn may_pass(&self) -> bool {
         self.drawn.runs > 0 && self.drawn.find_excess().is_none()
+    }
+
+    /// Returns the line that warns of a pass which has tried little, if that is due. It begins with a line
+    /// break. It counts faults and requests, because one run may have a hundred times as many as another.
+    pub(super) fn warn_of_low_coverage(&self, given: &Scenario) -> String {
+        let request_count = self.totals.request_count;
+        let request_noun = if given.has_steps() { "steps" } else { "requests" };
+        let counts = [
+            (given.nemesis.is_some(), self.fault_count, ENOUGH_FAULTS, "faults"),
+            (request_count > 0, request_count, ENOUGH_REQUESTS, request_noun),
+        ];
+
+        let mut lacks = Vec::new();
+        for (has_any, count, enough, noun) in counts {
+            if has_any && count < enough {
+                let [count, enough] = [count, enough].map(format_thousands);
+                lacks.push(format!("{count} of the {enough} {noun} that a pass should have"));
+            }
+        }
+        if lacks.is_empty() {
+            return String::new();
+        }
+        format!("\nwarning: low coverage: the test has tried only {}. Raise the budget", lacks.join(", and "))
     }
 
     /// Returns the lines with its warnings and the `others`, and with what was forgiven.

@@ -231,7 +231,7 @@ fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
         match remedy {
             Remedy::Reconnect => role.reconnects |= role.kind == RoleKind::Clients,
             Remedy::Restart => program.restarts |= role.kind == RoleKind::Hosts,
-            Remedy::OrUnknown | Remedy::Timeout | Remedy::RecoversWithin | Remedy::WithoutCrashes => {}
+            _ => {}
         }
     }
 }

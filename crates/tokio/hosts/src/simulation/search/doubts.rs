@@ -2,13 +2,12 @@
 //!
 //! They fail no test, because a correct lease refuses in the same way.
 
+use rumormill_engine::run::search::cures::with_steady_clocks;
 use rumormill_engine::run::search::reduction::Reduction;
 use rumormill_engine::run::testing::strategy::test_search::TestSearch;
 use rumormill_engine::run::testing::test_failure;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::workload::forgiven::Forgivable;
-use rumormill_node::ratio::Rate;
 
 use super::scenarios::forbid_clock_errors;
 use super::shrinking::shrink_briefly;
@@ -34,12 +33,7 @@ fn illustrate(session: &Session, scenario: &Scenario) -> Option<String> {
 /// Gives all clocks the right speed if the run then still fails, and returns whether it does. Timers that
 /// drift are a proper cause, because they fire early or late.
 fn try_without_drift(run: &mut Reduction<'_>) -> bool {
-    let mut steady = run.scenario().clone();
-    for fault in &mut steady.faults {
-        if let FaultKind::Skew(skew) = &mut fault.fault {
-            skew.rate = Rate::ONE;
-        }
-    }
+    let steady = with_steady_clocks(run.scenario());
     run.try_simpler(steady.clone());
     run.scenario().faults == steady.faults
 }

@@ -1,39 +1,30 @@
 //! Finds the call that would excuse a failure. It is advised only if the run passes with it.
 
-use rumormill_engine::run::judging::summary::count_forgiven;
-use rumormill_engine::run::{Summary, of};
+use rumormill_engine::run::of;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::FaultKind;
-use rumormill_engine::workload::Verdict;
-use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_harness::thread_pool::lock;
-use rumormill_steps::session::remedy::Remedy;
+use rumormill_steps::session::remedy::{Remedy, find_failure};
 
-use super::scenarios::{has_syncing_roles, with_remedy};
+use super::scenarios::has_syncing_roles;
 use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
 
 /// Adds a hint for each remedy that cures the failure of a run.
 pub(super) fn advise(session: &Session, scenario: &Scenario) {
-    lock(&session.findings.last_remedy).take();
-    if of::<Machine>().run_for(scenario, &[]).verdict != Verdict::Fail {
-        return;
-    }
+    let of_failure =
+        find_failure(session, of::<Machine>(), scenario).and_then(|failure| failure.find_remedy());
 
     // If nothing that a closure waits for can have been lost, a timeout would only hide a deadlock.
-    let of_failure = lock(&session.findings.last_remedy).take();
     let of_failure = of_failure.filter(|remedy| *remedy != Remedy::Timeout || may_lose_packets(scenario));
     let of_syncs = has_syncing_roles(scenario).then_some(Remedy::WithoutCrashes);
 
     // What the hosts notice in these runs does not belong to the failure.
     let mut hints = std::mem::take(&mut *lock(&session.hints));
     for remedy in [of_failure, of_syncs].into_iter().flatten() {
-        // A longer time to recover changes no run, and excuses each late error by definition.
-        if remedy == Remedy::RecoversWithin
-            || is_clean(&of::<Machine>().run_for(&with_remedy(scenario, remedy), &[]))
-        {
+        if remedy.cures(of::<Machine>(), scenario) {
             hints.insert(Hint::Remedy(remedy));
         }
     }
@@ -56,11 +47,4 @@ fn keeps_packets(kind: &FaultKind) -> bool {
     use FaultKind::{ClockStep, FullDisk, Kill, Pause, Reset, Skew, Split};
 
     matches!(kind, Pause(_) | Kill(_) | Skew(_) | ClockStep(_) | FullDisk(_) | Reset(_) | Split(_))
-}
-
-/// Returns whether a run has reached its end without a problem or a warning. A shrunk run often has no step
-/// that succeeds before that end, and so no verdict, but each step has then succeeded once at the end.
-fn is_clean(summary: &Summary) -> bool {
-    let has_doubts = count_forgiven(summary).count(Forgivable::ClockError) > 0;
-    summary.verdict != Verdict::Fail && summary.problems.is_empty() && !has_doubts
 }

@@ -15,7 +15,7 @@ use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
 use rumormill_harness::thread_pool::lock;
 use rumormill_steps::outline::Outline;
-use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_network_faults};
+use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_forbidden_run};
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
@@ -128,7 +128,7 @@ fn retest_file(
     if let Some(change) = find_change(&session.outline, &file) {
         return Ok(Retest::Outdated(change));
     }
-    if let Some(outcome) = judge_network_faults(&session.outline, &file) {
+    if let Some(outcome) = judge_forbidden_run(&session.outline, &file) {
         return Ok(outcome);
     }
 

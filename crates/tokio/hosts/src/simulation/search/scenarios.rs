@@ -3,9 +3,8 @@
 //! A hunt measures how long a failover takes. Most tests of hosts have none, and their timeouts are unknown,
 //! so the seeds have several paces instead.
 
-use std::time::Duration;
-
 use rumormill_engine::run::search::plan::Scenarios;
+use rumormill_engine::run::search::plan::focused_runs::FocusedRuns;
 use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::Scenario;
@@ -16,7 +15,6 @@ use rumormill_node::time::Span;
 use rumormill_steps::fault::FaultSet as _;
 use rumormill_steps::judge::workload::REQUEST_TIMEOUT;
 use rumormill_steps::process::progress::RunSlot;
-use rumormill_steps::session::remedy::Remedy;
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 
@@ -79,19 +77,6 @@ const CASES_PER_COSTLY_CROWD: u64 = 15;
 /// The first such case of costly hosts. It has no other run without faults.
 const FIRST_COSTLY_CROWD: u64 = 4;
 
-/// The time in which a run with one kind of fault has its faults, their usual interval, and its steps.
-const ONE_KIND_WINDOW: Span = Span::from_secs(4);
-const ONE_KIND_INTERVAL: Span = Span::from_millis(400);
-const ONE_KIND_STEPS: f64 = 120.0;
-/// The longest time to recover that such a run outlasts.
-const MAX_TRIED_RECOVERY_TIME: Duration = Duration::from_secs(60);
-
-/// The number of such runs that each kind has in a cycle, and of the cases of costly hosts that share one.
-const RUNS_PER_KIND: usize = 3;
-const CASES_PER_COSTLY_ONE_KIND: u64 = 4;
-/// The kinds that come first, because they break connections or need such a run for their warning.
-const FIRST_KINDS: [&str; 4] = ["reset", "kill", "skew", "clock-step"];
-
 /// The steps of a run with a very long outage. About a tenth come before the outage.
 const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
 
@@ -149,40 +134,9 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
     Scenario { settle: MEASURING_SETTLE, ..to_calm(session, seed) }
 }
 
-/// Returns the further runs of a case, besides those that the engine draws.
-pub(super) fn list_further_runs(usual: &Scenario, seed: u64) -> Vec<Scenario> {
-    let session = &Session::find(&usual.name);
-    [to_faultless(session, seed), to_one_kind(session, seed)].into_iter().flatten().collect()
-}
-
-/// Returns the run of a case that has a few faults of one kind and then a long load, if it has one.
-///
-/// Among many faults, nearly every error has an excuse. This run shows the errors that outlast their cause,
-/// as those of a pool with a broken connection do, and those for which a clock is the only cause.
-fn to_one_kind(session: &Session, seed: u64) -> Option<Scenario> {
-    // The number of such runs that the cycle has had before. Costly hosts have one only in some of the cases.
-    let turn = match (session.idle_cost(), seed % SEEDS_PER_CYCLE) {
-        (IdleCost::Low, number) => number,
-        (IdleCost::High, number) if number % CASES_PER_COSTLY_ONE_KIND == 2 => {
-            number / CASES_PER_COSTLY_ONE_KIND
-        }
-        (IdleCost::High, _) => return None,
-    };
-
-    // The kinds take turns, until each has had its runs.
-    let mut kinds = list_nemesis_kinds(session, ONE_KIND_INTERVAL.as_millis());
-    kinds.sort_by_key(|kind| !FIRST_KINDS.contains(kind));
-    let kind = kinds.repeat(RUNS_PER_KIND).get(turn as usize).copied()?;
-
-    // A longer recovery stretches the run, which keeps its number of steps.
-    let recovery_time = Span::from(session.outline.recovery_time.min(MAX_TRIED_RECOVERY_TIME));
-    let length = ONE_KIND_WINDOW + ONE_KIND_WINDOW + recovery_time + recovery_time;
-    let mut json = to_json(session, ONE_KIND_STEPS / length.as_secs_f64(), length);
-    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
-    json["nemesis"] = json!({ "kinds": [kind], "interval": ONE_KIND_INTERVAL, "delay": ONE_KIND_INTERVAL });
-
-    let scenario = Scenario { seed, ..to_plain(session, json) };
-    Some(Scenario { faults: scenario.drawn_faults(ONE_KIND_WINDOW), nemesis: None, ..scenario })
+/// Returns the further run of a case, besides those that the engine draws.
+pub(super) fn draw_further_run(usual: &Scenario, seed: u64) -> Option<Scenario> {
+    to_faultless(&Session::find(&usual.name), seed)
 }
 
 /// Returns the run without faults that belongs to a case, if it has one.
@@ -290,16 +244,6 @@ fn to_value(scenario: &Scenario) -> Value {
 pub(super) fn forbid_clock_errors(scenario: &Scenario) -> Scenario {
     let mut json = to_value(scenario);
     json["workload"][HOST_WORKLOAD]["forbids_clock_errors"] = json!(true);
-    to_scenario(&json)
-}
-
-/// Returns the same run, as if its test had this call.
-pub(super) fn with_remedy(scenario: &Scenario, remedy: Remedy) -> Scenario {
-    let mut json = to_value(scenario);
-    json["protocol"][PROTOCOL]["remedy"] = json!(remedy);
-    if remedy == Remedy::WithoutCrashes {
-        json["protocol"][PROTOCOL]["syncing_roles"] = json!([]);
-    }
     to_scenario(&json)
 }
 
@@ -414,7 +358,11 @@ pub(super) fn to_plan(session: &Session) -> Scenarios {
     }
 
     let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
+    // Hosts have runs without faults of their own.
+    let stormy = to_plain(session, to_paced(session, PACES[0]));
+    let focused = FocusedRuns { calm: None, stormy, recovery_time: session.outline.recovery_time.into() };
     Scenarios {
+        focused,
         usual: variants[0].clone(),
         variants,
         open,

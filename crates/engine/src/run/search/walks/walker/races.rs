@@ -78,7 +78,7 @@ impl Course<'_> {
     ) {
         let (Cue::Step { step, .. }, Some(plan)) = (cue, &self.style.race) else { return };
         let chosen = if kind == TurnKind::SenderRestart {
-            self.walks.find_single_restart().expect("a race with such turns may restart nodes")
+            plan.restart.expect("a race with such turns may restart nodes")
         } else {
             let removal = plan.leader_removal.expect("a race with such turns takes leaders away");
             self.end_faults_of_turns(at, cluster);
