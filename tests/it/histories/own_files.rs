@@ -63,6 +63,51 @@ fn each_key_has_an_effect_or_is_named() {
 }
 
 #[test]
+fn a_store_that_forgets_its_keys_fails() {
+    for (error, options, code) in [
+        (r#"["key-does-not-exist", "no such key"], "outcome": "fail""#, "", FAIL),
+        (r#"{"type": "error", "code": 20}, "outcome": "fail""#, "", FAIL),
+        (r#""KeyDoesNotExist""#, "", FAIL),
+        (r#""error 20: no such key""#, "", FAIL),
+        (r#""not-found", "outcome": "fail""#, "--rename not-found=key-does-not-exist", FAIL),
+        (r#"20, "outcome": "fail""#, "--rename 20=abort", PASS),
+        (r#"20, "outcome": "info""#, "", PASS),
+        (r#"["timeout", "key does not exist"], "outcome": "fail""#, "", PASS),
+    ] {
+        assert_result(
+            &plain(&[WRITE, READ, &format!(r#""op": "read", "error": {error}"#)]),
+            options,
+            code,
+            "",
+        );
+    }
+
+    let missing = "1 read nil -> fail nil, :error [:key-does-not-exist \"no such key\"]";
+    for (workload, stored) in [
+        ("lin-kv", "0 write 4 -> ok; 0 read nil -> ok 4"),
+        ("g-set", "0 add 4 -> ok; 0 read nil -> ok [4]"),
+        ("broadcast", "0 broadcast 4 -> ok; 0 read nil -> ok [4]"),
+        ("g-counter", "0 add 4 -> ok; 0 read nil -> ok 4"),
+    ] {
+        let options = format!("-w {workload}");
+        assert_result(&sequential(&format!("{stored}; {missing}")), &options, FAIL, "");
+        assert_result(
+            &sequential(&format!("{}; {stored}", missing.replacen('1', "0", 1))),
+            &options,
+            PASS,
+            "",
+        );
+    }
+
+    let log = "0\t:invoke\t:write\t4\n0\t:ok\t:write\t4\n0\t:invoke\t:cas\t[4 5]\n0\t:fail\t:cas\t[4 5]\t";
+    for (error, code) in
+        [("[:precondition-failed \"no\"]", FAIL), (":key-does-not-exist", FAIL), ("no leader", PASS)]
+    {
+        assert_result(&format!("{log}{error}\n"), "", code, "");
+    }
+}
+
+#[test]
 fn the_user_can_name_operations_keys_and_outcomes() {
     let history = r#"{"who": 1, "type": "Store", "value": 5, "code": 200, "host": "a"}
         {"who": 1, "type": "Store", "value": 6, "code": 500}

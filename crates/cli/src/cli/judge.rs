@@ -61,8 +61,8 @@ pub(super) struct Args {
     /// The value of each register at the start, as JSON. The default is null.
     #[arg(long, value_name = "VALUE", value_parser = |json: &str| Value::parse(&normalize_numbers(json)), allow_negative_numbers = true)]
     initial: Option<Value>,
-    /// Say what the file's names of operations, keys and outcomes mean, such as put-item=add,worker=client.
-    /// KEY= ignores a key.
+    /// Say what the file's names of operations, keys, outcomes and errors mean, such as
+    /// put-item=add,worker=client. KEY= ignores a key.
     #[arg(long, value_name = "YOURS=OURS", value_delimiter = ',')]
     rename: Vec<Rename>,
     /// Fail what Jepsen accepts, and is otherwise a warning: a transaction that reads a value that nothing

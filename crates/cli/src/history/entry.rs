@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::fmt;
 
+use rumormill_node::node::ErrorCode;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -210,7 +211,7 @@ impl<'a> Entry<'a> {
     /// it is not ok.
     pub(super) fn implied_type(&self, function: &str) -> Result<Option<EntryType>, String> {
         if self.error().is_some() {
-            return Ok(Some(EntryType::Info));
+            return Ok(Some(if self.error_code().is_some() { EntryType::Fail } else { EntryType::Info }));
         }
         let Some(result) = self.slot(Field::Result).filter(|_| function != "echo") else { return Ok(None) };
         let has_value = self.peek(Field::Value).is_some_and(|value| value != "null" && value != result.json);
@@ -235,6 +236,12 @@ impl<'a> Entry<'a> {
     /// Returns the error, unless it is empty.
     pub(super) fn error(&self) -> Option<Cow<'a, str>> {
         self.name(Field::Error).filter(|_| !self.has_empty_error())
+    }
+
+    /// Returns the code of the error, if its name is known.
+    pub(super) fn error_code(&self) -> Option<ErrorCode> {
+        let names = list_error_names(self.peek(Field::Error)?);
+        names.iter().find_map(|name| self.names.look_up_error(name))
     }
 
     pub(super) fn has_empty_error(&self) -> bool {
@@ -273,6 +280,24 @@ impl<'a> Entry<'a> {
         };
         Ok([parse(Field::Start)?, parse(Field::End)?])
     }
+}
+
+/// Returns the parts of an error that may name it: the first element of a list, as Maelstrom records it, some
+/// keys of an object, or a text up to its first colon, as in "error 20: no such key".
+fn list_error_names(json: &str) -> Vec<String> {
+    if let Ok(elements) = serde_json::from_str::<Vec<&RawValue>>(json) {
+        return elements.first().map(|first| list_error_names(first.get())).unwrap_or_default();
+    }
+
+    if let Ok(Members(members)) = serde_json::from_str(json) {
+        let named =
+            members.iter().filter(|(key, _)| ["code", "name", "type"].contains(&&*to_name(key.get())));
+        return named.flat_map(|(_, value)| list_error_names(value.get())).collect();
+    }
+
+    let text = to_name(json);
+    let name = text.split(':').next().unwrap_or_default();
+    vec![name.strip_prefix("error ").unwrap_or(name).trim().to_owned()]
 }
 
 /// Returns a string without its quotes, and any other value as JSON.

@@ -72,6 +72,14 @@ fn split_word(text: &str) -> (&str, &str) {
     text.split_once(char::is_whitespace).unwrap_or((text, ""))
 }
 
+/// Returns a text as JSON, if it is exactly one value of EDN.
+fn convert_whole(text: &str) -> Option<String> {
+    let mut json = String::new();
+    let mut reader = EdnReader::new(text, 0);
+    reader.convert(&mut json).ok()?;
+    (reader.offset == text.len()).then_some(json)
+}
+
 impl Columns<'_> {
     fn parse_type(&self) -> Option<EntryType> {
         EntryType::from_name(self.entry_type.strip_prefix(':')?)
@@ -106,7 +114,8 @@ impl Columns<'_> {
         let error = Some(self.rest[reader.offset..].trim()).filter(|error| !error.is_empty());
         let process = text(self.process);
         let entry_type = text(self.entry_type);
-        let error = error.map_or("null".to_owned(), text);
+        let error =
+            error.map_or("null".to_owned(), |error| convert_whole(error).unwrap_or_else(|| text(error)));
         Ok(format!(
             r#"{{"process":{process},"type":{entry_type},"f":{function},"value":{value},"error":{error}}}"#
         ))

@@ -1,10 +1,12 @@
-//! The names of keys, outcomes and operations that a history may use, and the user's own names for them.
-//! Case never matters.
+//! The names of keys, outcomes, errors and operations that a history may use, and the user's own names for
+//! them. Case never matters.
 
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+
+use rumormill_node::node::ErrorCode;
 
 /// What a key of an entry stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +62,22 @@ pub(super) const UPDATES: [&str; 9] =
 /// The remaining operations and steps of transactions.
 const OTHER_OPERATIONS: [&str; 4] = ["txn", "append", "generate", "echo"];
 
+/// The errors that show the state of a key, with Maelstrom's names, and one that shows nothing.
+const ERRORS: [(&str, ErrorCode); 3] = [
+    ("key-does-not-exist", ErrorCode::KeyDoesNotExist),
+    ("precondition-failed", ErrorCode::PreconditionFailed),
+    ("abort", ErrorCode::Abort),
+];
+
+/// Returns the error with this number or name. Only the letters and digits of a name count.
+fn find_error(name: &str) -> Option<ErrorCode> {
+    let simplify = |name: &str| name.replace(|c: char| !c.is_alphanumeric(), "").to_ascii_lowercase();
+    let is_meant = |(known, code): &(&str, ErrorCode)| {
+        name.parse() == Ok(code.number()) || simplify(known) == simplify(name)
+    };
+    ERRORS.into_iter().find(is_meant).map(|(_, code)| code)
+}
+
 /// The types of entries, as in Jepsen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EntryType {
@@ -103,6 +121,7 @@ enum Target {
     /// A key, which is dropped if it has no field.
     Key(Option<Field>),
     Type(EntryType),
+    Error(ErrorCode),
     Operation,
 }
 
@@ -118,12 +137,15 @@ impl FromStr for Rename {
             Target::Key(field)
         } else if let Some(entry_type) = EntryType::from_name(&to) {
             Target::Type(entry_type)
+        } else if let Some(code) = find_error(&to) {
+            Target::Error(code)
         } else if operations.contains(&to.as_str()) {
             Target::Operation
         } else {
             return Err(format!(
-                "`{to}` is unknown. The keys are {}; the outcomes are invoke, ok, fail and info; the operations are {}",
+                "`{to}` is unknown. The keys are {}; the outcomes are invoke, ok, fail and info; the errors are {}; the operations are {}",
                 KEYS.map(|(key, _)| key).join(", "),
+                ERRORS.map(|(name, _)| name).join(", "),
                 operations.join(", ")
             ));
         };
@@ -165,7 +187,7 @@ impl<'a> Names<'a> {
         let renamed = self.find(key, |rename| match rename.target {
             Target::Key(Some(field)) => Some(KeyMeaning::Known { field, rank: 0 }),
             Target::Key(None) => Some(KeyMeaning::Dropped),
-            Target::Type(_) | Target::Operation => None,
+            Target::Type(_) | Target::Error(_) | Target::Operation => None,
         });
 
         let known = || {
@@ -179,9 +201,17 @@ impl<'a> Names<'a> {
     pub(super) fn look_up_type(self, name: &str) -> Option<EntryType> {
         let renamed = self.find(name, |rename| match rename.target {
             Target::Type(entry_type) => Some(entry_type),
-            Target::Key(_) | Target::Operation => None,
+            Target::Key(_) | Target::Error(_) | Target::Operation => None,
         });
         renamed.or_else(|| EntryType::from_name(name))
+    }
+
+    pub(super) fn look_up_error(self, name: &str) -> Option<ErrorCode> {
+        let renamed = self.find(name, |rename| match rename.target {
+            Target::Error(code) => Some(code),
+            Target::Key(_) | Target::Type(_) | Target::Operation => None,
+        });
+        renamed.or_else(|| find_error(name))
     }
 
     /// Returns our name for an operation, if the user has given one.

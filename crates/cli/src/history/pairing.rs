@@ -144,7 +144,9 @@ impl Pairing {
             (Some(entry_type), ..) => entry_type,
             (None, ..) => {
                 let implied = entry.implied_type(&self.operations[operation].function)?;
-                self.first_with_only_error = self.first_with_only_error.or(implied.and(Some(place)));
+                if implied == Some(EntryType::Info) {
+                    self.first_with_only_error.get_or_insert(place);
+                }
                 implied.unwrap_or(EntryType::Ok)
             }
         };
@@ -262,11 +264,12 @@ impl Pairing {
 
                 Outcome::Ok(response.unwrap_or("null".into()))
             }
-            // Whatever the error says, it is no observation of the state.
             EntryType::Fail => {
                 let text =
                     truncate_chars(&entry.error().unwrap_or("failed".into()), MAX_QUOTED_CHARS).into_owned();
-                Outcome::Fail(Reason::Rejected(Rejection { code: ErrorCode::Abort, text }))
+                // An unknown error says nothing about the state.
+                let code = entry.error_code().unwrap_or(ErrorCode::Abort);
+                Outcome::Fail(Reason::Rejected(Rejection { code, text }))
             }
             EntryType::Info | EntryType::Invoke => Outcome::Info(Reason::TimedOut),
         };

@@ -9,7 +9,8 @@ use rumormill_engine::workload::lin_kv::{self, LinKv};
 use rumormill_engine::workload::txn::step::{Step, Store};
 use rumormill_engine::workload::txn::{self, Txn};
 use rumormill_engine::workload::unique_ids::{self, UniqueIds};
-use rumormill_engine::workload::{Entry, EntryOf, Outcome, Phase, Workload};
+use rumormill_engine::workload::{Entry, EntryOf, Outcome, Phase, Reason, Workload};
+use rumormill_node::node::ErrorCode;
 use rumormill_node::value::{Value, ValueList};
 use rumormill_node::wire::decode;
 use serde::Deserialize;
@@ -37,6 +38,10 @@ pub(super) struct Call<'a> {
 
 /// A workload whose histories can be read.
 pub(super) trait Recorded: Workload {
+    /// Whether a read that fails because its key does not exist has returned nothing: an empty set, or 0.
+    /// The judge of registers reads that error itself.
+    const IS_MISSING_KEY_EMPTY: bool = false;
+
     /// Returns whether the values of these operations are pairs of a key and a value, as Jepsen's independent
     /// keys are.
     fn has_pairs(_operations: &[Operation]) -> bool {
@@ -141,6 +146,13 @@ fn translate_each<W: Recorded>(
 
         let outcome = match (&operation.outcome, response) {
             (Outcome::Ok(_), Some(response)) => Outcome::Ok(response),
+            (Outcome::Fail(Reason::Rejected(error)), Some(empty))
+                if W::IS_MISSING_KEY_EMPTY
+                    && error.code == ErrorCode::KeyDoesNotExist
+                    && is_read(operation) =>
+            {
+                Outcome::Ok(empty)
+            }
             (Outcome::Fail(reason), _) => Outcome::Fail(reason.clone()),
             (Outcome::Info(reason), _) => Outcome::Info(reason.clone()),
             (Outcome::Ok(_) | Outcome::Open, _) => Outcome::Open,
@@ -383,6 +395,8 @@ fn has_keyed_sets(operations: &[Operation]) -> bool {
 }
 
 impl Recorded for GSet {
+    const IS_MISSING_KEY_EMPTY: bool = true;
+
     fn has_pairs(operations: &[Operation]) -> bool {
         has_keyed_sets(operations)
     }
@@ -398,6 +412,8 @@ impl Recorded for GSet {
 }
 
 impl Recorded for Broadcast {
+    const IS_MISSING_KEY_EMPTY: bool = true;
+
     fn translate(call: &Call<'_>) -> Result<(broadcast::Request, broadcast::Response), String> {
         use broadcast::{Request, Response};
         match call.function {
@@ -411,6 +427,8 @@ impl Recorded for Broadcast {
 }
 
 impl<D: Deltas> Recorded for Counter<D> {
+    const IS_MISSING_KEY_EMPTY: bool = true;
+
     fn has_pairs(operations: &[Operation]) -> bool {
         are_all_pairs(operations, |value| !value.starts_with('['))
     }

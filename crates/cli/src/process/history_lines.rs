@@ -26,6 +26,9 @@ struct Line<'a> {
     start: f64,
     end: Option<f64>,
     outcome: &'static str,
+    /// The code of the error with which the request was refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<u64>,
     #[serde(rename = "final")]
     is_final: bool,
     request: &'a Body,
@@ -57,6 +60,11 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
             Outcome::Open => ("info", None),
         };
 
+        let error = match &entry.outcome {
+            Outcome::Fail(Reason::Rejected(error)) => Some(error.code.number()),
+            Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => None,
+        };
+
         let mut arguments = list_fields(&entry.request);
         let results =
             if let Outcome::Ok(response) = &entry.outcome { list_fields(response) } else { Map::new() };
@@ -71,6 +79,7 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
             start: seconds(entry.invoked.at),
             end: (!matches!(entry.outcome, Outcome::Open)).then(|| seconds(entry.completed.at)),
             outcome,
+            error,
             is_final: entry.phase == Phase::Final,
             request: &entry.request,
             response,

@@ -42,7 +42,7 @@ pub(super) fn judge(
     if summary.maelstrom == Verdict::Pass {
         judgement
             .notes
-            .push("Knossos would pass this history, because it accepts a read of nil at any time".to_owned());
+            .push("Knossos would pass this history, because it ignores failed operations, and accepts a read of nil at any time".to_owned());
     }
     judgement
 }
