@@ -352,6 +352,30 @@ fn a_report_explains_a_lost_value_consistently() {
     assert!(unread.contains("n1 received it, went down at 1.500s"), "{unread:?}");
 }
 
+#[test]
+fn maelstrom_is_not_said_to_pass_a_node_that_answers_a_closed_client() {
+    const WRITE: &str = r#"{ "type": "broadcast", "message": 2 }"#;
+    for (fault, request, expected) in [
+        ("suspend", WRITE, "unknown"),
+        ("kill", WRITE, "unknown"),
+        ("suspend", r#"{ "type": "read" }"#, "pass"),
+    ] {
+        let scenario = format!(
+            r#"{{ "name": "late", "nodes": 1, "profile": "maelstrom", "protocol": {{ "gossip": {{}} }},
+                  "workload": {{ "broadcast": {{ "time_limit": "10s" }} }},
+                  "faults": [{{ "at": "1s", "for": "8s", "fault": {{ "{fault}": ["n0"] }} }}],
+                  "operations": [
+                      {{ "at": "0.1s", "client": 0, "node": "n0", "request": {{ "type": "broadcast", "message": 1 }} }},
+                      {{ "at": "2s", "client": 0, "node": "n0", "request": {request} }} ] }}"#
+        );
+        let workspace = Workspace::with("late.json", scenario);
+        let report = workspace.run(["run", "late.json", "--json"]).json();
+        assert!(report["verdict"] == "pass" && report["maelstrom_verdict"] == expected, "{fault}: {report}");
+        let output = workspace.run(["run", "late.json"]);
+        assert_eq!(output.contains("Maelstrom may fail this run"), expected == "unknown", "{output:?}");
+    }
+}
+
 /// A program that survives the error of a handler, and prints it to stderr.
 const SURVIVES: &str = r#"
 import json, sys, traceback

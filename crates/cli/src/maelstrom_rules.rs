@@ -1,8 +1,32 @@
-//! The rules of our judges that Maelstrom's checkers lack, for the reports of runs and of recorded histories.
+//! Where Maelstrom judges differently than we do, for the reports of runs and of recorded histories.
 
 use rumormill_engine::run::Summary;
-use rumormill_engine::workload::Verdict;
+use rumormill_engine::sim::Counters;
+use rumormill_engine::workload::broadcast::Broadcast;
+use rumormill_engine::workload::counter::{GCounter, PnCounter};
+use rumormill_engine::workload::echo::Echo;
+use rumormill_engine::workload::g_set::GSet;
+use rumormill_engine::workload::kafka::Kafka;
 use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_engine::workload::{ReadOrWrite, Verdict, Workload as _};
+
+/// Returns whether a node has answered a client that Maelstrom disconnects after a timeout. Maelstrom then
+/// ignores all further output of the node, even if a pause or a kill has caused the delay.
+pub(crate) fn has_answered_closed_client(workload: &str, counters: &Counters) -> bool {
+    let is_ignored = match workload {
+        Broadcast::NAME => Broadcast::ignores_late_response,
+        Echo::NAME => Echo::ignores_late_response,
+        GCounter::NAME => GCounter::ignores_late_response,
+        GSet::NAME => GSet::ignores_late_response,
+        Kafka::NAME => Kafka::ignores_late_response,
+        PnCounter::NAME => PnCounter::ignores_late_response,
+        // The clients of Maelstrom's other workloads stay connected.
+        _ => return false,
+    };
+
+    (counters.late_reads > 0 && !is_ignored(ReadOrWrite::Reads))
+        || (counters.late > counters.late_reads && !is_ignored(ReadOrWrite::Changes))
+}
 
 /// Returns what Maelstrom does not check, for a run that it passes and the strict verdict does not.
 pub(crate) fn missing_rule(workload: &str, summary: &Summary) -> &'static str {

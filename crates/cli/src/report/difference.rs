@@ -19,6 +19,11 @@ pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> 
     if !is_comparable || summary.aborts || summary.mutes || maelstrom == summary.verdict {
         return None;
     }
+    if map::is_pass_uncertain(scenario, summary) {
+        let reason =
+            "a node answered a client after its timeout, and it ignores all further output of such a node";
+        return Some(reason.to_owned());
+    }
     if maelstrom == Verdict::Pass {
         return Some(missing_rule(&scenario.workload.name, summary).to_owned());
     }

@@ -12,6 +12,8 @@ use rumormill_node::ratio::Quotient;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
+use crate::maelstrom_rules::has_answered_closed_client;
+
 /// The results of a run, with one field for each of Maelstrom's checkers.
 #[derive(Serialize)]
 pub(super) struct Results<'a> {
@@ -63,8 +65,19 @@ impl<'a> Results<'a> {
     }
 }
 
-/// Returns the verdict of the whole map: the worst one of all checkers (jepsen.checker/merge-valid).
+/// Returns the verdict of the whole map.
 pub(super) fn verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
+    if is_pass_uncertain(scenario, summary) { Verdict::Unknown } else { merge_checkers(scenario, summary) }
+}
+
+/// Returns whether the checkers pass the run's history, but Maelstrom would have recorded another one.
+pub(super) fn is_pass_uncertain(scenario: &Scenario, summary: &Summary) -> bool {
+    merge_checkers(scenario, summary) == Verdict::Pass
+        && has_answered_closed_client(&scenario.workload.name, &summary.counters)
+}
+
+/// Returns the worst verdict of all checkers (jepsen.checker/merge-valid).
+fn merge_checkers(scenario: &Scenario, summary: &Summary) -> Verdict {
     summary.stats.verdict().max(availability_verdict(scenario, summary)).max(summary.maelstrom)
 }
 

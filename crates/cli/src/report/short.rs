@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use rumormill_engine::base::figure::Unit;
 use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::network::Profile;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::base::text::format_count;
@@ -47,6 +48,12 @@ impl Report<'_> {
     /// Returns a row if Maelstrom would give this run another verdict.
     fn maelstrom_row(&self) -> Option<Row> {
         let reason = super::difference::explain(self.scenario, self.summary)?;
+        if super::map::is_pass_uncertain(self.scenario, self.summary) {
+            // Late answers are common under pauses, so only a run that imitates Maelstrom mentions them.
+            let row = Row::text("note", &format!("Maelstrom may fail this run, because {reason}"));
+            return (self.scenario.profile == Profile::Maelstrom).then_some(row);
+        }
+
         let verdict = match super::map::verdict(self.scenario, self.summary) {
             Verdict::Pass => "pass this run",
             Verdict::Fail => "fail this run",

@@ -59,6 +59,8 @@ pub struct Clients<Q, A> {
     pub stand_ins: u64,
     /// Number of responses that arrived after their timeout.
     pub late: u64,
+    /// Number of those that answered a read.
+    pub late_reads: u64,
     late_answers: BTreeMap<NodeId, LateAnswers>,
 }
 
@@ -94,6 +96,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             nodes: Vec::new(),
             stand_ins: 0,
             late: 0,
+            late_reads: 0,
             late_answers: BTreeMap::new(),
         }
     }
@@ -425,6 +428,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let in_time = self.complete(operation, outcome, now);
         if !in_time {
             self.late += 1;
+            self.late_reads += u64::from(is_read);
             self.note_late_answer(operation, error, now);
         }
         in_time

@@ -54,6 +54,10 @@ pub struct Counters {
     pub answers: u64,
     /// Responses that arrived after the client's timeout.
     pub late: u64,
+    /// Those of them that answered a read. Like `too_long`, it is not a part of the digest.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub late_reads: u64,
     /// Operations that a fresh client began, because the scheduled client still waited for a response.
     pub stand_ins: u64,
     /// How much of the planned load the clients have sent.

@@ -11,7 +11,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             return None;
         }
 
-        let Clients { when_busy, key, history_index, first_client, stand_ins, late, .. } = *self;
+        let Clients { when_busy, key, history_index, first_client, stand_ins, late, late_reads, .. } = *self;
         Some(Clients {
             schedule: self.schedule.clone(),
             entries: self.entries.clone(),
@@ -27,6 +27,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             pacing: self.pacing.clone(),
             stand_ins,
             late,
+            late_reads,
             late_answers: self.late_answers.clone(),
         })
     }
