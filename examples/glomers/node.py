@@ -1,5 +1,5 @@
 """What all nodes here share: it reads messages, answers requests, and asks peers and services. Standard library only."""
-import json, sys, threading
+import json, os, sys, threading
 
 
 class Refused(Exception):
@@ -13,7 +13,9 @@ class Refused(Exception):
 class Node:
     def __init__(self):
         self.id, self.ids, self.handlers, self.lock = None, [], {}, threading.RLock()
-        self._writing, self._waiting, self._count = threading.Lock(), {}, 0
+        self._writing, self._waiting = threading.Lock(), {}
+        # An answer may arrive after a restart, so each start numbers its requests from another point.
+        self._count = int.from_bytes(os.urandom(6), "big")
 
     def on(self, kind):
         """The function that follows takes (src, body) of this kind, and returns the fields of its answer, or None."""

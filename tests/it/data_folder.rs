@@ -31,7 +31,6 @@ fn a_served_node_continues_from_its_file() {
     assert!(serve(&workspace, "gossip", &["n0"], broadcast(7)).contains("broadcast_ok"));
     let output = serve(&workspace, "gossip", &["n0"], json!({ "type": "read" }));
     assert!(output.contains("[42, 7]"), "{output:?}");
-    assert!(!output.contains(r#""msg_id": 0"#), "ids of earlier starts are not used again: {output:?}");
 }
 
 #[test]

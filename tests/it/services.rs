@@ -19,7 +19,7 @@ use rumormill_node::id::NodeId;
 use rumormill_node::stdio::Stdio;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use support::Workspace;
+use support::{Workspace, fixed_command, program, with_input};
 
 #[derive(Debug, Default)]
 struct ServiceClient {
@@ -370,6 +370,43 @@ fn send_line(host: &mut Stdio, line: &str) -> (String, usize) {
     (String::from_utf8(output.lines).unwrap(), output.log.len())
 }
 
+fn parse_msg_id(line: &str) -> u64 {
+    serde_json::from_str::<serde_json::Value>(line).unwrap()["body"]["msg_id"].as_u64().unwrap()
+}
+
+#[test]
+fn a_new_process_ignores_the_answer_to_an_old_one() {
+    let add = r#"{"src": "c1", "dest": "n1", "body": {"type": "add", "msg_id": 2, "delta": 5}}"#;
+    let serve = |answer: &str| {
+        let mut command = fixed_command(program());
+        let input = format!("{INIT}\n{add}\n{answer}\n");
+        let output = with_input(command.args(["serve", "kv-g-counter", "--seed", "0"]), &input);
+        String::from_utf8(output.stdout).unwrap()
+    };
+
+    let old = parse_msg_id(serve("").lines().find(|line| line.contains(r#""cas""#)).unwrap());
+    let answer = json!({ "src": "seq-kv", "dest": "n1", "body": { "type": "cas_ok", "in_reply_to": old } });
+    let said = serve(&answer.to_string());
+    assert!(said.contains(r#""cas""#) && !said.contains("add_ok"), "{said}");
+}
+
+#[test]
+#[cfg(unix)]
+fn the_library_for_python_numbers_the_calls_of_each_start_differently() {
+    if support::skip_without(&["python3"]) {
+        return;
+    }
+
+    let workspace = Workspace::with("input", format!("{INIT}\n"));
+    workspace.write("gossip_node.py", include_str!("../../examples/contrib/nodes/python/gossip_node.py"));
+    workspace.write(
+        "node.py",
+        "import gossip_node as g\ng.run(lambda node: node.rpc('lin-tso', {'type': 'ts'}, id, 10**9))",
+    );
+    let start = || parse_msg_id(workspace.shell("python3 -S node.py < input").stdout.lines().nth(1).unwrap());
+    assert_ne!(start(), start());
+}
+
 #[test]
 fn a_served_node_sends_requests_to_services_as_messages() {
     let mut host = Stdio::new::<ServiceClient>((), 7);
@@ -381,33 +418,32 @@ fn a_served_node_sends_requests_to_services_as_messages() {
     };
 
     let answer = |src: &str, body: &str| format!(r#"{{"src": "{src}", "dest": "n1", "body": {{{body}}}}}"#);
+    let (said, _) = send_line(
+        &mut host,
+        &ask(r#"{"cas": {"key": 1, "from": 2, "to": [3], "create_if_not_exists": true}}"#),
+    );
+    let first = parse_msg_id(&said);
     assert_eq!(
-        send_line(
-            &mut host,
-            &ask(r#"{"cas": {"key": 1, "from": 2, "to": [3], "create_if_not_exists": true}}"#)
-        )
-        .0,
+        said.replace(&first.to_string(), "ID"),
         "{\"src\": \"n1\", \"dest\": \"seq-kv\", \"body\": {\"type\": \"cas\", \"key\": 1, \"from\": 2, \"to\": [3], \
-         \"create_if_not_exists\": true, \"msg_id\": 1}}\n"
+         \"create_if_not_exists\": true, \"msg_id\": ID}}\n"
     );
 
-    assert_eq!(
-        send_line(&mut host, &ask(r#"{"read": {"key": "x"}}"#)).0,
-        "{\"src\": \"n1\", \"dest\": \"seq-kv\", \"body\": {\"type\": \"read\", \"key\": \"x\", \"msg_id\": 2}}\n"
-    );
+    let id = parse_msg_id(&send_line(&mut host, &ask(r#"{"read": {"key": "x"}}"#)).0);
+    assert!(id != first && id < 1 << 53);
 
     // These are skipped: answers from others, answers of the wrong type, and answers without a request.
     for strange in [
-        answer("lin-kv", r#""type": "read_ok", "value": 4, "in_reply_to": 2"#),
+        answer("lin-kv", &format!(r#""type": "read_ok", "value": 4, "in_reply_to": {id}"#)),
         answer("seq-kv", r#""type": "read_ok", "value": 4, "in_reply_to": 7"#),
         answer("seq-kv", r#""type": "read_ok", "value": 4"#),
-        answer("seq-kv", r#""type": "read_ok", "in_reply_to": 2"#),
-        answer("seq-kv", r#""type": "nonsense", "in_reply_to": 2"#),
+        answer("seq-kv", &format!(r#""type": "read_ok", "in_reply_to": {id}"#)),
+        answer("seq-kv", &format!(r#""type": "nonsense", "in_reply_to": {id}"#)),
     ] {
         assert_eq!(send_line(&mut host, &strange), (String::new(), 1), "{strange}");
     }
 
-    let read = answer("seq-kv", r#""type": "read_ok", "value": {"a": 1}, "in_reply_to": 2"#);
+    let read = answer("seq-kv", &format!(r#""type": "read_ok", "value": {{"a": 1}}, "in_reply_to": {id}"#));
     let (said, _) = send_line(&mut host, &read);
     assert!(said.contains(r#""answer": "Value({\"a\": 1})""#), "{said}");
     assert_eq!(send_line(&mut host, &read), (String::new(), 1), "it is answered once");
@@ -417,7 +453,7 @@ fn a_served_node_sends_requests_to_services_as_messages() {
         (r#""code": 1234, "text": "?""#, "Crash: error 1234: ?"),
     ] {
         let (said, _) = send_line(&mut host, &ask(r#"{"read": {"key": "x"}}"#));
-        let number: u64 = said.rsplit(' ').next().unwrap().trim_end().trim_end_matches('}').parse().unwrap();
+        let number = parse_msg_id(&said);
         let (said, _) = send_line(
             &mut host,
             &answer("seq-kv", &format!(r#""type": "error", {error}, "in_reply_to": {number}"#)),

@@ -43,7 +43,7 @@ pub(super) struct Args {
     /// then lose what it has acknowledged.
     #[arg(long, requires = "data")]
     grow: bool,
-    /// Seed for all random numbers of the node, for tests (default: a random one).
+    /// Seed for the node's random numbers, which also depend on the time (default: a random one).
     #[arg(long, value_name = "N", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     seed: Option<u64>,
 }

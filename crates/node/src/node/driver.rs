@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 
+use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId, max_node_id};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
@@ -21,8 +22,10 @@ use crate::node::{
     RequestOf, ResponseOf, RngScope, Source,
 };
 
+mod questions;
 mod timers;
 
+use questions::Questions;
 use timers::{Due, HandlerTime, Timers};
 
 /// Maximum time for which the effects of a held start wait for the first input.
@@ -47,6 +50,7 @@ pub enum Action<N: Node> {
     /// Answer the request that was passed to [`Driver::request`] with this number.
     Reply(u64, Result<ResponseOf<N>, Rejection>),
     /// Send a request to a service, and pass its answer to [`Driver::answer`] with this number.
+    /// Each start of the node uses other numbers. They are below 2^53, so JSON does not round them.
     Ask(Service, u64, Box<Ask>),
     /// Report an event, for example to the application. It may be ignored.
     Emit(EventOf<N>),
@@ -81,6 +85,7 @@ pub struct Driver<N: Node> {
     sync_timers: VecDeque<(Due, N::Timer)>,
     /// The messages that the node has sent to itself.
     own_messages: VecDeque<(Due, N::Message)>,
+    questions: Questions,
     actions: VecDeque<Action<N>>,
     /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
     needs_store: bool,
@@ -157,6 +162,7 @@ impl<N: Node> Driver<N> {
 
     /// Like [`start`](Driver::start), but the node's wall clock is that of the system, so that all nodes of a
     /// machine agree. `now` is then only the time of a monotonic clock, here and in all other methods.
+    /// The system's time is mixed into `seed`, so each start draws other random numbers.
     ///
     /// # Panics
     /// If `me` is not one of the `members`.
@@ -186,6 +192,12 @@ impl<N: Node> Driver<N> {
     ) -> Driver<N> {
         assert!(members.contains(me), "{me} is not a member of its cluster");
         let _names = show_role_names::<N>(&config, members.id_count());
+
+        // Even with a fixed seed, each start of a real node must draw other nonces.
+        let seed = match wall_clock {
+            WallClock::System => hash_of(&(seed, wall_clock.read(now))),
+            WallClock::Manual => seed,
+        };
         let mut env = Environment {
             keys: DomainKeys::new(seed, None, "node"),
             me,
@@ -207,6 +219,7 @@ impl<N: Node> Driver<N> {
             idle_timer: None,
             sync_timers: VecDeque::new(),
             own_messages: VecDeque::new(),
+            questions: Questions::new(hash_of(&(seed, now))),
             actions: VecDeque::new(),
             needs_store: false,
             stores: StoreCounts::default(),
@@ -260,12 +273,20 @@ impl<N: Node> Driver<N> {
     }
 
     /// Passes a service's answer to the node. `question` is the number in the [`Action::Ask`].
+    ///
+    /// An answer is ignored if its question has had one already, or is that of an earlier start.
     pub fn answer(&mut self, service: Service, question: u64, answer: Result<Answer, Rejection>, now: Time) {
+        let Some(own_number) = self.questions.close(service, question) else { return };
         self.handle(
-            Input::Answer(question, Box::new(answer)),
+            Input::Answer(own_number, Box::new(answer)),
             Source::Service(service),
             HandlerTime::on_time(now),
         );
+    }
+
+    /// Returns the service whose answer to a question the node waits for.
+    pub(super) fn find_asked_service(&self, question: u64) -> Option<Service> {
+        self.questions.find_service(question)
     }
 
     /// Returns when [`fire_timers`](Driver::fire_timers) must be called next. That time may have passed.
@@ -435,7 +456,10 @@ impl<N: Node> Driver<N> {
                 Effect::Reject(call, error) => {
                     self.actions.push_back(Action::Reply(call.number(), Err(error)))
                 }
-                Effect::Ask(service, id, ask) => self.actions.push_back(Action::Ask(service, id, ask)),
+                Effect::Ask(service, own_number, ask) => {
+                    let question = self.questions.open(service, own_number);
+                    self.actions.push_back(Action::Ask(service, question, ask));
+                }
                 Effect::Emit(event) => self.actions.push_back(Action::Emit(event)),
                 Effect::SetTimer(timer, UNTIL_WOKEN) => {
                     self.timers.cancel(timer);

@@ -4,7 +4,6 @@ use std::any::Any;
 
 use serde_json::value::RawValue;
 
-use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
@@ -23,7 +22,7 @@ pub(super) enum WireEffect {
     Send(NodeId, String),
     Reply(u64, String),
     Reject(u64, Rejection),
-    /// A request to a service, as (service, the node's id for the request, body).
+    /// A request to a service, as (service, the number of the question, body).
     Ask(Service, u64, String),
     /// Store the durable state before the next effect, or stop at this error.
     Store(Result<Box<RawValue>, DataError>),
@@ -78,8 +77,11 @@ pub(super) trait ErasedNode {
 
     fn on_topology(&mut self, neighbours: Vec<NodeId>, now: Time);
 
-    /// Passes a service's answer to the node. `request_id` is the number that the node gave to the request.
-    fn answer(&mut self, service: Service, request_id: u64, answer: Result<Answer, Rejection>, now: Time);
+    /// Does what [`Driver::find_asked_service`] does.
+    fn find_asked_service(&self, question: u64) -> Option<Service>;
+
+    /// Passes a service's answer to the node.
+    fn answer(&mut self, service: Service, question: u64, answer: Result<Answer, Rejection>, now: Time);
 
     fn fire_timers(&mut self, now: Time);
 
@@ -157,14 +159,11 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         let members = Members::all(names.len() as u32);
         let seed = self.seed;
         let start = move || {
+            let mut driver = Driver::<N>::start_held(config, stored, me, members, seed, now, wall_clock);
             // The effects of a first start are held back, because peers may not have started yet.
-            if earlier_starts == 0 {
-                return Driver::<N>::start_held(config, stored, me, members, seed, now, wall_clock);
+            if earlier_starts > 0 {
+                driver.release_start(now);
             }
-            // Even with a fixed seed, each incarnation must draw other nonces.
-            let seed = hash_of(&(seed, earlier_starts));
-            let mut driver = Driver::start_held(config, stored, me, members, seed, now, wall_clock);
-            driver.release_start(now);
             driver
         };
 
@@ -206,8 +205,12 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         self.driver().topology(neighbours, now);
     }
 
-    fn answer(&mut self, service: Service, request_id: u64, answer: Result<Answer, Rejection>, now: Time) {
-        self.driver().answer(service, request_id, answer, now);
+    fn find_asked_service(&self, question: u64) -> Option<Service> {
+        self.driver.as_ref()?.find_asked_service(question)
+    }
+
+    fn answer(&mut self, service: Service, question: u64, answer: Result<Answer, Rejection>, now: Time) {
+        self.driver().answer(service, question, answer, now);
     }
 
     fn fire_timers(&mut self, now: Time) {

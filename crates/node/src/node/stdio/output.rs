@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::node::data_folder::DataError;
+use crate::node::service::Service;
 use crate::node::wire::{Envelope, Line, Payload as _, write_line};
 use crate::node::{ErrorCode, Rejection};
 
@@ -31,7 +32,7 @@ pub struct Output {
 /// Buffers outgoing messages and assigns their `msg_id`s. Also counts the input lines that were ignored.
 #[derive(Debug, Default)]
 pub(super) struct Writer {
-    pub(super) next_msg_id: u64,
+    next_msg_id: u64,
     pub(super) skipped: u64,
     pub(super) out: Output,
     pub(super) stores: Vec<PendingStore>,
@@ -85,12 +86,17 @@ impl Writer {
         self.stores.push(PendingStore { lines_before: std::mem::take(&mut self.out.lines), state });
     }
 
-    /// Writes a message and returns its `msg_id`.
-    pub(super) fn send(&mut self, src: &str, dest: &str, in_reply_to: Option<u64>, body: &str) -> u64 {
+    /// Writes a message with the next `msg_id`.
+    pub(super) fn send(&mut self, src: &str, dest: &str, in_reply_to: Option<u64>, body: &str) {
         let msg_id = self.next_msg_id;
         write_line(&mut self.out.lines, Envelope { src, dest, in_reply_to, msg_id }, body);
         self.next_msg_id += 1;
-        msg_id
+    }
+
+    /// Writes a request to a service, whose `msg_id` is the driver's number of that question.
+    pub(super) fn ask(&mut self, src: &str, service: Service, question: u64, body: &str) {
+        let envelope = Envelope { src, dest: service.name(), in_reply_to: None, msg_id: question };
+        write_line(&mut self.out.lines, envelope, body);
     }
 
     pub(super) fn reply(&mut self, src: &str, caller: &Caller, response: &HostResponse) {
@@ -100,7 +106,7 @@ impl Writer {
     /// Sends a response. If the caller expects none, that is logged.
     pub(super) fn reply_json(&mut self, src: &str, caller: &Caller, body: &str) {
         match &caller.msg_id {
-            Some(RequestId::Number(msg_id)) => _ = self.send(src, &caller.name, Some(*msg_id), body),
+            Some(RequestId::Number(msg_id)) => self.send(src, &caller.name, Some(*msg_id), body),
             Some(RequestId::Other(msg_id)) => {
                 let fields = body.strip_suffix('}').expect("the body of a message is a JSON object");
                 self.send(src, &caller.name, None, &format!("{fields}, \"in_reply_to\": {msg_id}}}"));

@@ -43,10 +43,11 @@ type Node struct {
 	start    time.Time
 	handlers map[string]func(Message)
 	timers   map[int]func()
-	calls    map[int]func(Body)
+	calls    map[int64]func(Body)
 	set      [][2]float64
 	cancel   []int
 	last     int
+	lastCall int64
 	due      chan int
 	out      *json.Encoder
 }
@@ -76,8 +77,8 @@ func (n *Node) Reply(msg Message, body Body) {
 
 // RPC asks a node or a service. The handler is given the answer's body, or nil after so many milliseconds.
 func (n *Node) RPC(dest string, body Body, timeout float64, handler func(Body)) {
-	n.last++
-	number := n.last
+	n.lastCall++
+	number := n.lastCall
 	timer := n.After(timeout, func() {
 		delete(n.calls, number)
 		handler(nil)
@@ -139,8 +140,8 @@ func (n *Node) hear(msg Message) {
 	case n.lockstep && msg.Src == "lockstep":
 		n.fire(int(msg.Body["timer"].(float64)))
 	case isAnswer:
-		if handler := n.calls[int(answers)]; handler != nil {
-			delete(n.calls, int(answers))
+		if handler := n.calls[int64(answers)]; handler != nil {
+			delete(n.calls, int64(answers))
 			handler(msg.Body)
 		}
 	case n.handlers[kind] != nil:
@@ -178,10 +179,15 @@ func begin(msg Message, out *json.Encoder) *Node {
 		ids = append(ids, id.(string))
 	}
 	_, lockstep := msg.Body["lockstep"]
+	// An answer may arrive after a restart, so each start numbers its calls from another point.
+	nonce := msg.Seed
+	if !lockstep {
+		nonce = time.Now().UnixMicro()
+	}
 	return &Node{
 		ID: msg.Body["node_id"].(string), IDs: ids, Rand: rand.New(rand.NewSource(time.Now().UnixNano())),
 		lockstep: lockstep, start: time.Now(), handlers: map[string]func(Message){}, timers: map[int]func(){},
-		calls: map[int]func(Body){}, due: make(chan int, 1024), out: out,
+		calls: map[int64]func(Body){}, lastCall: nonce % (1 << 52), due: make(chan int, 1024), out: out,
 	}
 }
 
