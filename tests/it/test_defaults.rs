@@ -5,7 +5,6 @@ use std::panic::catch_unwind;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use rumormill::cluster::Cluster;
 use rumormill::library::Opaque;
 use rumormill::node::Data;
 use rumormill::prelude::*;
@@ -281,15 +280,9 @@ impl Node for Starter {
 }
 
 #[test]
-fn a_restart_gets_the_state_as_serde_reads_it_back() {
-    let mut cluster = Cluster::<Starter>::new(1).start();
-    cluster.crash(0);
-    cluster.restart(0);
-    assert_eq!(cluster.node(0).0, HalfStored { kept: 2, skipped: 1 });
-
-    let mut solo = Solo::<Starter>::new((), NodeId(0), 1, 7);
-    solo.kill_and_restart();
-    assert_eq!(solo.node().0, HalfStored { kept: 2, skipped: 1 });
+fn a_restart_refuses_a_state_that_a_served_node_would_not_store() {
+    let restart = || _ = Solo::<Starter>::new((), NodeId(0), 1, 7).kill_and_restart();
+    assert_fails(restart, &["HalfStored` does not survive a restart", "#[serde(skip)]"]);
 }
 
 /// A state that JSON cannot hold.

@@ -50,6 +50,7 @@ pub mod service;
 mod settings;
 pub mod solo;
 pub mod stdio;
+mod stored_state;
 pub mod streams;
 pub mod tcp;
 pub mod upgrade;
@@ -154,8 +155,9 @@ pub trait Node: Sized + 'static {
     type Timer: Copy + Eq + Hash + Debug;
     /// State that survives a crash; `()` if there is none.
     ///
-    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers. A simulated restart
-    /// also gets it as serde reads it back, unless it contains an [`Opaque`](library::Opaque).
+    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers. It must have the
+    /// same hash when it is read back, so it can have no field with `#[serde(skip)]`. A simulated restart
+    /// checks the same, unless the state contains an [`Opaque`](library::Opaque).
     type Durable: Data + Default;
 
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.

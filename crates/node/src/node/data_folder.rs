@@ -15,14 +15,14 @@ use crate::base::time::{Span, Time};
 use crate::node::Data;
 #[cfg(feature = "fs")]
 use crate::node::fs::Root;
+use crate::node::stored_state::{read_state, write_state};
 use crate::node::wall_clock::read_unix_time;
 
 mod error;
 mod format;
 
 pub use error::DataError;
-pub(super) use format::encode_state;
-use format::{Record, decode_state};
+use format::Record;
 
 const STATE_FILE: &str = "state.json";
 /// The next version of the state file, until it is complete. It is never read.
@@ -132,7 +132,7 @@ impl DataFolder {
             return Err(DataError::HasGrown { file, added: added.join(" ") });
         }
 
-        let state = decode_state(&record.state).map_err(|reason| DataError::OtherType { file, reason })?;
+        let state = read_state(&record.state).map_err(|reason| DataError::OtherType { file, reason })?;
         record.nodes.extend_from_slice(added);
 
         // The write also makes the state durable, in case the last process was killed between its rename and
@@ -198,6 +198,13 @@ impl DataFolder {
         self.is_synced = true;
         Ok(())
     }
+}
+
+/// Serializes a state, and checks that it can be read back.
+pub(super) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataError> {
+    let written = write_state(state)
+        .map_err(|reason| DataError::NotSerializable { type_name: std::any::type_name::<D>(), reason })?;
+    Ok(written.json)
 }
 
 /// Locks a folder until the returned file is closed. Fails at once if the folder is already locked.

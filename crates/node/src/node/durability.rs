@@ -1,8 +1,8 @@
 //! When the durable state of a node reaches its disk, and the syncs that a handler requests.
 
 use super::library::wrappers::has_opaque_parts;
+use super::stored_state::write_state;
 use super::{Context, Data, Node};
-use crate::base::value::quoting::with_quoted_values;
 
 /// When the [durable state](Node::Durable) of a node reaches its disk.
 /// `docs/guides/disks.md` describes the model.
@@ -69,68 +69,23 @@ impl<N: Node> Context<'_, N> {
     }
 }
 
-/// Returns a durable state as a real host reads it back from JSON, so that a simulated restart loses what a
-/// real one would. A state with an [`Opaque`](super::library::Opaque) has no such form, and stays as it is.
+/// Returns a durable state as a real host reads it back from JSON.
+/// A state with an [`Opaque`](super::library::Opaque) has no such form, and stays as it is.
 ///
 /// # Panics
-/// If the state cannot be written or read back. A real host could not start from it either.
+/// If a real host would refuse to store the state.
 pub fn read_back<D: Data>(state: D) -> D {
     if size_of::<D>() == 0 {
         return state;
     }
 
-    match convert_stored(&state) {
-        Ok(restored) => restored,
+    match write_state(&state) {
+        Ok(written) => written.restored,
         Err(_) if has_opaque_parts(&state) => state,
-        Err(error) => panic!(
-            "the durable state `{}` does not survive a restart, because it cannot be stored as JSON and read \
-             back: {error}. If a map has other keys than strings or numbers, use a list of pairs. If the node \
-             stores its state in another way, wrap that type in `library::Opaque`",
+        Err(reason) => panic!(
+            "the durable state `{}` does not survive a restart, because it cannot be stored as JSON: {reason}. If \
+             the node stores its state in another way, wrap that type in `library::Opaque`",
             std::any::type_name::<D>()
         ),
-    }
-}
-
-/// Writes a durable state as JSON, and reads it as the type `D`.
-pub(super) fn convert_stored<D: Data>(state: &impl Data) -> serde_json::Result<D> {
-    // A `Value` that is the key of a map comes back as a string, and then cannot be written again.
-    let plain = convert_through_json(state)
-        .and_then(|restored| serde_json::to_writer(std::io::sink(), &restored).map(|()| restored));
-    if plain.is_ok() || has_opaque_parts(state) {
-        return plain;
-    }
-
-    // Keys that are `Value`s hold strings or numbers, so the node is not to blame for them.
-    with_quoted_values(|| convert_through_json(state))
-}
-
-pub(super) fn convert_through_json<D: Data>(state: &impl Data) -> serde_json::Result<D> {
-    serde_json::from_str(&serde_json::to_string(state)?)
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use serde::{Deserialize, Serialize};
-
-    use super::*;
-    use crate::base::value::Value;
-
-    #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-    struct Store {
-        values: BTreeMap<Value, Value>,
-        #[serde(skip)]
-        skipped: u8,
-    }
-
-    #[test]
-    fn values_that_are_keys_come_back_as_they_were_and_a_skipped_field_does_not() {
-        for keys in [&["3"][..], &["3", r#""3""#, "[1, null]"]] {
-            let values = keys.iter().map(|key| Value::parse(key).unwrap());
-            let store = Store { values: values.map(|value| (value.clone(), value)).collect(), skipped: 1 };
-            assert_eq!(read_back(store.clone()), Store { skipped: 0, ..store });
-        }
-        assert_eq!(serde_json::to_string(&Value::from(3)).unwrap(), "3");
     }
 }

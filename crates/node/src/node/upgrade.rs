@@ -7,11 +7,11 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::durability::{convert_stored, convert_through_json};
 use super::hosted::{Embedding, Hosted, Surroundings};
 use super::invariants::projection::Projection;
 use super::roles::Either::{self, First, Rest};
 use super::service::Answer;
+use super::stored_state::{read_state, write_state};
 use super::wire::marks::MarkedBody;
 use super::wire::{DecodeError, decode, encoded, type_of};
 use super::{
@@ -91,8 +91,8 @@ impl<Old, New> Versions<Old, New> {
 /// [`Versions`].
 ///
 /// Messages, responses and the durable state pass from one version to the other as JSON. One that cannot be
-/// read fails the run. Clients send the requests of `New`. If `Old` cannot read one, it rejects it with
-/// `NotSupported`.
+/// read fails the run. So does a stored field that a version lacks, because a served node refuses to start
+/// from it. Clients send the requests of `New`. If `Old` cannot read one, it rejects it with `NotSupported`.
 ///
 /// The `monotonic` and `agreed` invariants of a version always apply to its nodes. Its other conditions may
 /// be about all nodes, so they are checked only while the whole cluster has that version.
@@ -173,13 +173,14 @@ fn receive<T: Data>(payload: impl Data, reader: Version) -> T {
     transmit(payload, reader).unwrap_or_else(|text| panic!("{text}"))
 }
 
-/// Returns the durable state with which a version starts. A version without one neither reads nor leaves any.
+fn convert_through_json<T: Data>(event: &impl Data) -> serde_json::Result<T> {
+    serde_json::from_str(&serde_json::to_string(event)?)
+}
+
+/// Returns the durable state with which a version starts.
 fn restore<D: Data + Default>(stored: Stored<impl Data, impl Data>, reader: Version) -> D {
     fn convert<S: Data, D: Data + Default>(state: S, reader: Version) -> D {
-        if size_of::<S>() == 0 || size_of::<D>() == 0 {
-            return D::default();
-        }
-        cast_or(state, convert_stored)
+        cast_or(state, |state| read_state(&write_state(state)?.json))
             .unwrap_or_else(|error| panic!("{reader} cannot read the stored state of the other one: {error}"))
     }
 

@@ -45,6 +45,10 @@ macro_rules! format_with {
     };
 }
 
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
 format_with!(First { highest });
 format_with!(WithOptionalField {
     highest,
@@ -132,8 +136,34 @@ fn a_renamed_field_survives_an_upgrade_but_no_rollback() {
         assert_passes(to_test::<Renamed, WithOptionalField>("upgrade", versions.clone()));
         assert_fails(
             to_test::<Renamed, WithOptionalField>("rollback", versions.with_rollbacks()),
-            &["the old version cannot read the stored state", "`highest`", "starts as the new version"],
+            &["the old version cannot read the stored state", "`max`", "starts as the new version"],
         );
+    });
+}
+
+#[test]
+fn a_rollback_needs_an_old_version_that_knows_the_new_field() {
+    capture_notes(|| {
+        let versions = Versions::new((), ()).with_rollbacks();
+        assert_fails(
+            to_test::<WithOptionalField, First>("unknown-field", versions.clone()),
+            &["the old version cannot read the stored state", "`epoch`", "#[serde(default)]"],
+        );
+
+        format_with!(Prepared {
+            highest,
+            #[serde(default, skip_serializing_if = "is_zero")]
+            epoch
+        });
+        assert_passes(to_test::<Prepared, First>("prepared", versions.clone()));
+
+        type Cured = Upgrade<Counter<Prepared, First>, Counter<WithOptionalField, First>>;
+        assert_passes(new_test("known-field", move |sim: &mut Sim<Cured>| {
+            sim.nodes(1, versions.clone());
+            sim.clients("app", 1, async |client| Ok(client)).step("raise", async |client, step| {
+                client.call(Request::Raise { to: step.id() }).await.map(drop)
+            });
+        }));
     });
 }
 

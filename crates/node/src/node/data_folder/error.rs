@@ -35,9 +35,7 @@ pub enum DataError {
     )]
     HasGrown { file: PathBuf, added: String },
     /// The file is intact, but the type of the state has changed.
-    #[error(
-        "{file}: the state does not fit the node's type `Durable` ({reason}); give renamed fields #[serde(alias)], and new ones #[serde(default)]"
-    )]
+    #[error("{file}: the state does not fit the node's type `Durable`: {reason}")]
     OtherType { file: PathBuf, reason: String },
     /// JSON cannot hold the state.
     #[error("the durable state `{type_name}` cannot be stored as JSON: {reason}")]

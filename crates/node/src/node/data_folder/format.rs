@@ -3,11 +3,9 @@
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
 use super::DataError;
-use crate::base::hash::hash_of;
-use crate::node::Data;
 
 const FORMAT: u64 = 1;
 
@@ -68,44 +66,10 @@ impl Record {
     }
 }
 
-/// Serializes a state, and checks that it can be read back.
-/// Otherwise a node would acknowledge writes that it loses at its next start.
-pub(crate) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataError> {
-    encode_checked(state)
-        .map_err(|reason| DataError::NotSerializable { type_name: std::any::type_name::<D>(), reason })
-}
-
-/// Does the work of [`encode_state`]. An error is the reason why the state cannot be stored.
-fn encode_checked<D: Data>(state: &D) -> Result<Box<RawValue>, String> {
-    let json = to_raw_value(state).map_err(|error| {
-        format!("{error}; if a map has other keys than strings or numbers, use a list of pairs")
-    })?;
-
-    let parsed: D = decode_state(&json).map_err(|error| format!("it cannot be read back: {error}"))?;
-    if hash_of(&parsed) != hash_of(state) {
-        let advice = "look for #[serde(skip)], and for an `Option` whose content is written as null";
-        return Err(format!("it is different when it is read back; {advice}"));
-    }
-    Ok(json)
-}
-
-/// Parses a state.
-/// A field that `D` lacks is an error: it may have been renamed, and the next store would lose it.
-pub(super) fn decode_state<D: Data>(json: &RawValue) -> Result<D, String> {
-    let mut unknown = None;
-    let parser = &mut serde_json::Deserializer::from_str(json.get());
-    let state = serde_ignored::deserialize(parser, |path| unknown = Some(path.to_string()));
-    match unknown {
-        Some(path) => Err(format!("unknown field `{path}`")),
-        None => state.map_err(|error| error.to_string()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use super::*;
+    use crate::node::data_folder::encode_state;
 
     #[test]
     fn every_flipped_bit_and_every_truncation_is_noticed() {
@@ -122,25 +86,5 @@ mod tests {
                 assert!(parse(&damaged).is_err(), "bit {bit} of byte {index}");
             }
         }
-    }
-
-    #[test]
-    fn a_renamed_field_is_not_dropped() {
-        #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-        struct Disk {
-            #[serde(alias = "choice")]
-            vote: Option<crate::Value>,
-        }
-        let decode = |json: &str| decode_state::<Disk>(serde_json::from_str(json).unwrap());
-        assert_eq!(decode(r#"{"voted_for":1}"#).unwrap_err(), "unknown field `voted_for`");
-        assert!(decode(r#"{"choice":{"any":["json"]}}"#).unwrap().vote.is_some());
-    }
-
-    #[test]
-    fn a_state_that_would_not_come_back_is_refused() {
-        let error = encode_state(&BTreeMap::from([((1, 2), 3)])).unwrap_err();
-        assert!(error.to_string().contains("use a list of pairs"), "{error}");
-        let error = encode_state(&Some(None::<u8>)).unwrap_err();
-        assert!(error.to_string().contains("different when it is read back"), "{error}");
     }
 }
