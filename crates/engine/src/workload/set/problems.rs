@@ -188,7 +188,7 @@ fn describe_losses(
     // For the hints, group the invented values by the number that they denote: 1, 1.0 and "1" share a key.
     let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>> = IndexMap::default();
     for invented @ (value, _) in &strict.invented {
-        if let Some(number) = value.number() {
+        if let Some(number) = value.lookalike_key() {
             invented_by_number.entry(number).or_default().push(invented);
         }
     }
@@ -207,7 +207,7 @@ fn describe_losses(
         }
 
         let (kind, loss) = holdings.explain_loss(&possessions, lacking);
-        let hint = match value.number().and_then(|number| invented_by_number.get(&number)) {
+        let hint = match value.lookalike_key().and_then(|number| invented_by_number.get(&number)) {
             Some(invented) => lookalike_hint(value, lacking, invented),
             None => String::new(),
         };
