@@ -411,7 +411,7 @@ fn is_acknowledged(settings: &HttpClient, request: &HttpRequest, purpose: Purpos
 
 /// Returns whether a value says something.
 /// Many servers send `"errors": []` or `"error": false` with a success.
-fn is_present(value: &Value) -> bool {
+pub(super) fn is_present(value: &Value) -> bool {
     match value {
         Value::Null => false,
         Value::Bool(is_set) => *is_set,

@@ -45,7 +45,6 @@ fn options_get_the_verdicts_of_a_file() {
 #[test]
 fn a_check_that_cannot_fail_is_named() {
     for (command, words) in [
-        ("no-such-tool | sort", "not found"),
         ("true", "it printed nothing on all nodes"),
         ("cat missing | md5sum", "the checksum of nothing"),
         ("echo 1", ""),
@@ -56,6 +55,15 @@ fn a_check_that_cannot_fail_is_named() {
         assert_says(&output, 0, &[words]);
         assert_eq!(output.contains("the check same may prove nothing"), !words.is_empty(), "{output:?}");
     }
+}
+
+#[test]
+fn a_check_fails_if_its_pipe_lacks_a_program() {
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}[checks]\nsorted = 'no-such-tool | sort'"))
+    else {
+        return;
+    };
+    assert_says(&run(&workspace, "test"), 1, &["no-such-tool", "install that program"]);
 }
 
 #[test]
@@ -114,12 +122,16 @@ fn shrinking_keeps_the_sentence_of_a_check_but_not_its_numbers() {
 }
 
 #[test]
-fn a_response_with_an_error_key_is_named() {
+fn a_response_with_an_error_key_is_no_success() {
     let clients = CLIENTS.replace(r#"echo "{}""#, "cat response");
     let Some(workspace) = system(&clients) else { return };
-    for (error, is_named) in [("\"connection refused\"", true), ("null", false)] {
-        workspace.write("response", format!("{{\"error\": {error}}}\n"));
-        assert_eq!(run(&workspace, "test").contains("counts as a success"), is_named);
+    for (response, code, words) in [
+        (r#"{"error": "connection refused"}"#, 2, "connection refused"),
+        (r#"{"error": null}"#, 0, "PASS"),
+        (r#"{"type": "declined", "error": "sold out"}"#, 0, "PASS"),
+    ] {
+        workspace.write("response", format!("{response}\n"));
+        assert_says(&run(&workspace, "test"), code, &[words]);
     }
 }
 

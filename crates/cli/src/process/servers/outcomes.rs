@@ -42,7 +42,6 @@ enum Concern {
     FailedFinalRequest,
     NoSuccess { request_type: String },
     ClientExits,
-    ErrorInSuccess,
     NoNetwork,
 }
 
@@ -59,8 +58,6 @@ pub(super) struct Outcomes {
     pub(super) final_servers: IndexSet<NodeId>,
     /// The node that has served each of the user's final requests, in their order.
     pub(super) own_final_servers: Vec<NodeId>,
-    /// The first response that has the key `error`, but counts as a success.
-    pub(super) error_in_success: Option<String>,
     /// The first other node to which a client on a node has tried to send a packet.
     pub(super) unreachable_node: Option<NodeId>,
     /// The types of requests that have succeeded.
@@ -193,13 +190,6 @@ impl Clients {
                     format!("no `{request_type}` succeeded: at {}, {client} {words}", format_time(*at));
                 warnings.push((text, Concern::NoSuccess { request_type: request_type.clone() }));
             }
-        }
-
-        if let Some(response) = &self.outcomes.error_in_success {
-            let text = format!(
-                "the response {response} counts as a success. For a failure, print {{\"type\": \"error\", \"code\": 13}}; otherwise give it another `type`"
-            );
-            warnings.push((text, Concern::ErrorInSuccess));
         }
 
         warnings.extend(self.explain_missing_network(site).map(|text| (text, Concern::NoNetwork)));

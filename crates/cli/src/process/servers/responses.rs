@@ -18,7 +18,7 @@ use super::write_to_log;
 use crate::process::ErasedWorkload;
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::failures::to_process_end;
-use crate::process::http_client::{ErrorLine, PAGE_LINE, SecretsLine};
+use crate::process::http_client::{ErrorLine, PAGE_LINE, SecretsLine, is_present};
 use crate::process::line::{parse_response, shorten_line, type_tag};
 use crate::process::stderr::Destination;
 use crate::process::system::ClientKind;
@@ -27,8 +27,10 @@ use crate::process::virtual_time::stepped_process::ProcessFailure;
 use crate::report::error_lines::exit_cause;
 use crate::report::short::programs::describe_end;
 
-/// Parses a line of a client. Without a `type` it is the successful response to `request`.
-/// An error follows the client's name.
+type Object = serde_json::Map<String, serde_json::Value>;
+
+/// Parses a line of a client. Without a `type` it is the response to `request`, which has succeeded unless
+/// the line has a key such as `error`. An error follows the client's name.
 fn parse_client_line(
     judge: &dyn ErasedWorkload,
     request: &Body,
@@ -38,7 +40,6 @@ fn parse_client_line(
         return Ok(Err(rejection));
     }
 
-    type Object = serde_json::Map<String, serde_json::Value>;
     let text = std::str::from_utf8(line).unwrap_or_default().trim();
     let Ok(fields) = serde_json::from_str::<Object>(text) else {
         return Err(format!(
@@ -46,6 +47,11 @@ fn parse_client_line(
             shorten_line(line)
         ));
     };
+
+    // The client does not say whether the request had an effect.
+    if !fields.contains_key("type") && has_error_key(&fields) {
+        return Ok(Err(Rejection { code: ErrorCode::Crash, text: text.to_owned() }));
+    }
 
     let body = if fields.contains_key("type") {
         text.to_owned()
@@ -57,12 +63,9 @@ fn parse_client_line(
     parse_response(judge, &body).map_err(|(_, text)| text)
 }
 
-/// Returns whether a response has no `type`, and seems to report an error in a key of its own.
-fn has_error_key(line: &[u8]) -> bool {
-    let response: serde_json::Value = serde_json::from_slice(line).unwrap_or_default();
-    let is_set =
-        |key: &str| !["null", "false", "0", "\"\"", "[]", "{}"].contains(&response[key].to_string().as_str());
-    !is_set("type") && ["error", "Error", "err", "exception"].into_iter().any(is_set)
+/// Returns whether a response reports an error in a key of its own.
+fn has_error_key(fields: &Object) -> bool {
+    ["error", "Error", "err", "exception"].into_iter().filter_map(|key| fields.get(key)).any(is_present)
 }
 
 impl Clients {
@@ -146,10 +149,6 @@ impl Clients {
                         client.failure_count = 0;
                         self.outcomes.add_success(tag);
                     }
-                }
-
-                if result.is_ok() && self.outcomes.error_in_success.is_none() && has_error_key(line) {
-                    self.outcomes.error_in_success = Some(shorten_line(line.trim_ascii()));
                 }
 
                 self.note_response(index, result.as_ref().err().map(|rejection| rejection.code), now);

@@ -15,7 +15,9 @@ use rumormill_node::base::text::printable;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
 
-use super::output::{Findings, explain_empty_pass, find_difference, parse_findings};
+use super::output::{
+    Findings, describe_missing_program, explain_empty_pass, find_difference, parse_findings,
+};
 use super::{Examiner, Stopped};
 use crate::deployment::Check;
 use crate::deployment::templates::RequestTemplate;
@@ -554,6 +556,18 @@ impl Examiner<'_, '_> {
 
             let quote = (!is_complete).then(|| ("The check printed", end.last_lines()));
             return to_wrong_answer(failure, quote, output_hash);
+        }
+
+        for (host, end) in results {
+            if let Some(text) = describe_missing_program(end) {
+                let text = name_place(check, *host) + &text;
+                let failure = to_failure(name, text, "a program was not found".to_owned(), &[*host]);
+                return to_wrong_answer(
+                    CheckFailure { outlook: Outlook::Final, ..failure },
+                    None,
+                    output_hash,
+                );
+            }
         }
 
         if check.equal

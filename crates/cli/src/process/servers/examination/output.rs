@@ -76,6 +76,17 @@ pub(super) fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usiz
     }
 }
 
+/// Says which program the shell has not found, if any. In a pipe, the exit status does not show that.
+pub(super) fn describe_missing_program(end: &TaskEnd) -> Option<String> {
+    let line = end.stderr.iter().find(|line| {
+        line.ends_with(": command not found") || (line.contains("sh: ") && line.ends_with(": not found"))
+    })?;
+    Some(format!(
+        "the check printed `{}`; install that program, or correct its path",
+        shorten_line(line.as_bytes())
+    ))
+}
+
 /// Says why a check that has passed could not have failed.
 /// A pipe has the status of its last command, and so hides the errors of others.
 pub(super) fn explain_empty_pass(
@@ -85,16 +96,6 @@ pub(super) fn explain_empty_pass(
 ) -> Option<String> {
     let (first_host, first) = results.first()?;
     let quote = |line: &str| format!("`{}`", shorten_line(line.as_bytes()));
-    let is_missing_command = |line: &&String| {
-        line.ends_with(": command not found") || (line.contains("sh: ") && line.ends_with(": not found"))
-    };
-    if let Some(line) = results.iter().flat_map(|(_, end)| &end.stderr).find(is_missing_command) {
-        return Some(format!(
-            "it passed, but printed {}; install that program, or correct its path",
-            quote(line)
-        ));
-    }
-
     let is_error = |line: &&String| ERROR_WORDS.iter().any(|word| line.to_lowercase().contains(word));
     if matches!(check.demand, Demand::Prints(_))
         && let Some(line) = results.iter().flat_map(|(_, end)| &end.stderr).find(is_error)
