@@ -186,7 +186,7 @@ for line in sys.stdin:
         }
 
         let workspace = Workspace::with("node.py", NODE);
-        for time in choose_cases(1, ["", "--virtual"]) {
+        for time in choose_cases(1, ["--virtual", ""]) {
             let test =
                 format!("$RUMORMILL test -w echo --node-count 2 --rate 20 --time-limit 1 --json {time}");
             let report =

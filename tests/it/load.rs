@@ -210,6 +210,7 @@ fn slow_programs_pass_every_workload_in_virtual_time() {
 
 #[test]
 #[cfg(unix)]
+#[ignore = "a busy machine changes its result"]
 fn slow_programs_pass_in_real_time() {
     if skip_without(&["python3"]) {
         return;

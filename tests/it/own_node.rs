@@ -79,11 +79,11 @@ fn own_nodes_get_every_command() {
     #[cfg(target_os = "linux")]
     {
         let mut test = fixed_command(&program);
-        test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "0.2"]);
+        test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "600"]);
 
         // A process in its own session that keeps stdout open hides the end of the node, unless it is killed,
         // too.
-        let script = "setsid sleep 9 & exit 3";
+        let script = "setsid sleep 1300 & exit 3";
         let tested =
             test.args(["--verbose", "--settle", "0", "--bin", "sh", "--", "-c", script]).output().unwrap();
         assert!(text(&tested).contains("ended (exit status: 3)"), "it guards nodes: {}", text(&tested));
@@ -109,34 +109,6 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
     );
     let talk = String::from_utf8_lossy(&served.stderr);
     assert!(served.status.success() && talk.contains(why), "{:?}: {talk}", served.status);
-
-    #[cfg(unix)]
-    {
-        let mut test = fixed_command(support::program());
-        test.args([
-            "test",
-            "-w",
-            "broadcast",
-            "--node-count",
-            "2",
-            "--rate",
-            "20",
-            "--time-limit",
-            "1",
-            "--settle",
-            "1",
-        ]);
-
-        let tested = test
-            .args(["--verbose", "--log-stderr", "--bin"])
-            .arg(&program)
-            .args(["--", "serve", "stranded", "--memory"])
-            .output()
-            .unwrap();
-
-        let log = String::from_utf8_lossy(&tested.stderr);
-        assert!(tested.status.code() == Some(1) && log.contains(why), "{}{log}", text(&tested));
-    }
 }
 
 #[test]

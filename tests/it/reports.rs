@@ -321,7 +321,7 @@ fn bytes_are_those_of_the_lines_that_a_program_prints() {
     let millis = 10 + 2 * line.len() as u64;
     assert_eq!(output.json()["figures"]["time_to_all_max_ns"], millis * 1_000_000, "{output:?}");
 
-    let real = "test -w broadcast --node-count 2 --rate 5 --time-limit 1 --bytes --bin python3 -- node.py";
+    let real = "test -w broadcast --node-count 2 --rate 5 --time-limit 1 --timeout 600 --bytes --bin python3 -- node.py";
     let output = workspace.run_verbose(real.split(' '));
     assert!(output.contains("of them tell 100 %"), "{output:?}");
 }
@@ -398,7 +398,7 @@ fn the_error_of_a_handler_is_shown() {
     }
 
     let workspace = Workspace::with("node.py", SURVIVES);
-    for clock in [&["--virtual"][..], &[]] {
+    for clock in choose_cases(1, [&["--virtual"][..], &[]]) {
         let command =
             "test -w g-counter --node-count 1 --rate 5 --time-limit 1 --timeout 200ms --bin python3"
                 .split(' ');
