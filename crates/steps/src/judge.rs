@@ -165,14 +165,15 @@ fn judge_unknowns(
         return None;
     }
 
-    let faults = Faults::new(context, session.outline().recovery_time.into());
+    let mut faults = Faults::new(context, session.outline().recovery_time.into());
     let mut request_times = BTreeMap::<NodeId, Vec<Time>>::new();
     for entry in history {
         request_times.entry(entry.node).or_default().push(entry.invoked.at);
     }
 
     for (node, unknown) in unknowns {
-        let Some(kind) = faults.find_flaw(unknown, request_times.entry(node).or_default()) else { continue };
+        let requests = request_times.entry(node).or_default();
+        let Some(kind) = faults.find_flaw(node, unknown, requests) else { continue };
         if kind == FailureKind::WrongClock && !settings.forbids_clock_errors {
             forgive(context, Forgivable::ClockError, 1);
             continue;

@@ -18,12 +18,19 @@ pub struct Causes {
     faulted_at: Option<Time>,
 }
 
+/// The number of a closed connection within its run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClosingId(pub u64);
+
 /// What may have made one step fail.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct SeenCauses {
     /// The time of the latest fault that the hosts have seen.
     pub faulted_at: Option<Time>,
-    pub has_closed_connection: bool,
+    /// The connections that one end has closed, and that the other has not replaced.
+    pub closings: Vec<ClosingId>,
+    /// Whether a session on UDP may have expired.
+    pub has_expired_session: bool,
 }
 
 impl Causes {

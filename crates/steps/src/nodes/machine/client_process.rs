@@ -158,7 +158,7 @@ impl<N: Node> Process for ClientProcess<N> {
         } else {
             progress.causes.borrow().faulted_at()
         };
-        SeenCauses { faulted_at, has_closed_connection: false }
+        SeenCauses { faulted_at, ..SeenCauses::default() }
     }
 
     fn begin_step(&self, attempt: Attempt) {

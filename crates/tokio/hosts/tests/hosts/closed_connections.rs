@@ -1,5 +1,6 @@
 //! Which closed connections explain an unknown outcome, in runs without faults.
 
+use std::collections::VecDeque;
 use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -237,4 +238,67 @@ fn a_client_may_notice_a_kill_long_after_it() {
         );
     });
     assert_passes_without_warning(&report(test, 3));
+}
+
+/// Adds two servers, and a client that takes turns between its two connections to each. It replaces one after
+/// an error, unless it has the bug. `db0` closes its first two connections soon.
+fn add_pool(sim: &mut Sim, has_bug: bool, pause: Duration) {
+    const ADDRESSES: [&str; 4] = ["db0:7", "db1:7", "db0:7", "db1:7"];
+
+    let servers = rule_out_faults(sim).hosts::<()>("db", 2, async |index| {
+        let listener = TcpListener::bind("0.0.0.0:7").await?;
+        let refused_at = Arc::new(Mutex::new(Instant::now()));
+        let mut closings_left = if index == 0 { 2 } else { 0 };
+        loop {
+            let mut stream = listener.accept().await?.0;
+            if closings_left == 0 {
+                tokio::spawn(answer(stream, Manners::default(), Arc::clone(&refused_at)));
+                continue;
+            }
+            closings_left -= 1;
+            tokio::spawn(async move {
+                sleep(SECOND / 10).await;
+                stream.shutdown().await
+            });
+        }
+    });
+    servers.without_faults([Fault::Pause]);
+
+    let connect = async |_| {
+        let mut pool = VecDeque::new();
+        for address in ADDRESSES {
+            pool.push_back((address, TcpStream::connect(address).await.or_unknown()?));
+        }
+        sleep(SECOND / 5).await;
+        Ok((pool, Instant::now()))
+    };
+    let clients = sim.clients("app", 1, connect).without_faults([Fault::Pause]);
+    clients.step("ask", async move |(pool, used_at), _| {
+        if used_at.elapsed() < pause {
+            return Ok(());
+        }
+        *used_at = Instant::now();
+
+        pool.rotate_left(1);
+        let (address, stream) = &mut pool[0];
+        let result = ask(stream).await;
+        if result.is_err() && !has_bug {
+            *stream = TcpStream::connect(*address).await.or_unknown()?;
+        }
+        result
+    });
+}
+
+#[test]
+fn a_pool_must_replace_a_closed_connection() {
+    let test = new_test("keeps-closed", |sim| add_pool(sim, true, Duration::ZERO));
+    assert_says(Some(&report(test, 3)), &["FAIL", "`ask` on app", "long after the last possible cause"]);
+}
+
+#[test]
+fn a_pool_may_meet_each_closed_connection_however_late() {
+    for pause in [Duration::ZERO, 11 * SECOND] {
+        let test = new_test("replaces-closed", move |sim| add_pool(sim, false, pause));
+        assert_passes_without_warning(&report(test, 5));
+    }
 }

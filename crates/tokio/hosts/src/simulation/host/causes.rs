@@ -31,8 +31,8 @@ impl SystemCauses {
         let faulted_at = progress.causes.borrow().faulted_at();
         SeenCauses {
             faulted_at: if self.impaired_hosts.is_empty() { faulted_at } else { Some(progress.now.get()) },
-            has_closed_connection: self.closings.has_cause(host, began)
-                || self.silences.has_cause(host, began),
+            closings: self.closings.list_causes(host, began),
+            has_expired_session: self.silences.has_cause(host, began),
         }
     }
 }

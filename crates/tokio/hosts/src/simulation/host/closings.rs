@@ -6,12 +6,14 @@
 //!
 //! After half a second of idleness, hanging up on a request counts as such a closing, too. A closing no
 //! longer counts once the other end has dropped the connection, and has got data from that host again.
+//! Until then, the judge limits the errors that it explains.
 
 use std::collections::BTreeMap;
 
 use rumormill_node::NodeId;
 use rumormill_node::node::tcp::{Packet, PacketType};
 use rumormill_node::time::{Span, Time};
+use rumormill_steps::judge::causes::ClosingId;
 
 /// Time without data after which a server may also close a connection when the next request arrives.
 const IDLE_TIME: Span = Span::from_millis(500);
@@ -52,6 +54,8 @@ struct Closing {
     is_by_server: bool,
     /// When a request has arrived that has got no answer. The closing is no excuse for that step.
     asked_at: Option<Time>,
+    /// Whether the peer has sent anything on the connection since.
+    is_met: bool,
     /// When the peer has next got data from the closer, after both had given the connection up.
     replaced_at: Option<Time>,
 }
@@ -64,6 +68,10 @@ impl Closings {
     pub(crate) fn note_sent(&mut self, from: NodeId, to: NodeId, packet: &Packet, now: Time) {
         let sender = (from, packet.from.port());
         let key = to_key(sender, (to, packet.to.port()));
+        if matches!(packet.kind, PacketType::Data | PacketType::Close | PacketType::Reset) {
+            self.note_use(key, sender);
+        }
+
         match packet.kind {
             PacketType::Open => _ = self.connections.insert(key, Connection::new(sender, now)),
             PacketType::Data => {
@@ -93,6 +101,13 @@ impl Closings {
         }
     }
 
+    /// Notes that one end writes to a connection or drops it, which the other end may have closed.
+    fn note_use(&mut self, key: [Endpoint; 2], user: Endpoint) {
+        if let Some(Connection { closed_by: Some((closer, Some(index))), .. }) = self.connections.get(&key) {
+            self.closings[*index].is_met |= *closer != user;
+        }
+    }
+
     /// Notes that one end sends its last packet. The first end to do so closes the connection, and the second
     /// one removes it.
     fn note_end(&mut self, key: [Endpoint; 2], closer: Endpoint, kind: PacketType, now: Time) {
@@ -114,7 +129,14 @@ impl Closings {
         let asked_at = if is_excused { None } else { connection.asked_at };
 
         connection.closed_by = Some((closer, Some(self.closings.len())));
-        self.closings.push(Closing { closer: closer.0, peer, is_by_server, asked_at, replaced_at: None });
+        self.closings.push(Closing {
+            closer: closer.0,
+            peer,
+            is_by_server,
+            asked_at,
+            is_met: false,
+            replaced_at: None,
+        });
     }
 
     /// Removes a connection that both ends have given up.
@@ -136,15 +158,18 @@ impl Closings {
         });
     }
 
-    /// Returns whether a closed connection may have failed a step of this host that has begun at this time.
+    /// Returns the closed connections that may have failed a step of this host that has begun at this time.
     /// A closing counts unless it has cut off a request of that very step, a client has closed its connection
     /// to another host, or the connection was replaced before the step.
-    pub(crate) fn has_cause(&self, host: NodeId, began: Time) -> bool {
-        self.closings.iter().any(|closing| {
+    ///
+    /// A closing gets a new id when its peer meets it, so that the time to recover begins again.
+    pub(crate) fn list_causes(&self, host: NodeId, began: Time) -> Vec<ClosingId> {
+        let causes = (0..).zip(&self.closings).filter(|(_, closing)| {
             (closing.is_by_server || closing.peer == host)
                 && closing.asked_at.is_none_or(|at| at <= began)
                 && closing.replaced_at.is_none_or(|at| at >= began)
-        })
+        });
+        causes.map(|(index, closing)| ClosingId(2 * index + u64::from(closing.is_met))).collect()
     }
 }
 
