@@ -62,7 +62,7 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
         problems.extend(judge_delivery(session, history, events, context));
     }
     if problems.is_empty() {
-        problems.extend(find_unfinished_host(session, history, context));
+        problems.extend(find_unfinished_host(session, history, events, context));
     }
 
     if problems.is_empty() {
@@ -181,7 +181,7 @@ fn judge_unknowns(
 
         // A last step that has failed for too long is late even in a run without faults.
         let kind = if kind == FailureKind::Uncaused { unknown.failure.kind } else { kind };
-        let failure = Failure { kind, ..unknown.failure.clone() };
+        let failure = blame_deadlock(Failure { kind, ..unknown.failure.clone() }, events);
         *lock(&session.findings().last_failure) = Some(failure.clone());
         let end = unknown.period.end;
         let citation = cite_step(history, &failure).unwrap_or(Citation::at(end, node)).not_before(end);
@@ -195,6 +195,7 @@ fn judge_unknowns(
 fn find_unfinished_host(
     session: &dyn Session,
     history: &History,
+    events: &Events,
     context: &RunContext<'_>,
 ) -> Option<Problem> {
     // A late power loss makes the earlier final requests a part of the load, and later ones replace them.
@@ -212,12 +213,24 @@ fn find_unfinished_host(
 
     let (problem, step) = match &entry.outcome {
         Outcome::Ok(Response::NotYet(failure)) => {
+            let failure = &blame_deadlock(failure.clone(), events);
             *lock(&session.findings().last_failure) = Some(failure.clone());
             (to_problem(entry.node, failure), cite_step(history, failure))
         }
         _ => (to_problem(entry.node, &Failure { kind: FailureKind::NoEnd, ..Failure::default() }), None),
     };
     Some(context.cite(context.mark_eventual(problem), || step.unwrap_or(Citation::of(entry.invoked))))
+}
+
+/// Blames a closure that does not succeed on a deadlock, if the run has one. No retry or timeout cures that.
+fn blame_deadlock(failure: Failure, events: &Events) -> Failure {
+    for (_, _, event) in events {
+        if let Event::Deadlock(threads) = event {
+            let error = threads.places.clone();
+            return Failure { kind: FailureKind::Deadlock, culprit: Some(threads.host), error, ..failure };
+        }
+    }
+    failure
 }
 
 fn cite_step(history: &History, failure: &Failure) -> Option<Citation> {
@@ -252,6 +265,11 @@ pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
         FailureKind::Hang => {
             format!("{subject} ({place}) does not return. Look for a wait without a timeout")
         }
+        FailureKind::Deadlock => format!(
+            "{} has a deadlock, and {subject} ({place}) does not succeed: {}",
+            failure.culprit.unwrap_or(node),
+            failure.error
+        ),
         FailureKind::NoRecovery | FailureKind::BrokenClient => {
             format!("{subject} keeps failing at {place}: {error}")
         }

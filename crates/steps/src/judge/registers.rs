@@ -50,7 +50,7 @@ fn list_successes<'a>(
     let answered = history.iter().filter_map(|entry| Some((entry.node, find_success(entry)?)));
     let emitted = events.iter().filter_map(|(_, node, event)| match event {
         Event::Succeeds(success) => Some((*node, success)),
-        Event::Writes { .. } | Event::Fails(_) | Event::GivesUp(_) => None,
+        Event::Writes { .. } | Event::Fails(_) | Event::GivesUp(_) | Event::Deadlock(_) => None,
         Event::Sends(_) | Event::Acknowledged(_) | Event::Receives(_) => None,
         Event::Begins(_) | Event::Completes(_) | Event::Refused(_) => None,
     });

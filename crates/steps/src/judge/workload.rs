@@ -131,6 +131,24 @@ pub enum Event {
     Completes(TimedCall),
     /// Such a call has ended without an effect.
     Refused(TimedCall),
+    /// A host has a deadlock at the end of the run. That alone does not fail it.
+    Deadlock(StuckThreads),
+}
+
+/// Threads of one host that wait for locks, apparently forever.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StuckThreads {
+    pub host: NodeId,
+    /// The words for the place of each thread. They depend on the symbols of the program.
+    #[serde(skip)]
+    pub places: String,
+}
+
+/// As for [`Success`], the hash has only what is written as JSON.
+impl Hash for StuckThreads {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.host.hash(hasher);
+    }
 }
 
 /// A call on a register that has times of its own. It writes a value, finds one, or does both at one instant.
@@ -271,6 +289,8 @@ pub enum FailureKind {
     /// The steps or checks of a host wait for its `main`.
     NoState,
     Hang,
+    /// A closure does not succeed, and its culprit has a deadlock.
+    Deadlock,
     NoRecovery,
     /// The same for a client that is kept after unknown outcomes.
     BrokenClient,
@@ -305,7 +325,7 @@ impl Failure {
             BrokenClient => Some(Remedy::Reconnect),
             Late => Some(Remedy::RecoversWithin),
             Uncaused => Some(Remedy::Retry),
-            WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd | Divergence => None,
+            WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd | Divergence | Deadlock => None,
         }
     }
 
