@@ -3,6 +3,7 @@
 
 mod causes;
 mod closings;
+mod deadlocks;
 mod exit;
 mod idle_meter;
 pub(crate) mod machine;

@@ -1,10 +1,14 @@
 //! A deadlock is a failure that names its threads, and no limit of a smaller run replaces a failure.
 
+use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Condvar, Mutex, RwLock};
 use std::thread::{self, JoinHandle};
 
 use rumormill_hosts::probes::check;
-use rumormill_hosts::{Budget, Result};
+use rumormill_hosts::{Budget, OrUnknown as _, Result};
+use tokio::io::AsyncReadExt as _;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::timeout;
 
 use crate::{SECOND, assert_says, new_test, run_on_host};
 
@@ -35,7 +39,47 @@ fn threads_that_wait_for_each_other_are_named() {
         });
     });
     let report = check(test.seed(1), Budget::Cases(2)).unwrap_err().to_string();
-    assert_says(Some(&report), &["FAIL", "bank has had a deadlock", "waits in hosts::deadlocks::transfer"]);
+    assert_says(report.lines().find(|line| line.starts_with("FAIL")), &["bank has a deadlock"]);
+    assert_says(Some(&report), &["threads of `spawn_blocking` wait", "in hosts::deadlocks::transfer"]);
+    assert!(!report.contains("retry"), "{report}");
+}
+
+/// Returns the report of a test whose client gets no answer from a server that has started these threads.
+fn report_silent_server(name: &str, start_threads: fn() -> Sender<()>) -> String {
+    let test = new_test(name, move |sim| {
+        sim.host("bank", async move || Ok((start_threads(), TcpListener::bind("0.0.0.0:7").await?)));
+        sim.clients("app", 1, async |_| Ok(())).step("ask", async |(), _| {
+            let mut stream = TcpStream::connect("bank:7").await.or_unknown()?;
+            timeout(SECOND, stream.read_u8()).await.or_unknown()?.or_unknown().map(drop)
+        });
+    });
+    check(test.seed(1), Budget::Cases(1)).expect_err("no step succeeds").to_string()
+}
+
+#[test]
+fn a_deadlock_is_the_verdict_on_a_timeout_of_another_host() {
+    let report = report_silent_server("deadlocked-server", || {
+        start_transfers();
+        let (sender, jobs) = channel();
+        thread::spawn(move || jobs.recv());
+        sender
+    });
+    assert_says(Some(&report), &["bank has a deadlock", "`ask` on app"]);
+    assert!(!report.contains("retry"), "{report}");
+}
+
+#[test]
+fn idle_workers_that_share_the_lock_of_their_queue_are_no_deadlock() {
+    let report = report_silent_server("idle-workers", || {
+        let (sender, jobs) = channel();
+        let jobs = Arc::new(Mutex::new(jobs));
+        for _ in 0..3 {
+            let jobs = Arc::clone(&jobs);
+            thread::spawn(move || jobs.lock().unwrap().recv());
+        }
+        sender
+    });
+    assert!(report.contains("before any fault") && !report.contains("a deadlock"), "{report}");
 }
 
 #[test]

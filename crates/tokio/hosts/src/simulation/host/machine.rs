@@ -22,7 +22,7 @@ use rumormill_steps::channel::Record;
 use rumormill_steps::error::{text_of, to_error};
 use rumormill_steps::judge::causes::{FLOOD_STEPS, FLOOD_TIME};
 use rumormill_steps::judge::delivery::to_event;
-use rumormill_steps::judge::workload::{Request, Response, Steps, Success};
+use rumormill_steps::judge::workload::{Event, Request, Response, Steps, Success};
 use rumormill_steps::outline::RoleOutline;
 use rumormill_steps::plan::END_OF_RUN;
 use rumormill_steps::process::ending::{REPORT_DELAY, end_run};
@@ -293,8 +293,20 @@ impl Machine {
 
     fn answer_final_calls(&mut self, ctx: &mut Context<'_, Self>) {
         for call in std::mem::take(&mut self.final_calls) {
+            self.report_deadlock(ctx);
             ctx.reply(call, self.to_final_response(ctx.me(), ctx.host_time()));
             ctx.cancel_timer(Timer::Report);
+        }
+    }
+
+    /// Tells the judge of a deadlock on any host, whose own final request may have its answer already.
+    /// After a failure no thread gets a turn, so a long wait shows nothing.
+    fn report_deadlock(&self, ctx: &mut Context<'_, Self>) {
+        if self.run.progress.has_failed.get() {
+            return;
+        }
+        if let Some(threads) = self.run.deadlocks.borrow_mut().take_first(ctx.host_time()) {
+            ctx.emit(Event::Deadlock(threads));
         }
     }
 

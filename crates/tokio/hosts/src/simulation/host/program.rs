@@ -134,6 +134,7 @@ impl Program {
         run.note_lag(lag, ctx.host_time());
         self.process.note_failed_read(kernel.files.read_faults.failed_at);
         drop(kernel);
+        run.deadlocks.borrow_mut().observe(ctx.me(), &self.kernel, ctx.host_time());
 
         run.session.sharing.handoffs.pause(|| run.session.stop.get().is_some());
         assert!(run.session.stop.get().is_none(), "the test was refused");
@@ -179,6 +180,7 @@ impl Program {
         abandon_steps(&*self.process);
 
         let run = &self.process.run;
+        run.deadlocks.borrow_mut().forget(self.process.me);
         if lock(&self.kernel).files.has_open_files() {
             run.hosts_with_left_files.borrow_mut().insert(self.process.me);
         }

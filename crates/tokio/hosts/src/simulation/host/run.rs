@@ -22,6 +22,7 @@ use rumormill_steps::session::remedy::Remedy;
 use serde::{Deserialize, Serialize};
 
 use super::causes::SystemCauses;
+use super::deadlocks::Deadlocks;
 use super::idle_meter::IdleMeter;
 use super::time_meter::TimeMeter;
 use crate::Sim;
@@ -104,6 +105,7 @@ pub(crate) struct Run {
     /// What hosts have recorded on channels, if this is the run of a script.
     pub(crate) script_records: RefCell<Vec<(Time, NodeId, Event)>>,
     pub(super) system_causes: RefCell<SystemCauses>,
+    pub(super) deadlocks: RefCell<Deadlocks>,
     /// Whether a last step or a check keeps getting errors, which a restart after a disk error may cure.
     pub(crate) needs_restarts: Cell<bool>,
     /// When a fault has last stopped a read of a file, on any host.
@@ -149,6 +151,7 @@ impl Run {
             hosts_with_left_files: RefCell::default(),
             script_records: RefCell::default(),
             system_causes: RefCell::default(),
+            deadlocks: RefCell::default(),
             needs_restarts: Cell::new(false),
             read_failed_at: Cell::new(None),
             idle_meter: Cell::default(),

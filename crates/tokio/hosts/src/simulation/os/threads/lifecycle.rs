@@ -5,7 +5,7 @@
 //! parked, and is counted.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -159,17 +159,33 @@ fn leave_parked(threads: &[Arc<Thread>]) {
 
 /// Returns the words for the threads of the present process that wait for locks, if it has any.
 fn describe_lock_waits() -> Option<String> {
-    let waits = with_kernel(|kernel| kernel.threads.list_lock_waits())?;
-    let mut places = BTreeSet::new();
+    describe_waits(with_kernel(|kernel| kernel.threads.list_lock_waits())?)
+}
+
+/// Returns the same for the process of this table.
+pub(crate) fn describe_lock_waits_in(table: &ThreadTable) -> Option<String> {
+    describe_waits(table.list_lock_waits())
+}
+
+fn describe_waits(waits: Vec<(Arc<Thread>, Arc<CallSite>)>) -> Option<String> {
+    let mut counts = BTreeMap::new();
     for (thread, site) in waits {
         let caller = site
             .callers()
             .iter()
             .find(|caller| !caller.contains("parking_lot") && !caller.contains("lock_api"));
         let place = caller.map(|caller| format!(" in {caller}")).unwrap_or_default();
-        places.insert(format!("a thread {} waits{place}", describe_origin(&thread)));
+        *counts.entry((describe_origin(&thread), place)).or_insert(0) += 1;
     }
-    (!places.is_empty()).then(|| Vec::from_iter(places).join("; "))
+
+    let mut clauses = Vec::new();
+    for ((origin, place), count) in counts {
+        clauses.push(match count {
+            1 => format!("a thread {origin} waits{place}"),
+            _ => format!("{count} threads {origin} wait{place}"),
+        });
+    }
+    (!clauses.is_empty()).then(|| clauses.join("; "))
 }
 
 /// Returns the words for the threads that a blocked task waits for, if they are in a deadlock. The report

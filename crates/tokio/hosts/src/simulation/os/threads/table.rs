@@ -46,11 +46,19 @@ struct Entry {
     thread: Arc<Thread>,
     handle: pthread_t,
     wait: Wait,
+    waits_since: Time,
     deadline: Option<Time>,
-    /// The site of its wait, if that is one for a lock.
-    lock_site: Option<Arc<CallSite>>,
+    lock_wait: Option<LockWait>,
     /// `None` while its process lives.
     timeouts_left: Option<u32>,
+}
+
+/// A wait for a lock that has no timeout.
+struct LockWait {
+    site: Arc<CallSite>,
+    since: Time,
+    /// Whether there has been a moment at which no thread seemed able to release the lock.
+    is_suspect: bool,
 }
 
 /// The thread that gets the next turn.
@@ -156,8 +164,9 @@ impl ThreadTable {
             thread,
             handle,
             wait: Wait::Nothing,
+            waits_since: self.now,
             deadline: None,
-            lock_site: None,
+            lock_wait: None,
             timeouts_left,
         });
     }
@@ -199,6 +208,7 @@ impl ThreadTable {
         let Some(position) = self.find_position(thread) else { return };
         let entry = &mut self.entries[position];
         entry.wait = wait;
+        entry.waits_since = self.now;
         entry.deadline = timeout.map(|timeout| self.now + timeout.max(MIN_TIMEOUT));
         self.is_used_by_program |= !matches!(wait, Wait::Nothing | Wait::Closure(_));
     }
@@ -206,19 +216,40 @@ impl ThreadTable {
     /// Notes where a thread waits for a lock, or with `None` that it no longer does.
     pub(super) fn note_lock_wait(&mut self, thread: &Arc<Thread>, site: Option<Arc<CallSite>>) {
         if let Some(position) = self.find_position(thread) {
-            self.entries[position].lock_site = site;
+            self.entries[position].lock_wait =
+                site.map(|site| LockWait { site, since: self.now, is_suspect: false });
         }
     }
 
     /// Returns the threads that wait for a lock without a timeout, each with the site of its wait.
     pub(super) fn list_lock_waits(&self) -> Vec<(Arc<Thread>, Arc<CallSite>)> {
         let waiting = self.entries.iter().filter(|entry| !entry.is_woken());
-        waiting.filter_map(|entry| Some((Arc::clone(&entry.thread), entry.lock_site.clone()?))).collect()
+        waiting
+            .filter_map(|entry| {
+                Some((Arc::clone(&entry.thread), Arc::clone(&entry.lock_wait.as_ref()?.site)))
+            })
+            .collect()
+    }
+
+    /// Marks the waits for locks that may belong to a deadlock, and returns the beginning of the oldest.
+    pub(crate) fn mark_suspect_waits(&mut self) -> Option<Time> {
+        for position in 0..self.entries.len() {
+            let waiter = &self.entries[position];
+            let is_new_suspect = waiter.lock_wait.as_ref().is_some_and(|wait| {
+                !wait.is_suspect && !self.entries.iter().any(|other| other.may_release(waiter, wait.since))
+            });
+            if let Some(wait) = &mut self.entries[position].lock_wait {
+                wait.is_suspect |= is_new_suspect;
+            }
+        }
+
+        let waits = self.entries.iter().filter_map(|entry| entry.lock_wait.as_ref());
+        waits.filter(|wait| wait.is_suspect).map(|wait| wait.since).min()
     }
 
     /// Returns whether some threads wait for locks, and all other busy ones only join threads.
     pub(super) fn is_deadlocked(&self) -> bool {
-        let is_stuck = |entry: &Entry| entry.lock_site.is_some() || matches!(entry.wait, Wait::Join(_));
+        let is_stuck = |entry: &Entry| entry.lock_wait.is_some() || matches!(entry.wait, Wait::Join(_));
         !self.list_lock_waits().is_empty()
             && self.entries.iter().all(|entry| !entry.is_busy() || is_stuck(entry))
     }
@@ -356,6 +387,23 @@ impl Entry {
     /// Returns whether it does more than wait for a closure of `spawn_blocking`.
     fn is_busy(&self) -> bool {
         !matches!(self.wait, Wait::Closure(_))
+    }
+
+    /// Returns whether it may own the lock for which a thread has waited since this time, and release it.
+    ///
+    /// A futex does not tell its owner. A thread may be slow while it has a lock. And idle workers often wait
+    /// for the lock of their queue, which one of them holds while it waits for a job.
+    fn may_release(&self, waiter: &Entry, since: Time) -> bool {
+        let find_origin = |entry: &Entry| entry.thread.origin.as_ref().map(Arc::as_ptr);
+        let is_sibling = find_origin(self) == find_origin(waiter);
+        match self.wait {
+            Wait::Closure(_) | Wait::Join(_) => false,
+            Wait::Futex(_) if self.lock_wait.is_some() => false,
+            Wait::Futex(_) => is_sibling,
+            Wait::Nothing | Wait::Lag | Wait::Sleep | Wait::Sync(_) => {
+                is_sibling || self.waits_since <= since
+            }
+        }
     }
 
     fn find_deadline(&self) -> Option<Time> {
