@@ -1,6 +1,6 @@
 //! A runtime with a paused clock, whose time and choices follow from the handlers of its node.
 //!
-//! It relies on behaviour which tokio does not promise, so each process checks that once.
+//! It relies on behaviour which tokio does not promise, so each process [checks](probes) that once.
 //!
 //! What each handler passes is `#[inline]`. So it and the generic code of tokio get the optimisation of
 //! `rumormill-hosts`, which is higher than that of this package in the builds of tests.
@@ -11,14 +11,15 @@ use std::panic::Location;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, LazyLock, mpsc};
+use std::sync::{Arc, mpsc};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
 use rumormill_node::node::adapters::BlockingWait;
 use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
-use tokio::runtime::event_loop::LocalEventLoop;
+// With an older tokio, the compiler's error shows the next line, and so its comment.
+use tokio::runtime::event_loop::LocalEventLoop; // `--cfg tokio_unstable` needs tokio 1.55 or later: update it
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics};
 
 use super::Turn;
@@ -29,19 +30,20 @@ mod budget;
 mod cleanup;
 mod order;
 mod panics;
+mod probes;
 mod shutdown;
 mod tasks;
 mod threads;
 
 #[cfg(unix)]
 pub use aborts::is_crashing;
-use budget::{MAX_LEFT, lower_budget, spend_budget};
 use cleanup::register_cleanup;
 pub use cleanup::{CleanupStep, clean_up, defer_cleanup, is_cleaner, leave_cleaner_behind};
 use order::Order;
 use panics::{end_poll, ignore_panic, install_panic_filter, poll_method, propagate_panics};
+use probes::{check_tokio, find_full_budget};
 use tasks::{Method, Tasks};
-use threads::{Shared, adopt_thread, check_blocking_task, control_threads, leak_blocking_task};
+use threads::{Failure, Shared, adopt_thread, check_blocking_task, control_threads, leak_blocking_task};
 
 /// Minimum time for which slow tasks wait.
 const MIN_LAG: Span = Span::from_nanos(100_000);
@@ -51,12 +53,6 @@ const POLLS_PER_MILLISECOND: usize = 200;
 const MAX_BUSY_MILLISECONDS: u32 = 1_000;
 /// Minimum delay of a timer. On a clock that drifts, a shorter one may be rounded to nothing.
 const MIN_DELAY: Span = Span::from_nanos(1_000);
-
-const MISFIT: &str = "this version of tokio schedules in a way that rumormill-tokio cannot simulate. Update \
-    rumormill-tokio, or run `cargo update tokio --precise 1.55.1`";
-
-/// The number of operations after which tokio makes a task yield. `None` if tokio does not fit.
-static BUDGET: LazyLock<Option<u64>> = LazyLock::new(probe_tokio);
 
 thread_local! {
     /// Where the task that was polled last has been spawned.
@@ -137,7 +133,7 @@ impl Simulated {
         );
         install_panic_filter();
         register_cleanup();
-        assert!(BUDGET.is_some(), "{MISFIT}");
+        check_tokio();
         Simulated::new(now, seed, allowed_panics, sockets)
     }
 
@@ -429,7 +425,7 @@ fn advance_clock(elapsed: Span) {
 fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
     LAST_TASK.set(Some(spawned_at));
     tasks::note_poll(id, spawned_at);
-    order::begin_poll(id, || BUDGET.unwrap_or(0));
+    order::begin_poll(id, find_full_budget);
 }
 
 /// Makes a runtime report the beginning and the end of each poll, and the end of each task.
@@ -444,32 +440,6 @@ fn observe_tasks(builder: &mut Builder) {
             tasks::note_end(task.id());
             check_blocking_task(task.spawned_at());
         });
-}
-
-/// Returns the budget of a task, if it can be lowered, and if the clock stands still while a task sleeps.
-fn probe_tokio() -> Option<u64> {
-    const MAX_BUDGET: u64 = 10_000;
-    const SLEEP: Duration = Duration::from_millis(10);
-
-    let mut runtime = Simulated::new(Time::ZERO, 0, &[], None);
-    let (sender, budget) = mpsc::channel();
-    runtime.tokio.spawn_local(tokio::task::coop::unconstrained(async { tokio::time::sleep(SLEEP).await }));
-    runtime.tokio.spawn_local(async move {
-        let full = spend_budget(MAX_BUDGET);
-        for left in 0..=MAX_LEFT {
-            let count_left = async move {
-                lower_budget(full, left);
-                spend_budget(MAX_BUDGET)
-            };
-            if tokio::task::spawn_local(count_left).await.ok() != Some(left) {
-                return;
-            }
-        }
-        _ = sender.send(full);
-    });
-
-    let is_clock_held = runtime.poll_tasks(Order::Usual, &mut || {}) == Some(SLEEP);
-    if is_clock_held { budget.try_recv().ok() } else { None }
 }
 
 /// Returns the words for the task that was polled last, or `methods` if [`spawn`] has spawned it.
