@@ -15,6 +15,7 @@ pub mod handler_status;
 pub mod output;
 pub mod overflow_checks;
 pub mod panics;
+pub mod real_files;
 pub mod replay_request;
 pub mod shell;
 pub mod stack_text;

@@ -2,8 +2,10 @@
 #![allow(clippy::unwrap_used, reason = "a test may stop at what it did not expect")]
 
 use std::io::Write as _;
+use std::path::Path;
 
 use rumormill::cluster::{Cluster, ms};
+use rumormill_harness::real_files::FileUse;
 use rumormill_node::Members;
 use rumormill_node::driver::{Action, Driver};
 use rumormill_node::fs::{self, File, Root};
@@ -13,6 +15,8 @@ use rumormill_node::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::LINUX_TIMEOUTS;
 use rumormill_tokio::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+use crate::script::catch_failure;
 
 /// A node that does what each request names. It greets each stream with "a", saves, and then sends "b".
 /// On a second port it saves, closes the stream, and saves again.
@@ -174,5 +178,50 @@ fn solo_and_real_nodes_have_the_same_calls() {
             driver.fire_timers(driver.next_timer().unwrap());
         }
         assert_eq!(std::fs::read(folder.path().join("log")).unwrap(), b"record");
+    }
+}
+
+/// A node that stores each request in a real file if its setting says so, and reads a fixed one anyway.
+struct RealStore(bool);
+
+fn to_real_path() -> String {
+    format!("{}/real-store", env!("CARGO_TARGET_TMPDIR"))
+}
+
+impl AsyncNode for RealStore {
+    type Workload = Echo;
+    type Config = bool;
+    type Message = ();
+    type Durable = ();
+
+    async fn start(host: Host<Self>) -> Self {
+        std::fs::read("Cargo.toml").unwrap();
+        RealStore(*host.config())
+    }
+
+    async fn on_request(&self, Request::Echo { echo }: Request) -> Result<Response, Rejection> {
+        if self.0 {
+            std::fs::write(to_real_path(), "a").unwrap();
+        }
+        Ok(Response::EchoOk { echo })
+    }
+}
+
+#[test]
+fn a_node_may_read_real_files_but_keep_no_data_there() {
+    let check = |stores: bool| {
+        let scenario = format!(
+            r#"{{ "name": "real-files", "nodes": 1, "protocol": {{ "store": {stores} }}, "workload": {{ "echo": {{}} }} }}"#
+        );
+        rumormill::run::assert_seeds_pass::<Async<RealStore>>(&scenario, 0..1);
+    };
+    check(false);
+
+    // The system may count no writes, and other tests may write to a file that is the output.
+    let file_use = FileUse::measure();
+    std::fs::write(to_real_path(), std::fs::read("Cargo.toml").unwrap()).unwrap();
+    let has_file_as_output = [1, 2].iter().any(|fd| Path::new(&format!("/proc/self/fd/{fd}")).is_file());
+    if file_use.is_some_and(|earlier| earlier.has_stored_data()) && !has_file_as_output {
+        assert!(catch_failure(|| check(true)).contains("reads and writes real files"));
     }
 }

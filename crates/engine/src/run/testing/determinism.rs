@@ -1,6 +1,7 @@
 //! The determinism check for tests, and the message that explains a divergence.
 
 use rumormill_harness::panics::QuietThread;
+use rumormill_harness::real_files::FileUse;
 use rumormill_node::node::ambient::AmbientKind;
 
 use crate::run::judging::Summary;
@@ -17,6 +18,10 @@ use stream_bytes::StreamBytes;
 
 /// Maximum number of reruns in search of the first diverging event.
 const MAX_REPETITIONS: usize = 5;
+
+const REAL_FILES: &str = "a handler reads and writes real files, which no simulated crash can lose and all runs \
+    share. Set `FILES` in the node, and use `rumormill_node::fs` in place of `std::fs`. If the node only writes a \
+    log there, `.once()` turns this check off";
 
 /// How the second run of a scenario compares with the first.
 #[derive(Debug)]
@@ -54,16 +59,22 @@ pub fn repeat_run(protocol: &dyn Protocol, scenario: &Scenario) -> (Summary, Rep
 }
 
 /// Runs a scenario twice, and returns a warning if only their bytes differ. The error describes how their
-/// events do.
+/// events do, or says that the nodes keep data in real files.
 pub(crate) fn check_scenario(
     protocol: &dyn Protocol,
     ambient: AmbientKind,
     scenario: &Scenario,
 ) -> Result<Option<String>, String> {
-    match repeat_run(protocol, scenario) {
-        (_, Repetition::Same) => Ok(None),
-        (_, Repetition::OtherBytes(warning)) => Ok(Some(warning)),
-        (_, Repetition::OtherEvents) => {
+    let file_use = FileUse::measure();
+    let (_, repetition) = repeat_run(protocol, scenario);
+    if file_use.is_some_and(|earlier| earlier.has_stored_data()) {
+        return Err(REAL_FILES.to_owned());
+    }
+
+    match repetition {
+        Repetition::Same => Ok(None),
+        Repetition::OtherBytes(warning) => Ok(Some(warning)),
+        Repetition::OtherEvents => {
             let _quiet = QuietThread::begin();
             Err(describe_difference(ambient, &|observer| _ = protocol.run(scenario, None, Some(observer))))
         }
