@@ -184,3 +184,8 @@ pub fn is_over_limit() -> bool {
 pub fn to_inode(metadata: &Metadata) -> Option<u64> {
     metadata.inode
 }
+
+/// Returns the number of hard links that ext4 would report for a file or a folder in memory.
+pub fn count_links(metadata: &Metadata) -> Option<u32> {
+    metadata.inode.and_then(|inode| with_view(|view| view.count_links(inode)))
+}

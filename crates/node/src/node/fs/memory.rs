@@ -185,6 +185,16 @@ impl View {
         self.has_met_fault && !self.is_over_limit
     }
 
+    /// A folder that has a name is also linked by its `.`, and by the `..` of each folder in it.
+    pub(super) fn count_links(&self, inode: Inode) -> u32 {
+        let name_count = self.usages.get(&inode).map_or(0, |usage| usage.name_count);
+        let Some(entries) = self.tree.folders.get(&inode).filter(|_| name_count > 0) else {
+            return name_count;
+        };
+        let folder_count = entries.values().filter(|entry| self.tree.is_folder(**entry)).count();
+        name_count + 1 + folder_count as u32
+    }
+
     fn take_number(&mut self) -> u64 {
         self.last_number += 1;
         self.last_number

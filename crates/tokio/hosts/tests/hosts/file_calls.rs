@@ -267,6 +267,43 @@ fn files_have_the_times_of_their_host() {
     assert_eq!(run_on_host(code), None);
 }
 
+/// Lock files and readers of logs learn in this way that their file is gone. Real file systems differ in the
+/// links of folders, so the real disk is no oracle.
+#[test]
+#[expect(unsafe_code, reason = "it calls the C library")]
+fn what_is_removed_or_replaced_has_no_link() {
+    fn count_links(file: &File) -> io::Result<u64> {
+        // SAFETY: zeros are a valid status, and the call only writes to it.
+        let status = unsafe {
+            let mut status = std::mem::zeroed();
+            libc::fstat(file.as_raw_fd(), &mut status);
+            status
+        };
+        // The standard library calls `statx`.
+        let count = file.metadata()?.nlink();
+        assert_eq!(status.st_nlink, count as libc::nlink_t);
+        Ok(count)
+    }
+
+    let code = async || {
+        let old = File::create("log")?;
+        let new = File::create("draft")?;
+        fs::rename("draft", "log")?;
+        assert_eq!((count_links(&old)?, count_links(&new)?), (0, 1));
+        fs::remove_file("log")?;
+        assert_eq!(count_links(&new)?, 0);
+
+        fs::create_dir_all("data/inner")?;
+        let outer = File::open("data")?;
+        let inner = File::open("data/inner")?;
+        assert_eq!((count_links(&outer)?, count_links(&inner)?), (3, 2));
+        fs::remove_dir("data/inner")?;
+        assert_eq!((count_links(&outer)?, count_links(&inner)?), (2, 0));
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
 #[test]
 fn a_host_has_a_working_folder_of_its_own() {
     let real = std::env::current_dir().unwrap();

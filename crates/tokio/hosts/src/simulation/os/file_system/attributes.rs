@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rumormill_node::fs::Metadata;
-use rumormill_node::node::file_support::to_inode;
+use rumormill_node::node::file_support::{count_links, to_inode};
 
 /// What one host keeps through all its starts.
 #[derive(Clone, Default)]
@@ -32,6 +32,8 @@ pub(crate) struct Status {
     pub(crate) device: u64,
     pub(crate) inode: u64,
     pub(crate) is_folder: bool,
+    /// It is 0 for an open one that has been removed or replaced.
+    pub(crate) link_count: u32,
     pub(crate) length: u64,
     pub(crate) attributes: FileAttributes,
 }
@@ -62,6 +64,7 @@ impl Attributes {
             device,
             inode: find_inode(metadata),
             is_folder: metadata.is_dir(),
+            link_count: count_links(metadata).expect("the files of a host are in memory"),
             length: metadata.len(),
             attributes: *self.of(metadata, now),
         }

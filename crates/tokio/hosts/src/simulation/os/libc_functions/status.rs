@@ -226,7 +226,7 @@ fn to_stat(status: &Status) -> libc::stat {
         unsafe { (std::mem::zeroed(), libc::geteuid(), libc::getegid()) };
     stat.st_dev = status.device;
     stat.st_ino = status.inode;
-    stat.st_nlink = 1;
+    stat.st_nlink = libc::nlink_t::from(status.link_count);
     stat.st_mode =
         status.attributes.permissions | if status.is_folder { libc::S_IFDIR } else { libc::S_IFREG };
     stat.st_uid = user;
@@ -247,7 +247,7 @@ fn to_statx(status: &Status) -> libc::statx {
     statx.stx_dev_major = libc::major(stat.st_dev);
     statx.stx_dev_minor = libc::minor(stat.st_dev);
     statx.stx_ino = stat.st_ino;
-    statx.stx_nlink = 1;
+    statx.stx_nlink = status.link_count;
     statx.stx_mode = stat.st_mode as u16;
     statx.stx_uid = stat.st_uid;
     statx.stx_gid = stat.st_gid;
