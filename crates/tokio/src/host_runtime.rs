@@ -88,6 +88,11 @@ impl HostRuntime {
         self.0.has_unlisted_panic()
     }
 
+    /// Returns the place of the panic that has ended a task of [`spawn`](HostRuntime::spawn), if one has.
+    pub fn find_method_panic(&self) -> Option<&str> {
+        self.0.find_method_panic()
+    }
+
     /// Returns the steps that drop all tasks, and then `state`.
     pub fn into_cleanup_steps(self, state: impl Sized + 'static) -> Vec<CleanupStep> {
         self.0.into_cleanup_steps(state)

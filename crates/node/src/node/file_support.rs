@@ -16,9 +16,9 @@ pub use super::fs::{
     disk::FileDisk,
     faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
     hosting::{
-        EndedFiles, RunningSync, count_calls, count_links, evict_pages, has_disk_waiters, has_synced,
-        is_over_limit, may_stop, note_after_calls, report_failed_read, report_short_write, stall, to_inode,
-        wait_for_calls, wake_tasks,
+        EndedFiles, RunningSync, count_calls, count_links, evict_pages, forbid_stop, has_disk_waiters,
+        has_synced, is_over_limit, may_stop, note_after_calls, report_failed_read, report_short_write, stall,
+        to_inode, wait_for_calls, wake_tasks,
     },
     root::{Root, Scope, enter},
 };

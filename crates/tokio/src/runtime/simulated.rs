@@ -205,6 +205,14 @@ impl Simulated {
         self.shared.has_unlisted_panic.load(Ordering::Relaxed)
     }
 
+    /// Returns the place of the panic that has ended one of the node's methods, if it has failed with one.
+    pub(crate) fn find_method_panic(&self) -> Option<&str> {
+        match self.shared.failure.get()? {
+            Failure::Panic { site, .. } => (!self.has_unlisted_panic()).then_some(&site.place),
+            Failure::File | Failure::Lookup | Failure::Wake => None,
+        }
+    }
+
     /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
     #[inline]
     pub(crate) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {

@@ -98,6 +98,11 @@ pub fn may_stop() -> bool {
     with_view(|view| view.excuses_panic()).unwrap_or(false)
 }
 
+/// Keeps the errors that the process has had from excusing its next panic.
+pub fn forbid_stop() {
+    with_view(|view| view.has_met_fault = false);
+}
+
 /// The files as a process has left them. Its threads and destructors work on this copy later, so they
 /// succeed, and change nothing.
 pub struct EndedFiles {

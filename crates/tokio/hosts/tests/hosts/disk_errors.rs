@@ -132,6 +132,17 @@ fn a_write_of_a_step_counts_although_the_step_panics_at_an_error() {
 }
 
 #[test]
+fn an_error_of_the_disk_excuses_no_assertion_of_a_step() {
+    assert_finds("ignored-error", &["assertion `left == right` failed"], |sim| {
+        sim.host("db", async || Ok(())).with_faults([Fault::FullDisk]).step("set", async |(), step| {
+            _ = store(step.id());
+            assert_eq!(fs::read("value").unwrap_or_default(), step.id().to_be_bytes());
+            Ok(())
+        });
+    });
+}
+
+#[test]
 fn a_host_may_be_slow_to_end_a_run_that_gets_a_late_power_loss() {
     assert_passes("slow-end", |sim| {
         sim.host("db", async || Ok(()))

@@ -13,7 +13,7 @@ use rumormill_node::NodeId;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::Context;
 use rumormill_node::node::adapters::{DetachedContext, PanicSite, log_queue};
-use rumormill_node::node::file_support::wake_tasks;
+use rumormill_node::node::file_support::{forbid_stop, wake_tasks};
 use rumormill_node::time::{Span, Time};
 use rumormill_tokio::host_runtime::{HostRuntime, Lags, MAX_LAG};
 
@@ -145,15 +145,27 @@ impl Program {
         let run = &self.process.run;
         let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
         run.session.note_host_text(text);
-        if !self.process.may_stop() {
+        if !self.process.may_stop() || self.is_assertion_of_test(text) {
             self.process.note_failed_start();
             if self.runtime.has_unlisted_panic() {
                 run.session.add_hint(Hint::UnlistedPanic(self.process.host_name()));
             }
             run.note_failure(format!("{me} panicked: {text}"));
+            forbid_stop();
             resume_unwind(panic);
         }
         self.process.push(Effect::Exit(to_error(text.to_owned(), self.process.role().place)));
+    }
+
+    /// Returns whether a panic is an assertion that has ended a step or a check, and is in the file of one.
+    /// That is a claim of the test, and no way to stop. Only its text tells it from the `unwrap` of an error.
+    fn is_assertion_of_test(&self, text: &str) -> bool {
+        let Some(place) = self.runtime.find_method_panic() else { return false };
+        let role = self.process.role();
+        let mut actions = role.steps.iter().chain(&role.checks);
+        text.starts_with("assertion ")
+            && !self.process.is_waiting_for_main()
+            && actions.any(|action| place.starts_with(action.place.file()))
     }
 
     /// Sets [`Timer::Wake`] to the delay of the tasks, or to an earlier timeout of a thread.
