@@ -293,7 +293,9 @@ fn to_identity(failure: &Failure) -> String {
         Error | CalmError | Exit => format!("{kind:?} at {place}, {words}"),
         // One defect gives both timeouts and refusals. So these are no further failure of a test.
         Uncaused | Late | WrongClock | NoRecovery | BrokenClient => format!("{kind:?} {words} at {place}"),
-        NoState | Hang | Script | ScriptHang | NoEnd | Divergence => format!("{kind:?} at {place}"),
+        NoState | Hang | Script | ScriptHang | NoEnd | Divergence | Deadlock => {
+            format!("{kind:?} at {place}")
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use super::adapters::SHUFFLED_SENDERS;
 use super::{Node, Outbox};
 use crate::base::hash::stable_hash;
 use crate::base::ratio::Chance;
@@ -16,6 +17,9 @@ use crate::base::time::Time;
 /// The probabilities of which a seed draws one for each path. Half are 0, because one path can hide the bug
 /// of another. None is 1, so that a node that retries makes progress.
 const DRAWN_CHANCES: [f64; 6] = [0.0, 0.0, 0.0, 0.03, 0.25, MAX_LASTING_CHANCE];
+
+/// The probability of [`SHUFFLED_SENDERS`] in each run. Neither order of the senders is rarer than the other.
+const SHUFFLE_CHANCE: f64 = 0.5;
 
 /// Maximum probability of a path that has been taken [`MAX_FORCED_USES`] times. So every retry ends, whether
 /// it is a loop in a handler or an exchange of messages.
@@ -137,6 +141,7 @@ impl SwitchState {
 
         let name_hash = stable_hash(name);
         let chance = match &self.chances {
+            RarePathChances::Drawn if name == SHUFFLED_SENDERS => Chance::new(SHUFFLE_CHANCE),
             RarePathChances::Drawn => {
                 let mut stream = Key::new(self.seed, "paths").with(name_hash).stream();
                 Chance::new(stream.pick_one(&DRAWN_CHANCES))

@@ -1,19 +1,15 @@
 //! Finds the calls that would excuse the failure of a test of nodes. The engine adds those that concern
-//! clocks and slow repairs.
+//! clocks, power losses and slow repairs.
 
-use rumormill_engine::run::search::cures::is_clean;
+use rumormill_engine::run::search::cures::{is_clean, with_longer_warmup};
 use rumormill_engine::run::strategy::test_search::TestSearch;
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::thread_pool::lock;
-use rumormill_node::time::Span;
 
 use super::session::NodeSession;
 use crate::Promise;
 use crate::judge::workload::{Failure, FailureKind};
 use crate::session::remedy::{Remedy, find_failure};
-
-/// The further time to start with which a run is tried.
-const TRIED_WARMUP: Span = Span::from_secs(120);
 
 /// Returns the row with the remedy for a shrunk run, or nothing if it has none.
 pub(super) fn describe_remedy(session: &NodeSession, search: &TestSearch, scenario: &Scenario) -> String {
@@ -43,23 +39,23 @@ fn find_remedy(
 
     // Other timing cures many a shrunk run by chance. So if a whole run fails without faults, that is tried.
     let protocol = session.protocol;
-    let has_faults = !scenario.faults.is_empty() || !scenario.deviations.is_empty();
-    let calm = if has_faults { None } else { search.draw_calm(scenario.seed) };
+    let calm = search.draw_calm(scenario.seed);
+    let calm_failure = calm.as_ref().and_then(|calm| find_failure(session, protocol, calm));
     let is_unknown = failure.kind != FailureKind::Error;
-    let tried = match calm.filter(|calm| find_failure(session, protocol, calm).is_some()) {
+    let tried = match calm.filter(|_| calm_failure.is_some()) {
         Some(calm) => find_remedy_without_faults(session, &calm),
         None => Some(Remedy::WithTimeout).filter(|it| is_unknown && it.cures(protocol, scenario)),
     };
 
     // The other remedies are those of tokio's errors and timeouts.
-    let of_failure = failure.find_remedy().filter(|it| ![Remedy::OrUnknown, Remedy::Timeout].contains(it));
+    let of_failure = calm_failure.as_ref().unwrap_or(failure).find_remedy();
+    let of_failure = of_failure.filter(|it| ![Remedy::OrUnknown, Remedy::Timeout].contains(it));
     tried.or_else(|| of_failure.filter(|remedy| remedy.cures(protocol, scenario)))
 }
 
 /// Returns a remedy for a run without faults that fails.
 fn find_remedy_without_faults(session: &NodeSession, calm: &Scenario) -> Option<Remedy> {
-    let later = Scenario { warmup: calm.warmup + TRIED_WARMUP, ..calm.clone() };
-    if is_clean(&session.protocol.run_for(&later, &[])) {
+    if is_clean(&session.protocol.run_for(&with_longer_warmup(calm), &[])) {
         return Some(Remedy::Warmup);
     }
 

@@ -1,5 +1,6 @@
 //! The stages of a test of nodes: saved failures, the engine's search, and the rules for a pass.
 
+use rumormill_engine::run::search::cures::find_cure_of_unserved;
 use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::run::strategy::further_failures::collect_reports;
 use rumormill_engine::run::strategy::test_search::{SearchEnd, TestSearch, run_quietly};
@@ -157,7 +158,9 @@ fn examine_unknown(session: &NodeSession, search: &TestSearch, scenario: &Scenar
         (Some(_), None) => "no request was acknowledged".to_owned(),
     };
     let tried = describe_runs(session, search);
-    format!("UNKNOWN  This test proves nothing: in too many runs {cause}.\n  tried   {tried}\n")
+    let note =
+        find_cure_of_unserved(session.protocol, scenario).map_or_default(|it| format!("  note    {it}\n"));
+    format!("UNKNOWN  This test proves nothing: in too many runs {cause}.\n  tried   {tried}\n{note}")
 }
 
 /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".

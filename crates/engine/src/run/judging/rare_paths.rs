@@ -17,14 +17,15 @@ pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
 impl Summary {
     pub(crate) fn set_rare_paths(&mut self, switch: Option<&RarePathSwitch>) {
         self.rare_paths = switch.map(RarePathSwitch::list_uses).unwrap_or_default();
+        // This path belongs to any pause, so its absence says nothing about the code of the nodes.
+        self.rare_paths.retain(|path| path.name != SHUFFLED_SENDERS || path.taken_count > 0);
     }
 }
 
 /// Returns the rare paths about which nodes have asked, and which no seed of the scenario takes.
 pub fn list_untried_paths(scenario: &Scenario, summary: &Summary) -> Vec<&'static str> {
     let never_taken = rare_path_uses(summary).iter().filter(|path| path.chance == Chance::NEVER);
-    // This path belongs to any pause, and says nothing about the code of the nodes.
-    let names: Vec<_> = never_taken.map(|path| path.name).filter(|name| *name != SHUFFLED_SENDERS).collect();
+    let names: Vec<_> = never_taken.map(|path| path.name).collect();
     // Most nodes have no rare paths, and then their settings need not be read.
     if names.is_empty() || scenario.protocol.draws_rare_paths() { Vec::new() } else { names }
 }

@@ -1,11 +1,12 @@
-//! The settings with which a failing run passes, because its nodes need more time or better clocks than the
-//! search has given them. A correct system may need one, so a report names each that it has seen work.
+//! The settings with which a run passes, because its nodes need more time or milder faults than the search
+//! has given them. A correct system may need one, so a report names each that it has seen work.
 //!
 //! Tests and hunts share this module. It changes only the scenario, and knows no step.
 
 use rumormill_harness::panics::QuietThread;
 
 use super::protocol::Protocol;
+use super::shrink::without_faults;
 use crate::base::ratio::Rate;
 use crate::base::time::Span;
 use crate::run::judging::Summary;
@@ -15,10 +16,12 @@ use crate::sim::fault::FaultKind;
 use crate::workload::Verdict;
 use crate::workload::forgiven::Forgivable;
 
-/// The further time to settle with which a run is tried.
+/// The further time to settle, to start and to answer with which a run is tried.
 const TRIED_SETTLE: Span = Span::from_secs(20 * 60);
+const TRIED_WARMUP: Span = Span::from_secs(120);
+const TRIED_TIMEOUT: Span = Span::from_secs(60);
 
-/// The events that this may cost in addition to twice those of the run.
+/// The events that a trial may cost in addition to twice those of the run.
 const SPARE_EVENTS: u64 = 200_000;
 
 /// A change of a test or a scenario.
@@ -27,7 +30,11 @@ enum Cure {
     /// Clocks run at the right speed.
     SteadyClocks,
     RightClocks,
+    /// Each crash is a kill.
+    NoPowerLoss,
     LongerSettling,
+    LongerWarmup,
+    LongerTimeout,
 }
 
 /// Returns a sentence for each cure of a run that has failed.
@@ -37,13 +44,25 @@ pub fn list_cures(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summar
         return Vec::new();
     }
 
+    let works = |cure: &Cure| cure.try_on(protocol, scenario, summary).is_some_and(|it| is_clean(&it));
+    let of_faults = [Cure::SteadyClocks, Cure::RightClocks, Cure::NoPowerLoss].into_iter().find(works);
+    let of_time =
+        Some(Cure::LongerSettling).filter(|_| summary.find_unsafe_problem().is_none()).filter(works);
+    of_faults.into_iter().chain(of_time).map(|cure| cure.describe(scenario)).collect()
+}
+
+/// Returns a sentence with the cure of a run that has served too little, if it also does so without faults.
+pub fn find_cure_of_unserved(protocol: &dyn Protocol, scenario: &Scenario) -> Option<String> {
+    if scenario.program.is_some() || scenario.has_steps() {
+        return None;
+    }
+
     let _quiet = QuietThread::begin();
-    let works = |cure: &Cure| {
-        cure.apply(scenario, summary).is_some_and(|cured| is_clean(&protocol.run_for(&cured, &[])))
-    };
-    let of_clocks = [Cure::SteadyClocks, Cure::RightClocks].into_iter().find(works);
-    let of_time = Some(Cure::LongerSettling).filter(works);
-    of_clocks.into_iter().chain(of_time).map(|cure| cure.describe(scenario)).collect()
+    let calm = Scenario { nemesis: None, ..without_faults(scenario) };
+    let summary = Some(protocol.run_for(&calm, &[])).filter(|it| it.verdict == Verdict::Unknown)?;
+    let works =
+        |cure: &Cure| cure.try_on(protocol, &calm, &summary).is_some_and(|it| it.verdict == Verdict::Pass);
+    [Cure::LongerWarmup, Cure::LongerTimeout].into_iter().find(works).map(|cure| cure.describe(scenario))
 }
 
 /// Returns whether a run has reached its end without a problem or a warning. A shrunk run often has no
@@ -54,39 +73,73 @@ pub fn is_clean(summary: &Summary) -> bool {
 }
 
 impl Cure {
-    /// Returns the scenario with this cure, or `None` if that has nothing to do with its failure.
-    fn apply(self, scenario: &Scenario, summary: &Summary) -> Option<Scenario> {
+    /// Repeats a run with this cure. Returns `None` if that would change nothing.
+    fn try_on(self, protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Option<Summary> {
+        let _quiet = QuietThread::begin();
+        let cured = self.apply(scenario);
+        let changes_time = matches!(self, Cure::LongerSettling | Cure::LongerWarmup | Cure::LongerTimeout);
+        if !changes_time && cured.faults == scenario.faults {
+            return None;
+        }
+
+        let max_events = scenario.max_events.min(2 * summary.counters.events + SPARE_EVENTS);
+        Some(protocol.run_for(&Scenario { max_events, ..cured }, &[]))
+    }
+
+    fn apply(self, scenario: &Scenario) -> Scenario {
         let mut cured = scenario.clone();
         match self {
             Cure::SteadyClocks => cured = with_steady_clocks(scenario),
             Cure::RightClocks => cured.faults.retain(|fault| !matches!(fault.fault, FaultKind::Skew(_))),
-            Cure::LongerSettling if summary.find_unsafe_problem().is_none() => {
-                cured.settle = scenario.settle + TRIED_SETTLE;
-                cured.max_events = scenario.max_events.min(2 * summary.counters.events + SPARE_EVENTS);
-                return Some(cured);
+            Cure::NoPowerLoss => {
+                for fault in &mut cured.faults {
+                    if let FaultKind::Crash(nodes) = &fault.fault {
+                        fault.fault = FaultKind::Kill(nodes.clone());
+                    }
+                }
             }
-            Cure::LongerSettling => {}
+            Cure::LongerSettling => cured.settle = scenario.settle + TRIED_SETTLE,
+            Cure::LongerWarmup => cured = with_longer_warmup(scenario),
+            Cure::LongerTimeout => cured.timeout = scenario.timeout + TRIED_TIMEOUT,
         }
-        (cured.faults != scenario.faults).then_some(cured)
+        cured
     }
 
     fn describe(self, scenario: &Scenario) -> String {
         let cause = match self {
             Cure::SteadyClocks => {
-                "the run passes if clocks run at the right speed. If the code may assume that, as a lease does"
+                "if clocks run at the right speed. If the code may assume that, as a lease does"
             }
-            Cure::RightClocks => "the run passes with right clocks. If the code may assume those",
-            Cure::LongerSettling => "the run passes with 20 more minutes. If a repair may take that long",
+            Cure::RightClocks => "with right clocks. If the code may assume those",
+            Cure::NoPowerLoss => {
+                "if unsynced writes survive. Sync them, or if a power loss need not be survived"
+            }
+            Cure::LongerSettling => "with 20 more minutes. If a repair may take that long",
+            Cure::LongerWarmup => "if the clients begin later. If the nodes may need that long to start",
+            Cure::LongerTimeout => "if the clients wait longer. If an answer may take that long",
         };
         let change = match (self, scenario.is_of_test()) {
             (Cure::SteadyClocks, true) => "add `.max_clock_drift(fraction)`",
             (Cure::RightClocks, true) => "add `.without_faults([Fault::ClockSkew])`",
-            (Cure::SteadyClocks | Cure::RightClocks, false) => r#"list `nemesis.kinds` without "skew""#,
+            (Cure::SteadyClocks | Cure::RightClocks, false) => {
+                "list the kinds of the `nemesis` without `skew`"
+            }
+            (Cure::NoPowerLoss, true) => "add `.without_faults([Fault::Crash])`",
+            (Cure::NoPowerLoss, false) => "list the kinds of the `nemesis` without those of crashes",
             (Cure::LongerSettling, true) => "add `.recovers_within(time)`",
-            (Cure::LongerSettling, false) => r#"write "settle": "20m" in the scenario"#,
+            (Cure::LongerSettling, false) => "raise the scenario's `settle`",
+            (Cure::LongerWarmup, true) => "add `sim.warmup(time)`",
+            (Cure::LongerWarmup, false) => "raise the scenario's `warmup`",
+            (Cure::LongerTimeout, true) => "raise the `timeout` with `sim.scenario`",
+            (Cure::LongerTimeout, false) => "raise the scenario's `timeout`",
         };
-        format!("{cause}, {change}")
+        format!("the run passes {cause}, {change}")
     }
+}
+
+/// Returns a scenario whose clients begin much later.
+pub fn with_longer_warmup(scenario: &Scenario) -> Scenario {
+    Scenario { warmup: scenario.warmup + TRIED_WARMUP, ..scenario.clone() }
 }
 
 /// Returns a scenario whose clocks keep their offsets, but run at the right speed.

@@ -8,6 +8,7 @@ use rumormill_node::node::adapters::{DEAD_STREAM_NOTE, DROPPED_CALL_NOTE};
 use serde::{Deserialize, Serialize};
 
 use super::advice::list_advice;
+use super::cures::find_cure_of_unserved;
 use super::protocol::Protocol;
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
@@ -39,7 +40,7 @@ pub struct RunQuotes {
     rejection: Option<CountedRejection>,
     /// Lines of the log, each with its node and its time. Of similar lines only the first is here.
     log: Vec<String>,
-    /// The rows `cause`, `cure` and `waiting`. They are not stored.
+    /// The rows `cause`, `cure`, `waiting` and `note`. They are not stored.
     #[serde(skip)]
     advice: Vec<(&'static str, String)>,
 }
@@ -65,7 +66,8 @@ impl RunQuotes {
         }
 
         let rejection = rejections.into_values().rev().max_by_key(|rejection| rejection.count);
-        let advice = [list_advice(&timeline, &summary), list_waiting_rows(&summary)].concat();
+        let cures = Vec::from_iter(find_cure_of_unserved(protocol, scenario).map(|cure| ("note", cure)));
+        let advice = [list_advice(&timeline, &summary), list_waiting_rows(&summary), cures].concat();
         RunQuotes { requests, timeouts, rejection, log, advice }
     }
 
