@@ -77,11 +77,10 @@ impl Line {
             Line::WithoutCrashes => (".without_faults", Some("`nemesis`")),
             Line::Tolerates(_) | Line::Wipes | Line::OnlyPauses | Line::StepsTakeSeconds(_) => return None,
         };
-        let is_of_clients = matches!(self, Line::LongerTimeout | Line::AtPrimary | Line::Retries);
-        match way {
-            Way::Workload if is_of_clients => None,
-            Way::Steps | Way::Workload => Some(call),
-            Way::Storms | Way::Hunt => key,
+        match (way, self) {
+            (Way::Workload, Line::LongerTimeout | Line::AtPrimary | Line::Retries) => key,
+            (Way::Steps | Way::Workload, _) => Some(call),
+            (Way::Storms | Way::Hunt, _) => key,
         }
     }
 }

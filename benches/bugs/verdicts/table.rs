@@ -19,8 +19,7 @@ fn list_stores() -> Vec<Row> {
         correct(ReportsTimeouts),
         correct(BatchesForMillis(50)),
         correct(BatchesForMillis(2_000)).with(LongerTimeout),
-        // A `Test` with a workload would need a scenario to change its timeout.
-        correct(BatchesForMillis(6_000)).with(LongerTimeout).only(&[Way::Steps, Way::Storms, Way::Hunt]),
+        correct(BatchesForMillis(6_000)).with(LongerTimeout),
         correct(SilentFollowers).with(AtPrimary),
         correct(RefusingFollowers).with(AtPrimary),
         correct(ReadOnlyFollowers).with(AtPrimary),

@@ -28,7 +28,7 @@ pub fn run_test(row: Row, way: Way) {
     match row.system {
         System::Store(behaviour) => assert_pass::<Store>(row, move |sim| {
             add_nodes(sim, row, Config { behaviour });
-            if has_steps { add_store_clients(sim, row) } else { _ = sim.workload() }
+            if has_steps { add_store_clients(sim, row) } else { add_store_workload(sim, row) }
         }),
         System::Set(behaviour) => assert_pass::<Set>(row, move |sim| {
             add_set_check(add_nodes(sim, row, Config { behaviour }), row);
@@ -76,6 +76,13 @@ fn adapt_client<N: Node>(client: &Client<N>, row: Row) -> Client<N> {
         Some(Line::LongerTimeout) => client.with_timeout(LONGER_TIMEOUT),
         Some(Line::AtPrimary) => client.at(PRIMARY),
         _ => client.clone(),
+    }
+}
+
+fn add_store_workload(sim: &mut Sim<Store>, row: Row) {
+    sim.workload();
+    if row.line == Some(Line::LongerTimeout) {
+        sim.scenario(&json!({ "timeout": Span::from(LONGER_TIMEOUT) }).to_string());
     }
 }
 

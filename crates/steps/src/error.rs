@@ -44,6 +44,11 @@ impl Error {
             None => false,
         }
     }
+
+    /// Returns this error of a closure for the step around it, which may have had other effects.
+    pub(crate) fn leave_closure(self) -> Error {
+        Error { refusal: self.refusal.filter(|refusal| *refusal != Refusal::Closure), ..self }
+    }
 }
 
 // These are functions, because users could call any public method.

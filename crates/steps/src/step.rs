@@ -9,9 +9,9 @@ use rumormill_engine::run::search::claims::Attempts;
 use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::rng::{Key, Stream};
 
-use crate::Result;
 use crate::call_counts::watch_calls;
 use crate::judge::workload::{Event, Execution, Reading, TimedCall};
+use crate::{Error, Result};
 
 /// The logarithm of the largest random size, 256 KiB. That is four times the buffer of a connection and the
 /// first window of HTTP/2.
@@ -186,7 +186,7 @@ impl Register<'_> {
     /// Runs a closure that reads the register, and returns its value, or `None` if it is empty.
     pub async fn read(self, read: impl AsyncFnOnce() -> Result<Option<u64>>) -> Result<Option<u64>> {
         let call = self.begin_call("read");
-        let value = read().await?;
+        let value = read().await.map_err(Error::leave_closure)?;
         self.complete_call("read", TimedCall { finds: Some(value.into()), ..call });
         Ok(value)
     }
@@ -233,7 +233,7 @@ impl Register<'_> {
         if result.as_ref().is_err_and(|error| error.rules_out_effect(calls)) {
             self.end_call(Event::Refused, call.clone());
         }
-        result
+        result.map_err(Error::leave_closure)
     }
 
     fn begin_call(&self, method: &'static str) -> TimedCall {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use rumormill_engine::run::search::plan::mix::Strategy;
 use rumormill_engine::run::search::plan::pace::Pace;
 use rumormill_engine::run::search::quotes::RunQuotes;
 use rumormill_engine::run::search::unknown_runs::UnknownCause;
@@ -420,8 +421,15 @@ impl HuntResult {
         } else if self.reached.has_few_successes() {
             Some(Obstacle::FewSuccesses)
         } else {
-            self.reached.claims.describe_unexercised().map(|_| Obstacle::UnexercisedClaim)
+            self.describe_unexercised().map(|_| Obstacle::UnexercisedClaim)
         }
+    }
+
+    /// Says which claim no run has exercised. An option of the hunt may have ruled out the loss of nodes.
+    pub(crate) fn describe_unexercised(&self) -> Option<String> {
+        let claims = &self.reached.claims;
+        let is_ruled_out = self.not_tried.iter().any(|entry| entry.what == Strategy::LastingOutages.name());
+        if is_ruled_out { claims.describe_unserved() } else { claims.describe_unexercised() }
     }
 
     pub(crate) fn verdict(&self) -> Verdict {

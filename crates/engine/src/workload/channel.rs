@@ -195,18 +195,18 @@ fn find_uncaused_disconnection(
     context: &RunContext<'_>,
 ) -> Option<Problem> {
     let calm_end = find_first_disturbance(context);
-    let &(at, node, _) =
-        events.iter().find(|(at, _, event)| *event == Event::Disconnected && *at < calm_end)?;
-
     let has_arrived = |entry: &Sending| {
         events.iter().any(|(.., event)| *event == Event::Received { message: message_of(entry) })
     };
-    let mut accepted = history.iter().filter(|entry| is_accepted(entry));
-    let in_use = accepted.rfind(|entry| {
-        let age = at.since(entry.invoked.at);
-        age > CLOSING_TIME && (age < MIN_IDLE_TIME || !has_arrived(entry))
-    })?;
+    let find_use = |at: Time| {
+        history.iter().filter(|entry| is_accepted(entry)).rfind(|entry| {
+            let age = at.since(entry.invoked.at);
+            age > CLOSING_TIME && (age < MIN_IDLE_TIME || !has_arrived(entry))
+        })
+    };
 
+    let mut ends = events.iter().filter(|(at, _, event)| *event == Event::Disconnected && *at < calm_end);
+    let (at, node, in_use) = ends.find_map(|&(at, node, _)| Some((at, node, find_use(at)?)))?;
     let text = format!("{node} gave up its connection while that was in use, although there was no fault");
     Some(
         context.cite(Problem::new(ProblemKind::GaveUp, text), || Citation::at(at, node).with(in_use.invoked)),

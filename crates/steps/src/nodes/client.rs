@@ -7,7 +7,7 @@ use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::run::search::claims::Attempts;
+use rumormill_engine::run::search::claims::{Attempts, counts_as_served};
 use rumormill_engine::watch::descriptions::payload_type;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::adapters::SLOW_CLIENTS;
@@ -104,7 +104,7 @@ impl<N: Node> Mailbox<N> {
         if code.is_some_and(ErrorCode::is_definite) {
             count_call(|counts| counts.rejections += 1);
         }
-        if !code.is_some_and(is_unknown_outcome) {
+        if code.is_none_or(counts_as_served) {
             self.attempts.borrow_mut().entry(number).and_modify(|(_, sum)| sum.add(Attempts::SUCCEEDED));
         }
     }

@@ -40,8 +40,10 @@ fn find_remedy(
     // Other timing cures many a shrunk run by chance. So if a whole run fails without faults, that is tried.
     let protocol = session.protocol;
     let calm = search.draw_calm(scenario.seed);
-    let calm_failure = calm.as_ref().and_then(|calm| find_failure(session, protocol, calm));
     let is_unknown = failure.kind != FailureKind::Error;
+    let is_alike =
+        |other: &Failure| other.place == failure.place || (is_unknown && other.kind != FailureKind::Error);
+    let calm_failure = calm.as_ref().and_then(|calm| find_failure(session, protocol, calm)).filter(is_alike);
     let tried = match calm.filter(|_| calm_failure.is_some()) {
         Some(calm) => find_remedy_without_faults(session, &calm),
         None => Some(Remedy::WithTimeout).filter(|it| is_unknown && it.cures(protocol, scenario)),

@@ -32,7 +32,7 @@ const COUNTING_SETTLE: Span = Span::from_secs(60);
 
 /// The keys that a test takes from a scenario file: always, and with a built-in workload.
 const TAKEN_KEYS: [&str; 5] = ["network", "disk", "faults", "nemesis", "tolerates"];
-const WORKLOAD_KEYS: [&str; 4] = ["workload", "topology", "may_retire", "must_answer"];
+const WORKLOAD_KEYS: [&str; 5] = ["workload", "topology", "timeout", "may_retire", "must_answer"];
 /// The keys that say nothing about a run.
 const LABEL_KEYS: [&str; 4] = ["$schema", "format", "name", "about"];
 

@@ -200,8 +200,8 @@ impl<N: Node> Sim<N> {
     }
 
     /// Takes the keys `network`, `disk`, `faults`, `nemesis` and `tolerates` from the text of a scenario
-    /// file, and with a [`workload`](Sim::workload) also `workload`, `topology`, `may_retire` and
-    /// `must_answer`. A pass names the keys that it has ignored.
+    /// file, and with a [`workload`](Sim::workload) also `workload`, `topology`, `timeout`, `may_retire`
+    /// and `must_answer`. A pass names the keys that it has ignored.
     pub fn scenario(&mut self, text: &str) -> &mut Sim<N> {
         self.scenario = Some(text.to_owned());
         self

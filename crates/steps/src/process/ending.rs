@@ -53,9 +53,11 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
 
     if duty.get() == Duty::Checks {
         for check in &process.role().checks {
-            for _ in list_rounds(&*process, Targets::All) {
+            let mut round = 0;
+            while process.begin_last_round(round, Targets::All) {
                 repeat_until_ok(&process, check).await;
                 progress.count_finished();
+                round += 1;
             }
         }
         duty.set(Duty::Steps);
@@ -84,11 +86,6 @@ pub async fn end_run<P: Process>(process: Rc<P>) {
     }
 }
 
-/// Returns the rounds of a check or of the last steps. Each aims the present task at its node.
-fn list_rounds(process: &impl Process, targets: Targets) -> impl Iterator<Item = usize> {
-    (0..).take_while(move |round| process.begin_last_round(*round, targets))
-}
-
 /// Waits until these messages have arrived, while consumers go on polling in their steps. If the messages do
 /// not arrive within seconds, it also repeats the checks, in which a consumer may poll, too.
 async fn await_messages<P: Process>(process: &Rc<P>, messages: &RefCell<Awaited>) {
@@ -115,16 +112,23 @@ async fn await_messages<P: Process>(process: &Rc<P>, messages: &RefCell<Awaited>
     }
 }
 
-/// Runs a step or a check for the messages that it may fetch. Other stages judge its errors.
+/// Runs a step or a check for the messages that it may fetch. Only the definite error of a step counts.
 async fn poll_once<P: Process>(process: &Rc<P>, action: &Action) {
-    if let Ok(success) = perform(process, action, Attempt::first(process.progress().take_new_id())).await {
-        announce_success(&**process, &success);
+    let began = process.progress().now.get();
+    match perform(process, action, Attempt::first(process.progress().take_new_id())).await {
+        Ok(success) => announce_success(&**process, &success),
+        Err(error) if action.name != EVENTUALLY => {
+            _ = judge_error(&**process, action.name, None, began, &error)
+        }
+        Err(_) => {}
     }
 }
 
 async fn take_each_step<P: Process>(process: &Rc<P>, pass: Pass) {
     let progress = process.progress();
-    for _ in list_rounds(&**process, Targets::Share) {
+    let mut round = 0;
+    while process.begin_last_round(round, Targets::Share) {
+        round += 1;
         for step in &process.role().steps {
             wait_until::<P>(|| progress.duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
             repeat_until_ok(process, step).await;

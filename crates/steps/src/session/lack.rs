@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use rumormill_engine::run::search::claims::Attempts;
+use rumormill_engine::run::search::claims::{Attempts, describe_unserved_type};
 use rumormill_engine::workload::Problem;
 use rumormill_harness::thread_pool::lock;
-use rumormill_node::base::text::printable;
 
 use super::Session;
 use super::step_counts::RareStep;
@@ -66,12 +65,7 @@ impl fmt::Display for StepLack {
                 f,
                 "no call of `{method}` on a register has succeeded. If the system lacks it, remove that call"
             ),
-            StepLack::Requests(name) => write!(
-                f,
-                "no request `{}` has succeeded. If the nodes mean to leave that type out, let them reject it with \
-                 error 10, `NotSupported`",
-                printable(name)
-            ),
+            StepLack::Requests(name) => f.write_str(&describe_unserved_type(name)),
             StepLack::Messages(channel) => write!(
                 f,
                 "no message on the channel `{channel}` was acknowledged and received. Call `record_send`, \

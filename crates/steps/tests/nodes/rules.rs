@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rumormill::prelude::*;
-use rumormill::test::Sim;
+use rumormill::test::{Sim, sleep};
 use serde::{Deserialize, Serialize};
 use support::capture_notes;
 
@@ -142,5 +142,42 @@ fn nodes_get_only_the_time_to_recover_that_their_test_claims() {
             add_client(sim);
         });
         assert_fails(test, &["busy"]);
+    });
+}
+
+#[test]
+fn a_step_may_take_half_a_minute() {
+    capture_notes(|| {
+        let test = new_test("long-step", |sim: &mut Sim<Server>| {
+            sim.nodes(1, Habit::StartsSlowly);
+            sim.clients("app", 1, async |client| Ok(client)).step("ping", async |client, _| {
+                sleep(Duration::from_secs(30)).await;
+                client.call(Ping::Ping).await.map(drop)
+            });
+        });
+        assert_eq!(check(test, 3), None);
+    });
+}
+
+#[test]
+fn a_saved_failure_is_outdated_without_the_claim_that_it_refutes() {
+    fn describe(sim: &mut Sim<Server>, tolerates: Option<u32>) {
+        let nodes = sim.nodes(3, Habit::StartsSlowly);
+        tolerates.map(|count| nodes.tolerates(count));
+        sim.clients("app", 1, async |client| Ok(client)).step("ping", async |client, _| {
+            for node in 0..3 {
+                client.at(NodeId(node)).call(Ping::Ping).await?;
+            }
+            Ok(())
+        });
+    }
+
+    capture_notes(|| {
+        assert_fails(new_test("claim", |sim| describe(sim, Some(1))), &["FAIL", "`ping` on app0"]);
+        assert_fails(
+            Test::new("claim", |sim| describe(sim, None)),
+            &["UNKNOWN", "no longer calls `.tolerates`"],
+        );
+        assert_eq!(check(Test::new("claim", |sim| describe(sim, Some(0))).seed(1), 3), None);
     });
 }

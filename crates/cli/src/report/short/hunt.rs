@@ -224,7 +224,7 @@ pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
         Obstacle::OnlyStressRuns => "only stress runs had a verdict, and they have no faults",
         Obstacle::NoFault => "no fault took effect",
         Obstacle::FewSuccesses => "hardly a request succeeded",
-        Obstacle::UnexercisedClaim => &result.reached.claims.describe_unexercised()?,
+        Obstacle::UnexercisedClaim => &result.describe_unexercised()?,
     };
     Some(text.to_owned())
 }

@@ -46,7 +46,7 @@ pub(super) fn find_lost_request<W: Workload>(
         {
             let text = format!(
                 "{} did not answer the `{name}` of {} within {}, although there was no fault. Let it answer \
-                 or reject each request. If it may drop some, {}",
+                 or reject each request. If it may drop some, {}, and remove the saved run",
                 entry.node,
                 format_time(entry.invoked.at),
                 format_span(scenario.timeout),

@@ -3,10 +3,11 @@
 
 use serde::Serialize;
 
-use super::summary::{FinalAnswers, describes_state};
+use super::summary::FinalAnswers;
 use crate::base::hash::IndexMap;
 use crate::base::ratio::Quotient;
 use crate::node::ErrorCode;
+use crate::run::search::claims::{Attempts, counts_as_served};
 use crate::workload::{Entry, EntryOf, Outcome, Phase, Reason, Verdict, Workload};
 
 /// Number of operations by outcome, as in Jepsen's stats checker.
@@ -29,9 +30,7 @@ impl Tallies {
         self.count += 1;
         self.served_count += u64::from(match outcome {
             Outcome::Ok(_) => true,
-            Outcome::Fail(Reason::Rejected(error)) => {
-                describes_state(error.code) || error.code == ErrorCode::NotSupported
-            }
+            Outcome::Fail(Reason::Rejected(error)) => counts_as_served(error.code),
             Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => false,
         });
 
@@ -162,8 +161,10 @@ impl Stats {
     }
 
     /// Returns each kind of operation, with the numbers of all and of those that a node has served.
-    pub(crate) fn list_served(&self) -> impl Iterator<Item = (&'static str, [u64; 2])> {
-        self.by_f.iter().map(|(name, counts)| (*name, [counts.count, counts.served_count]))
+    pub(crate) fn list_attempts(&self) -> impl Iterator<Item = (&'static str, Attempts)> {
+        self.by_f
+            .iter()
+            .map(|(name, it)| (*name, Attempts { count: it.count, success_count: it.served_count }))
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::text::{format_thousands, printable};
+use crate::base::text::printable;
+use crate::node::ErrorCode;
 use crate::run::judging::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
-use crate::workload::Verdict;
+use crate::workload::recovery::describes_state;
+use crate::workload::{Verdict, convergence};
 
 /// Minimum number of attempts from which the lack of any success is not taken for chance.
 const MIN_ATTEMPTS: u64 = 20;
@@ -53,16 +55,17 @@ impl Claims {
         let mut requests = BTreeMap::new();
         // A step may fail although it gets a response, so tests count steps themselves.
         if !scenario.has_steps() {
-            for (name, [count, success_count]) in summary.stats.list_served() {
-                requests.insert(name.to_owned(), Attempts { count, success_count });
-            }
+            requests.extend(summary.stats.list_attempts().map(|(name, it)| (name.to_owned(), it)));
         }
 
         let has_churn = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Churn));
+        // It takes two replicas to see whether they converge.
+        let needs_all = scenario.workload.name == convergence::NAME && scenario.nodes <= 2;
+        let may_lose_nodes = scenario.program.is_none() && !has_churn && !needs_all;
         let has_gone_nodes = summary.verdict == Verdict::Pass && !scenario.list_gone_nodes().is_empty();
         Claims {
             requests,
-            tolerates_loss: scenario.tolerates() > Some(0) && scenario.program.is_none() && !has_churn,
+            tolerates_loss: scenario.tolerates() > Some(0) && may_lose_nodes,
             runs_with_gone_nodes: u64::from(has_gone_nodes),
         }
     }
@@ -83,18 +86,28 @@ impl Claims {
 
     /// Says what no run has exercised, and what to do about it, as a part of a sentence.
     pub fn describe_unexercised(&self) -> Option<String> {
-        if let Some((name, attempts)) = self.requests.iter().find(|(_, attempts)| attempts.have_all_failed())
-        {
-            return Some(format!(
-                "none of {} requests `{}` has succeeded. If the nodes mean to leave that type out, let them \
-                 reject it with error 10, `NotSupported`",
-                format_thousands(attempts.count),
-                printable(name)
-            ));
-        }
-
         let text = "`tolerates` demands that the nodes serve without some of them, but no run has lost one. \
                     That takes a second node of some role, and more than a few seeds";
-        self.lacks_gone_nodes().then(|| text.to_owned())
+        self.describe_unserved().or_else(|| self.lacks_gone_nodes().then(|| text.to_owned()))
     }
+
+    /// The same, but only for the types of requests.
+    pub fn describe_unserved(&self) -> Option<String> {
+        let (name, _) = self.requests.iter().find(|(_, attempts)| attempts.have_all_failed())?;
+        Some(describe_unserved_type(name))
+    }
+}
+
+/// Returns whether a request that is rejected with this code counts as served.
+pub fn counts_as_served(code: ErrorCode) -> bool {
+    describes_state(code) || code == ErrorCode::NotSupported
+}
+
+/// Says that no request of a type was served, and what to do about it, as a part of a sentence.
+pub fn describe_unserved_type(name: &str) -> String {
+    format!(
+        "no request `{}` has succeeded. If the nodes mean to leave that type out, let them reject it with error \
+         10, `NotSupported`",
+        printable(name)
+    )
 }

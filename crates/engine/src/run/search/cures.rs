@@ -22,7 +22,7 @@ const TRIED_WARMUP: Span = Span::from_secs(120);
 const TRIED_TIMEOUT: Span = Span::from_secs(60);
 
 /// The events that a trial may cost in addition to twice those of the run.
-const SPARE_EVENTS: u64 = 200_000;
+const SPARE_EVENTS: u64 = 1_000_000;
 
 /// A change of a test or a scenario.
 #[derive(Clone, Copy)]

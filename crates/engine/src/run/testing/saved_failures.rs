@@ -226,7 +226,8 @@ impl<'a> SavedFailure<'a> {
         let own = AnsweredRun::run(protocol, protocol, &file.scenario, None);
 
         // A fix may let a node send to one that shrinking has removed.
-        if lacks_receivers(&file.scenario, &own.summary) && !file.scenario.absent.is_empty() {
+        let may_need_nodes = own.summary.find_unsafe_problem().is_none() && !file.scenario.absent.is_empty();
+        if may_need_nodes && lacks_receivers(&file.scenario, &own.summary) {
             let scenario = with_all_nodes(&file.scenario);
             let file = ScenarioFile { scenario, ..file.clone() };
             return SavedFailure { protocol, document: document.clone(), file }.retest(keep_going);

@@ -1,7 +1,8 @@
 //! Bugs whose errors have an excuse in any run with many faults.
 
 use std::collections::VecDeque;
-use std::io;
+use std::fs::File;
+use std::io::{self, Write as _};
 use std::time::UNIX_EPOCH;
 
 use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim};
@@ -81,4 +82,26 @@ fn a_deadline_on_the_wall_clock_gets_its_warning_among_the_usual_faults() {
         });
     });
     assert_says(Some(&report(test, 2)), &["passed", "warning: `ask` on app0", "a wrong wall clock"]);
+}
+
+#[test]
+fn restarts_do_not_hide_a_hang_after_an_error_of_the_disk() {
+    let test = new_test("disk-hang", |sim| {
+        let server = sim.host::<()>("db", async || {
+            let mut log = File::create("log")?;
+            let listener = TcpListener::bind("0.0.0.0:7").await?;
+            loop {
+                let mut stream = listener.accept().await?.0;
+                if log.write_all(b"request").and_then(|()| log.sync_data()).is_err() {
+                    std::future::pending::<()>().await;
+                }
+                _ = stream.write_u8(1).await;
+            }
+        });
+        server.with_faults([Fault::FailingDisk]);
+        sim.clients("app", 2, async |_| Ok(())).timeout(SECOND).step("call", async |(), _| {
+            TcpStream::connect("db:7").await.or_unknown()?.read_u8().await.map(drop).or_unknown()
+        });
+    });
+    assert_says(Some(&report(test, 6)), &["FAIL", "`call` on app"]);
 }

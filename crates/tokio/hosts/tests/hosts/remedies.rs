@@ -1,13 +1,16 @@
 //! A report advises a call that excuses its failure only if the run passes with that call.
 
+use std::cell::Cell;
 use std::future::pending;
 use std::io;
+use std::rc::Rc;
 
 use rumormill_hosts::probes::limit_shrinking;
 use rumormill_hosts::{Fault, NetworkFault, OrUnknown as _, Result, Sim};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
+use tokio::time::sleep;
 
 use crate::doubts::add_gated_client;
 use crate::store::{Bug, add_store};
@@ -124,4 +127,30 @@ fn a_client_that_deadlocks_after_an_error_is_not_told_to_time_out() {
             Ok(())
         });
     });
+}
+
+#[test]
+fn code_that_assumes_the_speed_of_clocks_is_told_to_bound_their_drift() {
+    fn describe(sim: &mut Sim, max_drift: f64) {
+        let ticks = Rc::new(Cell::new(0));
+        let seen = Rc::clone(&ticks);
+        let ticker = sim.host::<()>("ticker", async move || {
+            loop {
+                sleep(SECOND / 10).await;
+                ticks.update(|count| count + 1);
+            }
+        });
+        ticker.without_faults([Fault::Pause]);
+
+        let clients = sim.clients("app", 1, async |_| Ok(())).with_faults([Fault::ClockSkew]);
+        clients.without_faults([Fault::Pause]).max_clock_drift(max_drift).step("wait", async move |(), _| {
+            let before = seen.get();
+            sleep(SECOND).await;
+            if seen.get() - before < 8 { Err("the wait has ended too soon".into()) } else { Ok(()) }
+        });
+    }
+
+    let message = check(new_test("drifting", |sim| describe(sim, 0.5)), 10);
+    assert_says(message.as_deref(), &["ended too soon", "`.max_clock_drift(fraction)`"]);
+    assert_eq!(check(new_test("steady", |sim| describe(sim, 0.05)), 3), None);
 }

@@ -164,7 +164,7 @@ impl Scenarios {
     /// Gives a scenario a load, as far as the user has left that open. A rate of the user's is an upper limit.
     fn apply_load(&self, load: Load, scenario: &mut Scenario) {
         // The rate of a user's workload may be a whole number.
-        let load = Load { rate: load.rate.ceil(), ..load };
+        let load = if scenario.has_steps() { load } else { Load { rate: load.rate.ceil(), ..load } };
         let is_slower = find_rate(scenario).is_some_and(|rate| load.rate < rate);
         load.apply(scenario, OpenSettings { rate: self.open.rate || is_slower, ..self.open });
 

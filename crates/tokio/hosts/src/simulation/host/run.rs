@@ -231,11 +231,8 @@ impl Run {
 /// Changes all roles as the call would. The other calls are tried on each closure, or by the scenario.
 fn apply_remedy(sim: &mut Sim, remedy: Remedy) {
     for (role, program) in sim.plan.roles.iter_mut().zip(&mut sim.programs) {
-        match remedy {
-            Remedy::Reconnect => role.reconnects |= role.kind == RoleKind::Clients,
-            Remedy::Restart => program.restarts |= role.kind == RoleKind::Hosts,
-            _ => {}
-        }
+        role.reconnects |= remedy == Remedy::Reconnect && role.kind == RoleKind::Clients;
+        program.restarts |= remedy == Remedy::Restart && role.kind == RoleKind::Hosts;
     }
 }
 
