@@ -72,7 +72,7 @@ fn events_can_be_limited_to_a_window_and_a_node() {
                 faults[0], a partition
 
         digest          2065688d86620be4
-        engine          14
+        engine          15
     "#]]
     .assert_eq(&without_replay_command(&output));
 }
