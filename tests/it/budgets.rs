@@ -85,8 +85,9 @@ fn a_budget_of_seconds_ends_a_run_that_takes_longer() {
         return assert_says(&CommandOutput::new(command.output().unwrap()), 0, &["1 passed"]);
     }
 
+    // The run without faults that each pass needs is limited by its events, and not by the time.
     let scenario = r#"{ "name": "slow", "nodes": 1, "protocol": { "ticker": {} }, "workload": { "echo": {} },
-        "nemesis": { "kinds": ["pause"] } }"#;
+        "nemesis": { "kinds": ["pause"] }, "must_answer": false }"#;
     storms::<Ticker<false>>(scenario).assert_pass_within(Budget::Seconds(1));
     assert!(SLOW_TICK_COUNT.load(Ordering::Relaxed) < 200);
 }

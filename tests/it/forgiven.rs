@@ -16,10 +16,11 @@ fn print_json(command: &str, scenario: &Value) -> Value {
     serde_json::from_str(&print(&format!("{command} --json"), scenario)).unwrap()
 }
 
+/// Its network may lose a message, and so excuses the end of a connection.
 fn reconnecting_channel() -> Value {
     json!({
         "name": "s", "nodes": 2, "protocol": { "datagrams": { "reconnects": true } },
-        "workload": { "channel": { "max_size": 20 } },
+        "workload": { "channel": { "max_size": 20 } }, "network": { "loss": 1e-9 }, "must_answer": false,
     })
 }
 

@@ -43,7 +43,7 @@ fn a_seed_has_the_same_case_in_a_test_and_in_a_hunt() {
         let mut strategies = BTreeMap::<_, u64>::new();
         let mut walk_count = 0;
         let mut failed_count = 0;
-        for mut case in (0..6).map(|seed| plan.draw(seed)) {
+        for mut case in (0..6).map(|seed| plan.draw_with_focused_runs(seed)) {
             *strategies.entry(case.strategy.name()).or_default() += 1;
             walk_count += case.walk_count;
             let summary = run_scripts(of::<Gossip>(), &mut case.scenario, case.scripts);

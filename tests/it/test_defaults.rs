@@ -140,7 +140,7 @@ fn without_a_nemesis_only_a_node_that_stores_something_is_restarted() {
         search::<Mirror<u8>>(&to_scenario(Flaw::FearsRestarts, &json!({ "nemesis": null })));
         search::<Mirror>(&silent);
     });
-    assert_says(&output, 0, &["does not try random faults", "faults that took effect: none"]);
+    assert_says(&output, 0, &["does not try random faults", "faults: none"]);
     assert!(!output.stderr.contains("try crash"), "{output:?}");
 }
 
@@ -154,7 +154,7 @@ fn a_pass_names_its_successes_its_faults_and_the_conditions_that_never_held() {
 
     let find = |label| output.stderr.lines().find_map(|line| line.strip_prefix(label)).unwrap();
     assert!(find("successful requests: echo ").contains(" % of "), "{output:?}");
-    assert!(find("faults that took effect: ").contains("crash"), "{output:?}");
+    assert!(find("faults: ").contains("crash"), "{output:?}");
     assert_eq!(output.stderr.matches("\nnever seen: pigs fly\n").count(), 2, "{output:?}");
 }
 

@@ -246,7 +246,7 @@ fn a_hunt_has_the_strategies_of_a_property_test() {
     let command = "hunt -p gossip --nemesis partition,crash,wipe --seeds 0..1 --json";
     let result = Workspace::new().run(command.split(' ')).json();
     assert_eq!(result["strategies"], json!({ "walks": 1 }));
-    assert_eq!(result["idle_strategies"], json!(["nemesis", "lasting outages", "failovers"]));
+    assert_eq!(result["idle_strategies"], json!(["lasting outages", "nemesis", "failovers"]));
 }
 
 #[test]

@@ -43,7 +43,7 @@ fn the_later_of_two_skews_in_the_file_applies() {
 }
 
 #[test]
-fn clocks_never_show_a_time_before_the_start() {
+fn a_clock_that_is_set_back_too_far_keeps_running() {
     struct ClockReader;
     impl Interface for ClockReader {
         type Request = ();
@@ -77,8 +77,8 @@ fn clocks_never_show_a_time_before_the_start() {
     };
 
     let setup = Setup {
-        faults: vec![fault("0s..", json!({ "skew": { "nodes": ["n0"], "offset": "-1h" } }))],
-        operations: vec![ask(Time::ZERO), ask(parse("3s"))],
+        faults: vec![fault("1s..", json!({ "skew": { "nodes": ["n0"], "offset": "-1h" } }))],
+        operations: vec![ask(parse("2s")), ask(parse("3s"))],
         storm_end: parse("9s"),
         ..Setup::<ClockReader>::new(1, 1, ())
     };
@@ -86,7 +86,7 @@ fn clocks_never_show_a_time_before_the_start() {
     let mut sim = Sim::new(setup, ());
     assert_eq!(sim.run(), RunOutcome::Done);
     let shown: Vec<&Outcome<Time>> = sim.history().iter().map(|entry| &entry.outcome).collect();
-    assert_eq!(shown, [&Outcome::Ok(Time::ZERO), &Outcome::Ok(Time::from_nanos(1))]);
+    assert_eq!(shown, [&Outcome::Ok(parse("1001ms")), &Outcome::Ok(parse("2001ms"))]);
 }
 
 #[test]

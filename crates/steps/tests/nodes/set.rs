@@ -231,13 +231,13 @@ fn a_node_whose_final_request_is_late_is_compared_too() {
 }
 
 #[test]
-fn a_saved_failure_from_before_a_longer_warmup_is_outdated() {
+fn a_saved_failure_from_before_a_longer_warmup_no_longer_counts() {
     capture_notes(|| {
         assert_fails(new_test("claims", |sim| describe(sim, Repair::WithNextAddition)), &["do not converge"]);
 
         let test = Test::new("claims", |sim: &mut Sim<Set>| {
             describe(sim.warmup(Duration::from_secs(9)), Repair::WithNextAddition)
         });
-        assert_fails(test, &["UNKNOWN", "a longer warmup"]);
+        assert_fails(test.seed(1), &["do not converge", "`.seed(1)` makes the same runs"]);
     });
 }

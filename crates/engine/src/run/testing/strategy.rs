@@ -170,16 +170,25 @@ impl Storms {
     /// Runs and judges the case that the plan has for a seed.
     /// Unless that fails, it adds the further runs of the plan, and that of a test of hosts.
     fn run_case(&self, seed: u64) -> JudgedCase {
+        self.run_case_with(seed, |run| Some(self.run_single(run)))
+    }
+
+    /// Like [`run_case`](Storms::run_case). `run_focused` makes a further run of the plan, or abandons it.
+    fn run_case_with(&self, seed: u64, run_focused: impl Fn(Scenario) -> Option<JudgedCase>) -> JudgedCase {
         let Storm { protocol, scenario, .. } = &self.template;
         let mut case = JudgedCase::run(*protocol, self.plan(), scenario, seed);
         if case.verdict == StormVerdict::Fails {
             return case;
         }
 
-        let own_run = self.draw_further_run.and_then(|draw| draw(scenario, seed));
-        for run in own_run.into_iter().chain(self.plan().list_focused_runs(seed)) {
-            if case.verdict != StormVerdict::Fails {
-                case.add_extra_run(self.run_single(run));
+        if let Some(run) = self.draw_further_run.and_then(|draw| draw(scenario, seed)) {
+            case.add_extra_run(self.run_single(run));
+        }
+        for run in self.plan().list_focused_runs(seed) {
+            if case.verdict != StormVerdict::Fails
+                && let Some(further) = run_focused(run)
+            {
+                case.add_extra_run(further);
             }
         }
         case

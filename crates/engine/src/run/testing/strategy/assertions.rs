@@ -96,18 +96,20 @@ impl Storms {
     fn search(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
         let mut batch = Batch::new(first_seed, jobs);
 
+        let run = |seed| self.run_case(seed);
         let mut final_case = None;
         if allowance.is_timed() {
-            final_case = self.run_least_cases(&mut batch);
+            final_case = self.run_least_cases(&mut batch, allowance);
         }
         if final_case.is_none() {
-            final_case = self.run_batch(&mut batch, allowance);
+            final_case = self.run_batch(&mut batch, allowance, run);
         }
         while final_case.is_none() && !lock(&self.cases).may_pass() {
-            final_case = self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)));
+            final_case =
+                self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)), run);
         }
         if final_case.is_none() {
-            final_case = self.exercise_claims(first_seed);
+            final_case = self.exercise_claims(first_seed, allowance);
         }
 
         if final_case.as_ref().is_none_or(|case| case.verdict != StormVerdict::Fails) {
@@ -121,13 +123,13 @@ impl Storms {
 
     /// Makes the runs that belong to each pass, if the budget has ended before them: one without faults, and
     /// one without the nodes whose loss the scenario tolerates. Returns the first that ends the test, if any.
-    fn exercise_claims(&self, first_seed: u64) -> Option<JudgedCase> {
+    fn exercise_claims(&self, first_seed: u64, allowance: Allowance) -> Option<JudgedCase> {
         let next_seed = lock(&self.cases).next_seed.max(first_seed);
-        let calm_seed = first_seed + SMALL_BATCH_COUNT;
-        if next_seed <= calm_seed
-            && let Some(scenario) = self.plan().draw_calm(calm_seed)
+        let has_calm_run = lock(&self.cases).has_calm_run;
+        if !has_calm_run
+            && let Some(scenario) = self.plan().draw_calm(first_seed + SMALL_BATCH_COUNT)
+            && let Some(case) = allowance.spend_with_reserve(|| self.run_single(scenario))
         {
-            let case = self.run_single(scenario);
             if case.ends_test() {
                 return Some(case);
             }
@@ -169,23 +171,33 @@ impl Storms {
     }
 
     /// Runs the first cases of a search, which no clock cuts short. So a busy machine cannot turn a failure
-    /// that they show into a pass. Returns the first that ends the test, if any.
-    fn run_least_cases(&self, batch: &mut Batch) -> Option<JudgedCase> {
+    /// that they show into a pass. Only their further runs, which are long, end with the time.
+    /// Returns the first case that ends the test, if any.
+    fn run_least_cases(&self, batch: &mut Batch, allowance: Allowance) -> Option<JudgedCase> {
+        let run = |seed| self.run_case_with(seed, |run| allowance.spend(|| self.run_single(run)));
+
         // One case at a time, so that they are the same with any number of cores.
         while !lock(&self.cases).has_least_runs() {
-            if let Some(case) = self.run_batch(batch, Allowance::start_exactly(Budget::Cases(1))) {
+            if let Some(case) = self.run_batch(batch, Allowance::start_exactly(Budget::Cases(1)), run) {
                 return Some(case);
             }
         }
+        lock(&self.cases).has_calm_run &= !allowance.is_over();
         None
     }
 
     /// Runs and counts the next seeds, and returns the first case that ends the test, if any.
-    fn run_batch(&self, batch: &mut Batch, allowance: Allowance) -> Option<JudgedCase> {
+    fn run_batch(
+        &self,
+        batch: &mut Batch,
+        allowance: Allowance,
+        run: impl Fn(u64) -> JudgedCase + Sync,
+    ) -> Option<JudgedCase> {
         let first_seed = batch.first_seed();
         let count = |seed, mut case: JudgedCase| {
             lock(&self.cases).add(&mut case);
             lock(&self.cases).next_seed = seed + 1;
+            lock(&self.cases).has_calm_run |= seed - first_seed == SMALL_BATCH_COUNT;
             if case.ends_test() {
                 return ControlFlow::Break(case);
             }
@@ -198,7 +210,7 @@ impl Storms {
             }
             ControlFlow::Continue(())
         };
-        batch.run(allowance, |seed| self.run_case(seed), JudgedCase::ends_test, count)
+        batch.run(allowance, run, JudgedCase::ends_test, count)
     }
 
     /// Calls `run`, which returns `None` if it is abandoned. If it has taken most of the budget by then, this
