@@ -62,8 +62,8 @@ fn hunts_and_property_tests_agree_on_each_excuse() {
             let text = join_output(&output).replace("warning: low coverage", "");
             let is_right = match expected {
                 Expected::Pass => output.code == 0 && !text.contains("warning"),
-                Expected::Warning(words) => {
-                    output.code == 0 && text.contains("warning") && text.contains(words)
+                Expected::Unknown(words) => {
+                    output.code != 0 && text.contains("UNKNOWN ") && text.contains(words)
                 }
                 Expected::Failure(words) => {
                     output.code != 0 && text.contains("FAIL ") && text.contains(words)

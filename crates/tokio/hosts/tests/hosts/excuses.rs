@@ -100,7 +100,7 @@ fn hosts_agree_with_hunts_on_each_excuse() {
         match expected {
             Expected::Pass => assert_passes_without_warning(&report(test, 1)),
             // The test names its steps itself, so one that is never served is a mistake in it.
-            Expected::Warning(_) | Expected::Failure(_) => {
+            Expected::Unknown(_) | Expected::Failure(_) => {
                 let words = if let Expected::Failure(words) = expected { words } else { "before any fault" };
                 assert_says(probes::find_problem(test, Budget::Cases(10)).as_deref(), &["fail", words]);
             }
