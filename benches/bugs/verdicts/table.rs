@@ -60,7 +60,7 @@ fn list_stores() -> Vec<Row> {
         broken(FollowersPassOnThreeAnswers).fixed_by(Plain),
         broken(CorruptAfterRestart).nodes(1).reports("a checksum is wrong").fixed_by(Plain),
         // The simulated world is the real one.
-        broken(RevokesWithoutAnswer).with(OnlyPauses),
+        broken(RevokesWithoutAnswer).with(OnlyPauses).cases(400),
     ]
 }
 

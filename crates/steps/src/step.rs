@@ -45,7 +45,7 @@ pub struct Attempt {
 }
 
 impl Attempt {
-    pub(crate) fn first(id: u64) -> Attempt {
+    pub fn first(id: u64) -> Attempt {
         Attempt { id, seed: id }
     }
 }

@@ -11,13 +11,13 @@ use crate::Promise;
 use crate::judge::workload::{Failure, FailureKind};
 use crate::session::remedy::{Remedy, find_failure};
 
-/// Returns the row with the remedy for a shrunk run, or nothing if it has none.
-pub(super) fn describe_remedy(session: &NodeSession, search: &TestSearch, scenario: &Scenario) -> String {
-    let remedy = match find_failure(session, session.protocol, scenario) {
-        Some(failure) => find_remedy(session, search, scenario, &failure),
-        None => has_lost_message(session).then_some(Remedy::PollInCheck),
+/// Returns a row for each remedy of a shrunk run.
+pub(super) fn describe_remedies(session: &NodeSession, search: &TestSearch, scenario: &Scenario) -> String {
+    let remedies = match find_failure(session, session.protocol, scenario) {
+        Some(failure) => list_remedies(session, search, scenario, &failure),
+        None => Vec::from_iter(has_lost_message(session).then_some(Remedy::PollInCheck)),
     };
-    remedy.map_or_default(|remedy| format!("  note    {}\n", remedy.describe()))
+    remedies.iter().map(|remedy| format!("  note    {}\n", remedy.describe())).collect()
 }
 
 /// Returns whether the latest run has lost a message, and no client has a check in which it could poll.
@@ -27,32 +27,35 @@ fn has_lost_message(session: &NodeSession) -> bool {
         && session.outline.roles.iter().all(|role| !role.has_checks)
 }
 
-fn find_remedy(
+fn list_remedies(
     session: &NodeSession,
     search: &TestSearch,
     scenario: &Scenario,
     failure: &Failure,
-) -> Option<Remedy> {
+) -> Vec<Remedy> {
     if failure.kind == FailureKind::Divergence {
-        return None;
+        return Vec::new();
     }
 
     // Other timing cures many a shrunk run by chance. So if a whole run fails without faults, that is tried.
     let protocol = session.protocol;
-    let calm = search.draw_calm(scenario.seed);
-    let is_unknown = failure.kind != FailureKind::Error;
-    let is_alike =
-        |other: &Failure| other.place == failure.place || (is_unknown && other.kind != FailureKind::Error);
-    let calm_failure = calm.as_ref().and_then(|calm| find_failure(session, protocol, calm)).filter(is_alike);
-    let tried = match calm.filter(|_| calm_failure.is_some()) {
-        Some(calm) => find_remedy_without_faults(session, &calm),
-        None => Some(Remedy::WithTimeout).filter(|it| is_unknown && it.cures(protocol, scenario)),
-    };
+    let is_unknown = |failure: &Failure| failure.kind != FailureKind::Error;
+    if let Some(calm) = search.draw_calm(scenario.seed)
+        && let Some(calm_failure) = find_failure(session, protocol, &calm)
+        && (calm_failure.place == failure.place || (is_unknown(failure) && is_unknown(&calm_failure)))
+    {
+        let own = find_own_remedy(&calm_failure).filter(|remedy| remedy.cures(protocol, &calm));
+        return Vec::from_iter(find_remedy_without_faults(session, &calm).or(own));
+    }
 
-    // The other remedies are those of tokio's errors and timeouts.
-    let of_failure = calm_failure.as_ref().unwrap_or(failure).find_remedy();
-    let of_failure = of_failure.filter(|it| ![Remedy::OrUnknown, Remedy::Timeout].contains(it));
-    tried.or_else(|| of_failure.filter(|remedy| remedy.cures(protocol, scenario)))
+    let longer_wait = is_unknown(failure).then_some(Remedy::WithTimeout);
+    let remedies = find_own_remedy(failure).into_iter().chain(longer_wait);
+    remedies.filter(|remedy| remedy.cures(protocol, scenario)).collect()
+}
+
+/// Returns the remedy that belongs to the kind of a failure, unless it is one for tokio's errors or timeouts.
+fn find_own_remedy(failure: &Failure) -> Option<Remedy> {
+    failure.find_remedy().filter(|remedy| ![Remedy::OrUnknown, Remedy::Timeout].contains(remedy))
 }
 
 /// Returns a remedy for a run without faults that fails.

@@ -14,7 +14,7 @@ use rumormill_node::base::text::{format_count, printable};
 use rumormill_node::node::upgrade::RUNS_NEW_VERSION;
 use rumormill_node::rng::Key;
 
-use super::remedies::describe_remedy;
+use super::remedies::describe_remedies;
 use super::saved::{replay_if_requested, retest_all};
 use super::scenarios::{to_counting, to_plan, to_usual_text};
 use super::session::NodeSession;
@@ -144,8 +144,8 @@ fn examine_failure(
 
     search.assert_deterministic(examination.reduction.scenario());
     let known = examination.to_known();
-    let remedy = describe_remedy(session, search, examination.reduction.scenario());
-    Some(ReportedFailure { known, report: examination.report() + &remedy })
+    let remedies = describe_remedies(session, search, examination.reduction.scenario());
+    Some(ReportedFailure { known, report: examination.report() + &remedies })
 }
 
 /// Returns the report on a search in which too many runs are like this one, which has no verdict.

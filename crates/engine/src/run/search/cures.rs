@@ -46,8 +46,7 @@ pub fn list_cures(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summar
 
     let works = |cure: &Cure| cure.try_on(protocol, scenario, summary).is_some_and(|it| is_clean(&it));
     let of_faults = [Cure::SteadyClocks, Cure::RightClocks, Cure::NoPowerLoss].into_iter().find(works);
-    let of_time =
-        Some(Cure::LongerSettling).filter(|_| summary.find_unsafe_problem().is_none()).filter(works);
+    let of_time = Some(Cure::LongerSettling).filter(works);
     of_faults.into_iter().chain(of_time).map(|cure| cure.describe(scenario)).collect()
 }
 
@@ -58,7 +57,7 @@ pub fn find_cure_of_unserved(protocol: &dyn Protocol, scenario: &Scenario) -> Op
     }
 
     let _quiet = QuietThread::begin();
-    let calm = Scenario { nemesis: None, ..without_faults(scenario) };
+    let calm = Scenario { nemesis: None, operations: None, ..without_faults(scenario) };
     let summary = Some(protocol.run_for(&calm, &[])).filter(|it| it.verdict == Verdict::Unknown)?;
     let works =
         |cure: &Cure| cure.try_on(protocol, &calm, &summary).is_some_and(|it| it.verdict == Verdict::Pass);
@@ -73,15 +72,20 @@ pub fn is_clean(summary: &Summary) -> bool {
 }
 
 impl Cure {
-    /// Repeats a run with this cure. Returns `None` if that would change nothing.
+    /// Repeats a run with this cure. Returns `None` if that has nothing to do with the run.
     fn try_on(self, protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Option<Summary> {
-        let _quiet = QuietThread::begin();
         let cured = self.apply(scenario);
-        let changes_time = matches!(self, Cure::LongerSettling | Cure::LongerWarmup | Cure::LongerTimeout);
-        if !changes_time && cured.faults == scenario.faults {
+        let is_relevant = match self {
+            Cure::SteadyClocks | Cure::RightClocks => cured.faults != scenario.faults,
+            Cure::NoPowerLoss => cured.faults != scenario.faults && summary.disk.lossy_crashes > 0,
+            Cure::LongerSettling => summary.find_unsafe_problem().is_none(),
+            Cure::LongerWarmup | Cure::LongerTimeout => true,
+        };
+        if !is_relevant {
             return None;
         }
 
+        let _quiet = QuietThread::begin();
         let max_events = scenario.max_events.min(2 * summary.counters.events + SPARE_EVENTS);
         Some(protocol.run_for(&Scenario { max_events, ..cured }, &[]))
     }

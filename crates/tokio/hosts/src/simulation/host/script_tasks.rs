@@ -71,7 +71,7 @@ impl Drop for AbandonOnDrop {
 /// Runs a call on its host. The reply waits for the disk, so the script goes on only after the call's syncs.
 async fn run_call(process: Rc<Process>, call: Rc<HostCall>, reply_to: Call) {
     let mut cancellation = pin!(call.cancellation.notified());
-    let mut work = pin!(perform(&process, &call.action, Attempt { id: call.id, seed: call.id }));
+    let mut work = pin!(perform(&process, &call.action, Attempt::first(call.id)));
     let result = poll_fn(|cx| {
         if cancellation.as_mut().poll(cx).is_ready() {
             return Poll::Ready(Err(Error::from("cancelled")));
