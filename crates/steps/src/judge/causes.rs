@@ -15,6 +15,7 @@ pub struct Causes {
     /// The times of the latest steps of all hosts.
     recent_steps: VecDeque<Time>,
     flooded_at: Option<Time>,
+    has_had_backlog: bool,
     faulted_at: Option<Time>,
 }
 
@@ -56,8 +57,15 @@ impl Causes {
     /// Notes how many steps of a host are open. A flood lasts for as long as more than `FLOOD_STEPS` are.
     pub fn note_backlog(&mut self, open_count: usize, now: Time) {
         if open_count > FLOOD_STEPS {
+            self.has_had_backlog = true;
             self.note_fault(now);
         }
+    }
+
+    /// Returns whether so many steps have been open that a right system may work on them for minutes, even
+    /// after they were cancelled.
+    pub(crate) fn has_had_backlog(&self) -> bool {
+        self.has_had_backlog
     }
 
     /// Returns the time of the latest fault.

@@ -180,7 +180,8 @@ async fn repeat_until_ok<P: Process>(process: &Rc<P>, action: &Action) {
         if waited >= DEFAULT_RECOVERY_TIME {
             process.note_lasting_error(began);
         }
-        if error.is_unknown && waited >= process.plan().find_recovery_time() {
+        let has_excuse = progress.causes.borrow().has_had_backlog();
+        if error.is_unknown && !has_excuse && waited >= process.plan().find_recovery_time() {
             let failure = Failure::new(FailureKind::Late, action.name, &error);
             let causes = process.find_causes(began);
             late_outcome = Some(Unknown { failure, period: began..progress.now.get(), causes });

@@ -61,9 +61,9 @@ fn a_pass_says_if_its_hosts_are_too_busy_for_such_an_outage() {
 }
 
 #[test]
-fn an_outage_without_a_verdict_does_not_count_as_survived() {
-    // Such a run has hardly any step in its first second, and no request waits for the slower ones.
-    let test = new_test("no-verdict", |sim| {
+fn steps_of_half_a_minute_give_an_outage_its_verdict() {
+    // Such a run has hardly any step in its first second.
+    let test = new_test("slow-steps", |sim| {
         sim.host("db", async || Ok(()));
         sim.host("app", async || Ok(Instant::now())).concurrent().step("wait", async |started_at, _| {
             if started_at.elapsed() > SECOND {
@@ -73,7 +73,7 @@ fn an_outage_without_a_verdict_does_not_count_as_survived() {
         });
     });
     let note = probes::check(test.seed(1), Budget::Cases(1)).unwrap();
-    assert_says(Some(&note), &["no run with an outage that outlasts TCP's 925 s had a verdict"]);
+    assert!(note.contains("passed") && !note.contains("outlasts TCP"), "{note}");
 }
 
 /// Adds a subscriber that only reads, and reconnects when its connection ends. It has no heartbeat.

@@ -96,10 +96,10 @@ fn list_failing_tests(release: &Path) -> Vec<FailingTest> {
 }
 
 /// Runs a test in a working directory, and returns the message with which it fails.
-fn run_failing_test(test: Test, directory: &Path) -> String {
+fn run_failing_test(test: Test, budget: Budget, directory: &Path) -> String {
     // This changes the whole process, whose other tests use no real file.
     std::env::set_current_dir(directory).unwrap();
-    let result = catch_unwind(AssertUnwindSafe(|| test.assert_pass_within(Budget::Cases(100))));
+    let result = catch_unwind(AssertUnwindSafe(|| test.assert_pass_within(budget)));
     *result.unwrap_err().downcast().unwrap()
 }
 
@@ -117,7 +117,8 @@ fn save_failure(release: &Path, index: usize) {
     for seed in 1..=20 {
         let FailingTest { test, symptom } = list_failing_tests(release).swap_remove(index);
         // If the clock cut shrinking short, a retest would continue it.
-        let message = run_failing_test(limit_shrinking(test.seed(seed), u32::MAX.into()), &directory);
+        let test = limit_shrinking(test.seed(seed), u32::MAX.into());
+        let message = run_failing_test(test, Budget::Cases(100), &directory);
         if message.contains(symptom) {
             return keep_trace(&message, &directory);
         }
@@ -154,7 +155,7 @@ fn failures_that_a_release_has_saved_still_fail() {
         // Only a retest has the row `file`: if the test ignored its file, the search would save another one.
         // A retest also tries other timing, so it finds the bug with another engine, too.
         for FailingTest { test, symptom } in list_failing_tests(&release) {
-            let message = run_failing_test(test.seed(1), &copy);
+            let message = run_failing_test(test.seed(1), Budget::Cases(10), &copy);
             assert!(message.contains(symptom) && message.contains("\n  file    "), "{release:?}: {message}");
         }
         count += 1;
