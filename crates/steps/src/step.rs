@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::rc::Rc;
 
-use rumormill_engine::run::search::claims::Attempts;
+use rumormill_engine::run::judging::claims::Attempts;
 use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::rng::{Key, Stream};
 

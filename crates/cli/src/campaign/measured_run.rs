@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use rumormill_engine::run::judging::claims::Claims;
 use rumormill_engine::run::judging::warnings::groups::{Addition, list_counted_in_search};
 use rumormill_engine::run::judging::warnings::{WarningTopic, is_about_differing_runs};
-use rumormill_engine::run::search::claims::Claims;
 use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario, move_requests};
 use rumormill_engine::run::search::plan::mix::Strategy;
 use rumormill_engine::run::search::plan::pace::RequestLog;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rumormill_engine::run::Summary;
+use rumormill_engine::run::judging::claims::Claims;
 use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
 use rumormill_engine::run::judging::summary::describes_state;
-use rumormill_engine::run::search::claims::Claims;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::FaultKind;
 pub(crate) use rumormill_engine::sim::fault::group::FaultGroup;

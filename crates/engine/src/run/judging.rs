@@ -5,6 +5,7 @@
 //! `recovery` sends further requests, `late_power_loss` follows up a failed sync, `order` repeats the end of
 //! a run of replicas, and `warnings` says why a pass proves little.
 
+pub mod claims;
 pub mod fault_effects;
 pub(crate) mod figures;
 mod late_power_loss;

@@ -6,7 +6,6 @@
 
 pub mod advice;
 pub mod anchors;
-pub mod claims;
 pub mod cures;
 pub mod explicit;
 pub mod explore;

@@ -7,7 +7,7 @@ use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::run::search::claims::{Attempts, counts_as_served};
+use rumormill_engine::run::judging::claims::{Attempts, counts_as_served};
 use rumormill_engine::watch::descriptions::payload_type;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::adapters::SLOW_CLIENTS;

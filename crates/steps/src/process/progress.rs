@@ -84,7 +84,7 @@ pub struct Progress {
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
     /// The steps of all hosts that have not returned.
     pub(crate) open_step_count: Cell<usize>,
-    /// The steps that have returned since the end has begun, and the checks and last steps that have succeeded.
+    /// The steps that have returned since the end began, and the checks and last steps that have succeeded.
     pub(super) finished_count: Cell<u64>,
     /// The failures of a `main` that may belong to a crash loop.
     pub early_exit_count: Cell<u64>,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use rumormill_engine::run::search::claims::{Attempts, describe_unserved_type};
+use rumormill_engine::run::judging::claims::{Attempts, describe_unserved_type};
 use rumormill_engine::workload::Problem;
 use rumormill_harness::thread_pool::lock;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::run::search::claims::Attempts;
+use rumormill_engine::run::judging::claims::Attempts;
 use rumormill_node::base::text::format_count;
 
 use crate::judge::workload::{Event, Reading, TimedCall};

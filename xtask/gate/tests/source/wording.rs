@@ -20,6 +20,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("names of keys, figures and programs", &["size", "protocol", "nemesis", "stable", "ruby", "python"]),
     ("the type of a mount in /proc", &["cgroup"]),
     ("how shells say that a program is missing", &[": command not found", ": not found"]),
+    ("how the standard library begins the panic of an assertion", &["assertion "]),
     ("a plural in the sentence of a user's check", &["ies"]),
     ("the types of datagrams in traces", &["udp"]),
     ("a path in the source of a user's program", &["cli::main"]),

@@ -3,11 +3,11 @@
 
 use serde::Serialize;
 
+use super::claims::{Attempts, counts_as_served};
 use super::summary::FinalAnswers;
 use crate::base::hash::IndexMap;
 use crate::base::ratio::Quotient;
 use crate::node::ErrorCode;
-use crate::run::search::claims::{Attempts, counts_as_served};
 use crate::workload::{Entry, EntryOf, Outcome, Phase, Reason, Verdict, Workload};
 
 /// Number of operations by outcome, as in Jepsen's stats checker.

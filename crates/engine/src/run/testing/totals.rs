@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use crate::base::text::{format_count, format_thousands, printable};
 use crate::run::judging::Summary;
+use crate::run::judging::claims::Claims;
 use crate::run::judging::fault_effects::{FaultEffect, fault_effects};
-use crate::run::search::claims::Claims;
 use crate::run::search::walks::WalkReach;
 use crate::scenario::Scenario;
 use crate::scenario::hosts::END_OF_RUN;

@@ -161,7 +161,7 @@ impl Scenarios {
         has_run.then(|| (kinds[turn % kinds.len()], turn / kinds.len()))
     }
 
-    /// Gives a scenario a load, as far as the user has left that open. A rate of the user's is an upper limit.
+    /// Gives a scenario a load, as far as the user has left that open. The user's rate is a maximum.
     fn apply_load(&self, load: Load, scenario: &mut Scenario) {
         // The rate of a user's workload may be a whole number.
         let load = if scenario.has_steps() { load } else { Load { rate: load.rate.ceil(), ..load } };

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::Summary;
 use crate::base::text::printable;
 use crate::node::ErrorCode;
-use crate::run::judging::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
 use crate::workload::recovery::describes_state;
