@@ -88,6 +88,11 @@ impl Cell {
     fn find_mistake(&self) -> Option<(String, Report)> {
         let Cell { row, way, .. } = *self;
         let folder = tempfile::tempdir().expect("there is room for temporary files");
+        if let Some(mistake) = self.find_missing_cure(folder.path()) {
+            return Some(mistake);
+        }
+
+        // A `Test` now begins with what it has saved without its cure.
         let report = self.run(Form::AsWritten, folder.path());
         if !report.verdict.is_some_and(|verdict| row.verdicts.contains(&verdict)) {
             return Some((format!("is not {:?}", row.verdicts), report));
@@ -105,10 +110,17 @@ impl Cell {
                 .then(|| ("is red after its fix".to_owned(), report));
         }
 
-        let cure = row.line.filter(|_| row.is_correct())?.as_cure(way)?;
-        let report = self.run(Form::WithoutCure, folder.path());
+        None
+    }
+
+    /// Tests a correct system without its cure. A false alarm must name that, and steps must raise one.
+    fn find_missing_cure(&self, folder: &Path) -> Option<(String, Report)> {
+        let cure = self.row.line.filter(|_| self.row.is_correct())?.as_cure(self.way)?;
+        let report = self.run(Form::WithoutCure, folder);
+        let may_pass = self.way != Way::Steps && report.verdict == Some(Verdict::Pass);
+
         // A key may stand in the quotes of JSON.
-        let is_right = report.verdict == Some(Verdict::Pass) || report.text.replace('"', "`").contains(cure);
+        let is_right = may_pass || report.text.replace('"', "`").contains(cure);
         (!is_right).then(|| (format!("without its cure, does not name {cure}"), report))
     }
 

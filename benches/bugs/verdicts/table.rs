@@ -36,7 +36,7 @@ fn list_stores() -> Vec<Row> {
         broken(RefusesAfterTimeout),
         broken(ServesAloneAfterTimeout),
         broken(CasAlwaysMatches),
-        broken(WritesDuringLeases),
+        broken(WritesDuringLeases).with(MaxClockDrift),
         broken(PanicsAfterRestart),
         broken(Plain).with(Wipes),
         // After the faults, everything works everywhere, in time.
@@ -55,11 +55,12 @@ fn list_stores() -> Vec<Row> {
         // Turning a fault on never hides a bug.
         broken(NeverSyncs),
         broken(RepliesBeforeSync).cases(5),
-        broken(LeasesOnWallClock).with(MaxClockDrift),
+        // Only a `Test` can bound the drift and keep the offsets of clocks.
+        broken(LeasesOnWallClock).with(MaxClockDrift).only(&[Way::Steps, Way::Workload]),
         // Shrinking keeps the bug.
         broken(FollowersPassOnThreeAnswers).fixed_by(Plain),
         broken(CorruptAfterRestart).nodes(1).reports("a checksum is wrong").fixed_by(Plain),
-        // The simulated world is the real one.
+        // The simulated world is the real one. Two clients seldom read within a pause that outlasts a write.
         broken(RevokesWithoutAnswer).with(OnlyPauses).cases(400),
     ]
 }

@@ -124,10 +124,11 @@ fn to_value(number: u64) -> Value {
 
 /// Returns the error that `Client::call` makes of a rejection.
 fn fail<T>(rejection: Rejection) -> Result<T> {
-    if rejection.code.is_definite() && rejection.code != ErrorCode::TemporarilyUnavailable {
-        return Err(rejection.into());
+    match rejection.code {
+        ErrorCode::TemporarilyUnavailable => Err(rejection).or_refused(),
+        code if code.is_definite() => Err(rejection.into()),
+        _ => Err(rejection).or_unknown(),
     }
-    Err(rejection).or_unknown()
 }
 
 async fn read(client: &Client<Store>, step: &Step, key: u64) -> Result<Option<u64>> {
@@ -247,8 +248,8 @@ pub fn to_scenario(row: Row) -> String {
         Some(Line::WarmupSeconds(seconds)) => scenario["warmup"] = json!(Span::from_secs(seconds)),
         Some(Line::RecoversWithinSeconds(seconds)) => scenario["settle"] = json!(Span::from_secs(seconds)),
         Some(Line::Tolerates(count)) => scenario["tolerates"] = json!(count),
-        // A scenario cannot bound the drift, so a correct lease must do without wrong clocks.
-        Some(Line::MaxClockDrift) if row.is_correct() => scenario["nemesis"] = without("skew"),
+        // A scenario cannot bound the drift, so a lease must do without wrong clocks.
+        Some(Line::MaxClockDrift) => scenario["nemesis"] = without("skew"),
         Some(Line::WithoutCrashes) => scenario["nemesis"] = without("crash"),
         Some(Line::Wipes) => scenario["nemesis"] = json!({ "kinds": Vec::from_iter(kinds.chain(["wipe"])) }),
         Some(Line::OnlyPauses) => {

@@ -104,7 +104,9 @@ impl<N: Node> Mailbox<N> {
         if code.is_some_and(ErrorCode::is_definite) {
             count_call(|counts| counts.rejections += 1);
         }
-        if code.is_none_or(counts_as_served) {
+
+        // Unlike a workload, a step may send an invalid request on purpose.
+        if code.is_none_or(|code| counts_as_served(code) || code == ErrorCode::MalformedRequest) {
             self.attempts.borrow_mut().entry(number).and_modify(|(_, sum)| sum.add(Attempts::SUCCEEDED));
         }
     }

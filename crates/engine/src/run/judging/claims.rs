@@ -91,7 +91,7 @@ impl Claims {
         self.describe_unserved().or_else(|| self.lacks_gone_nodes().then(|| text.to_owned()))
     }
 
-    /// The same, but only for the types of requests.
+    /// Says which type of request no run has served, as a part of a sentence.
     pub fn describe_unserved(&self) -> Option<String> {
         let (name, _) = self.requests.iter().find(|(_, attempts)| attempts.have_all_failed())?;
         Some(describe_unserved_type(name))

@@ -225,8 +225,9 @@ impl<'a> SavedFailure<'a> {
         let _quiet = QuietThread::begin();
         let own = AnsweredRun::run(protocol, protocol, &file.scenario, None);
 
-        // A fix may let a node send to one that shrinking has removed.
-        let may_need_nodes = own.summary.find_unsafe_problem().is_none() && !file.scenario.absent.is_empty();
+        // A fix may let a node send to one that shrinking has removed. Its written edges cannot be restored.
+        let can_restore = !file.scenario.absent.is_empty() && file.scenario.edges.is_none();
+        let may_need_nodes = can_restore && own.summary.find_unsafe_problem().is_none();
         if may_need_nodes && lacks_receivers(&file.scenario, &own.summary) {
             let scenario = with_all_nodes(&file.scenario);
             let file = ScenarioFile { scenario, ..file.clone() };

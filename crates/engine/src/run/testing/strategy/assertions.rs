@@ -27,6 +27,9 @@ const FURTHER_CASES: u32 = 4;
 /// that, and their shrunk runs are checked anyway.
 const CASES_BEFORE_DETERMINISM_CHECK: u64 = 10;
 
+const NO_CALM_RUN: &str =
+    "the time has ended before the run without faults, which shows lost requests. Raise the budget";
+
 impl Storms {
     /// Searches for a failure as a hunt does, on all cores, and asserts that there is none.
     /// This is a whole property test:
@@ -126,14 +129,12 @@ impl Storms {
     fn exercise_claims(&self, first_seed: u64, allowance: Allowance) -> Option<JudgedCase> {
         let next_seed = lock(&self.cases).next_seed.max(first_seed);
         let has_calm_run = lock(&self.cases).has_calm_run;
-        if !has_calm_run
-            && let Some(scenario) = self.plan().draw_calm(first_seed + SMALL_BATCH_COUNT)
-            && let Some(case) = allowance.spend_with_reserve(|| self.run_single(scenario))
-        {
-            if case.ends_test() {
-                return Some(case);
+        if !has_calm_run && let Some(scenario) = self.plan().draw_calm(first_seed + SMALL_BATCH_COUNT) {
+            match allowance.spend_with_reserve(|| self.run_single(scenario)) {
+                Some(case) if case.ends_test() => return Some(case),
+                Some(case) => lock(&self.cases).add_further_run(&case),
+                None => lock(&self.cases).abandonment_warning = Some(NO_CALM_RUN.to_owned()),
             }
-            lock(&self.cases).add_further_run(&case);
         }
 
         for seed in self.plan().filter_lasting_outages(next_seed..first_seed + SEEDS_PER_CYCLE) {
