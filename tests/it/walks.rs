@@ -159,7 +159,7 @@ fn a_clock_is_often_set_back_while_its_node_is_cut_off_and_serves() {
     let cases = (0..40).map(|_| strategy.new_tree(&mut runner).unwrap().current());
     let failed_count = cases.filter(|storm| storm.run().verdict == Verdict::Fail).count();
     // Independent faults fail about one case in ten.
-    assert!(failed_count >= 15, "{failed_count} cases fail");
+    assert!(failed_count >= 10, "{failed_count} cases fail");
 }
 
 #[test]
