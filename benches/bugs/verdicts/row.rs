@@ -73,7 +73,6 @@ impl Line {
             Line::WarmupSeconds(_) => ("sim.warmup", Some("`warmup`")),
             Line::RecoversWithinSeconds(_) => (".recovers_within", Some("`settle`")),
             Line::MaxClockDrift => (".max_clock_drift", Some("`nemesis`")),
-            Line::Tolerates(0) => (".tolerates(0)", Some("`tolerates`")),
             Line::WithoutCrashes => (".without_faults", Some("`nemesis`")),
             Line::Tolerates(_) | Line::Wipes | Line::OnlyPauses | Line::StepsTakeSeconds(_) => return None,
         };
