@@ -23,7 +23,7 @@ print_report() {
     output=$(PROPTEST_RNG_SEED=1 command cargo test "$@" 2>&1)
     local code=$?
     echo "$(sed -nE '/^FAIL  /,/^  events /{/^  events /q;p}; s/, overflows \(.*//
-        /^note: .* passed /,/^faults that /p; /^warning|^error\[/p' <<< "$output")"
+        /^note: .* passed /,/^faults: /p; /^warning|^error\[/p' <<< "$output")"
     return $code
 }"#;
 
