@@ -28,6 +28,8 @@ const PRIMARY: NodeId = NodeId(0);
 const CHILD_VARIABLE: &str = "VERDICTS_CHILD";
 /// The runs of a hunt for each case of a test.
 const HUNT_SEEDS_PER_CASE: u64 = 3;
+/// The cases within which steps must raise the false alarm of a correct system that lacks its cure.
+const CASES_OF_ALARM: u32 = 400;
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Config<B> {
@@ -49,9 +51,10 @@ enum Form {
 }
 
 impl Form {
-    fn apply(self, row: Row) -> Row {
+    fn apply(self, row: Row, way: Way) -> Row {
         match self {
             Form::AsWritten => row,
+            Form::WithoutCure if way == Way::Steps => Row { line: None, case_count: CASES_OF_ALARM, ..row },
             Form::WithoutCure => Row { line: None, ..row },
             Form::AfterFix => Row { system: row.fix.expect("the row has a fix"), case_count: 1, ..row },
         }
@@ -125,7 +128,7 @@ impl Cell {
     }
 
     fn run(&self, form: Form, folder: &Path) -> Report {
-        let row = form.apply(self.row);
+        let row = form.apply(self.row, self.way);
         let mut command = Command::new(std::env::current_exe().expect("this program has a path"));
         command.current_dir(folder).env_clear().env("RUMORMILL_TEST_MODE", "1");
         command.env("PROPTEST_RNG_SEED", self.seed.to_string());
@@ -157,7 +160,7 @@ impl Cell {
 fn run_child(test: &str) -> ExitCode {
     let (index, way, form): (usize, Way, Form) =
         serde_json::from_str(test).expect("the parent has written it");
-    let row = form.apply(table::list_rows()[index]);
+    let row = form.apply(table::list_rows()[index], way);
     match way {
         Way::Steps | Way::Workload => ways::run_test(row, way),
         Way::Storms => ways::run_storms(row),

@@ -10,6 +10,7 @@ use super::shrink::without_faults;
 use crate::base::ratio::Rate;
 use crate::base::time::Span;
 use crate::run::judging::Summary;
+use crate::run::judging::claims::Attempts;
 use crate::run::judging::summary::count_forgiven;
 use crate::scenario::Scenario;
 use crate::sim::fault::FaultKind;
@@ -58,10 +59,19 @@ pub fn find_cure_of_unserved(protocol: &dyn Protocol, scenario: &Scenario) -> Op
 
     let _quiet = QuietThread::begin();
     let calm = Scenario { nemesis: None, operations: None, ..without_faults(scenario) };
-    let summary = Some(protocol.run_for(&calm, &[])).filter(|it| it.verdict == Verdict::Unknown)?;
-    let works =
-        |cure: &Cure| cure.try_on(protocol, &calm, &summary).is_some_and(|it| it.verdict == Verdict::Pass);
+    let summary = Some(protocol.run_for(&calm, &[])).filter(has_served_little)?;
+    let is_cured = |cured: Summary| cured.verdict == Verdict::Pass && !has_served_little(&cured);
+    let works = |cure: &Cure| cure.try_on(protocol, &calm, &summary).is_some_and(is_cured);
     [Cure::LongerWarmup, Cure::LongerTimeout].into_iter().find(works).map(|cure| cure.describe(scenario))
+}
+
+/// Returns whether a run has no verdict, or has served less than three quarters of its requests.
+fn has_served_little(summary: &Summary) -> bool {
+    let mut all = Attempts::default();
+    for (_, attempts) in summary.stats.list_attempts() {
+        all.add(attempts);
+    }
+    summary.verdict == Verdict::Unknown || 4 * all.success_count < 3 * all.count
 }
 
 /// Returns whether a run has reached its end without a problem or a warning. A shrunk run often has no
