@@ -19,7 +19,8 @@ fn list_stores() -> Vec<Row> {
         correct(ReportsTimeouts),
         correct(BatchesForMillis(50)),
         correct(BatchesForMillis(2_000)).with(LongerTimeout),
-        correct(BatchesForMillis(6_000)).with(LongerTimeout),
+        // In a hunt, so many of its requests overlap that the judge may give up.
+        correct(BatchesForMillis(6_000)).with(LongerTimeout).only(&[Way::Steps, Way::Workload, Way::Storms]),
         correct(SilentFollowers).with(AtPrimary),
         correct(RefusingFollowers).with(AtPrimary),
         correct(ReadOnlyFollowers).with(AtPrimary),
@@ -48,7 +49,8 @@ fn list_stores() -> Vec<Row> {
         broken(StuckAfterLostMessage),
         broken(DropsEveryHundredth).nodes(1),
         // A pass has exercised each of its claims.
-        broken(Plain).with(Tolerates(1)).cases(3),
+        // Each twentieth case loses a node, and only the loss of the primary shows this.
+        broken(Plain).with(Tolerates(1)).cases(200),
         never_works(RefusesAll),
         never_works(CasCrashes),
         never_works(CasNeverMatches),

@@ -132,7 +132,7 @@ fn retest_file(session: &NodeSession, path: &Path, limit: StageLimit<'_>) -> Res
     }
 
     let to_forbidden = |kind: &FaultKind| {
-        if restarts_only_clients(session, kind) {
+        if is_always_ruled_out(session, kind) {
             Retest::Fixed
         } else {
             judge_forbidden_fault(&session.outline, kind)
@@ -146,10 +146,15 @@ fn retest_file(session: &NodeSession, path: &Path, limit: StageLimit<'_>) -> Res
     })
 }
 
-/// Returns whether a fault kills or crashes only clients. No test allows that, so the fault had no effect when
-/// its run was saved, either.
-fn restarts_only_clients(session: &NodeSession, kind: &FaultKind) -> bool {
-    let (FaultKind::Kill(nodes) | FaultKind::Crash(nodes)) = kind else { return false };
+/// Returns whether a fault restarts only clients, or hits only their disks. No test allows that, so the fault
+/// had no effect when its run was saved, either.
+fn is_always_ruled_out(session: &NodeSession, kind: &FaultKind) -> bool {
+    let nodes = match kind {
+        FaultKind::Kill(nodes) | FaultKind::Crash(nodes) | FaultKind::Wipe(nodes) => nodes,
+        FaultKind::Disk(disks) => &disks.nodes,
+        FaultKind::FullDisk(full) => &full.nodes,
+        _ => return false,
+    };
     nodes.iter().all(|node| node.0 >= session.node_count())
 }
 
