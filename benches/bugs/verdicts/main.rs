@@ -118,7 +118,11 @@ impl Cell {
 
     /// Tests a correct system without its cure. A false alarm must name that, and steps must raise one.
     fn find_missing_cure(&self, folder: &Path) -> Option<(String, Report)> {
-        let cure = self.row.line.filter(|_| self.row.is_correct())?.as_cure(self.way)?;
+        if !self.row.is_correct() {
+            return None;
+        }
+
+        let cure = self.row.line?.as_cure(self.way)?;
         let report = self.run(Form::WithoutCure, folder);
         let may_pass = self.way != Way::Steps && report.verdict == Some(Verdict::Pass);
 
