@@ -197,7 +197,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             std::mem::take(&mut observed.history).into_iter().map(parse_entry::<W>).collect();
         let config = scenario.workload_config::<W>();
         let storm_end = Time::ZERO + scenario.warmup + W::time_limit(&config);
-        let faults = FaultHistory { faults: &observed.faults, members: &observed.members, storm_end };
+        let faults = FaultHistory::new(&observed.faults, &observed.members, storm_end);
         let run_context = RunContext {
             members: &observed.members,
             wipes: &observed.wipes,

@@ -109,7 +109,8 @@ impl FaultLog for JudgedFaults<'_> {
             Deviation::Delay(late) | Deviation::Duplicate(late) => Some(late.at..late.until),
             Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
         };
-        self.scenario.deviations.iter().filter_map(to_period).collect()
+        let to_absent = self.history.sent_to_absent_at.map(|at| at..Time::MAX);
+        self.scenario.deviations.iter().filter_map(to_period).chain(to_absent).collect()
     }
 
     fn has_unreliable_network(&self) -> bool {

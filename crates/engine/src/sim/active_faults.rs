@@ -52,6 +52,10 @@ pub(super) struct FaultSchedule {
     pub(super) from_aimed: Vec<usize>,
     /// Indices of the faults that the reactor added, ascending.
     pub(super) from_reactor: Vec<usize>,
+    /// Indices of the faults that have begun, and that the roles of all their nodes rule out.
+    pub(super) ruled_out: Vec<usize>,
+    /// When the first message was sent that has found its receiver absent.
+    pub(super) sent_to_absent_at: Option<Time>,
     /// Indices of the faults that may still hit byte streams.
     pub(super) of_tcp: Vec<usize>,
     pub(super) untouched: UntouchedFaults,
@@ -114,6 +118,7 @@ fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
         FaultKind::ClockStep(_) => allowed.clock_step,
         FaultKind::Disk(_) => allowed.disk,
         FaultKind::FullDisk(_) => allowed.full_disk,
+        FaultKind::Aimed(aimed) => may_hit(&aimed.fault.of(NodeSet::default()), roles, node),
         _ => allowed.others,
     })
 }
@@ -125,6 +130,7 @@ pub(crate) fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
         FaultKind::ClockStep(step) => Some(&step.nodes),
         FaultKind::Disk(disks) => Some(&disks.nodes),
         FaultKind::FullDisk(full) => Some(&full.nodes),
+        FaultKind::Aimed(aimed) => Some(&aimed.nodes),
         _ => fault.hosts(),
     };
     nodes.is_some_and(|nodes| !nodes.iter().any(|node| may_hit(&fault.fault, roles, node)))
@@ -261,6 +267,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let roles = RoleLayout::of::<N>(&self.config);
         if let Some(roles) = &roles {
             bound_rate(&mut self.faults.all[index].fault, roles);
+            if is_ruled_out(&self.faults.all[index], roles) {
+                self.faults.ruled_out.push(index);
+            }
         }
         // The clock of a traced program begins at a date, so it can go back further.
         if const { !N::IS_EXTERNAL } {

@@ -405,6 +405,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Cause::Absent => {
                 self.counters.down += 1;
                 self.counters.to_absent += 1;
+                self.faults.sent_to_absent_at.get_or_insert(envelope.sent);
             }
             Cause::Down | Cause::CrashedWhilePaused | Cause::Unread => self.counters.down += 1,
             Cause::UnderWay => {

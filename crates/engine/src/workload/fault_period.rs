@@ -44,7 +44,7 @@ pub trait CutLinks: Send + Sync {
 
 /// A source of the faults of a run. The list is built only if a judge asks for it.
 pub trait FaultLog: fmt::Debug + Send + Sync {
-    /// Returns all faults, in the order of the schedule.
+    /// Returns the faults that the nodes allow, in the order of the schedule.
     fn periods(&self) -> Vec<FaultPeriod>;
 
     /// Returns the nodes that went down or hung permanently, each with the time at which it stopped.

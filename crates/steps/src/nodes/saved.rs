@@ -131,31 +131,13 @@ fn retest_file(session: &NodeSession, path: &Path, limit: StageLimit<'_>) -> Res
         return Ok(Retest::Fails(examination.report()));
     }
 
-    let to_forbidden = |kind: &FaultKind| {
-        if is_always_ruled_out(session, kind) {
-            Retest::Fixed
-        } else {
-            judge_forbidden_fault(&session.outline, kind)
-        }
-    };
+    let to_forbidden = |kind: &FaultKind| judge_forbidden_fault(&session.outline, kind);
     let file_row = format_commands("file", path, &[]);
     Ok(match retest(session.protocol, "the file", &text, &|_| true, &to_forbidden)? {
         Retest::Fails(report) => Retest::Fails(report + &file_row + &format_replay_row(path)),
         Retest::FailsNearby(report) => Retest::FailsNearby(report + &file_row),
         outcome => outcome,
     })
-}
-
-/// Returns whether a fault restarts only clients, or hits only their disks. No test allows that, so the fault
-/// had no effect when its run was saved, either.
-fn is_always_ruled_out(session: &NodeSession, kind: &FaultKind) -> bool {
-    let nodes = match kind {
-        FaultKind::Kill(nodes) | FaultKind::Crash(nodes) | FaultKind::Wipe(nodes) => nodes,
-        FaultKind::Disk(disks) => &disks.nodes,
-        FaultKind::FullDisk(full) => &full.nodes,
-        _ => return false,
-    };
-    nodes.iter().all(|node| node.0 >= session.node_count())
 }
 
 /// Returns the result for a saved run in which more nodes are gone forever than its test now tolerates.

@@ -180,8 +180,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the faults in the form that judges use.
     pub fn fault_history(&self) -> FaultHistory<'_> {
-        let faults = &self.faults;
-        FaultHistory { faults: &faults.all, members: &self.env.members, storm_end: faults.storm_end }
+        FaultHistory {
+            faults: &self.faults.all,
+            ruled_out: &self.faults.ruled_out,
+            sent_to_absent_at: self.faults.sent_to_absent_at,
+            members: &self.env.members,
+            storm_end: self.faults.storm_end,
+        }
     }
 
     /// Returns all faults, including those that are over.

@@ -13,11 +13,20 @@ use crate::workload::fault_period::{CutLinks, FaultLog, FaultPeriod};
 #[derive(Clone, Copy, Debug)]
 pub struct FaultHistory<'a> {
     pub faults: &'a [Fault],
+    /// The indices of those that the roles of their nodes have ruled out. They explain nothing.
+    pub ruled_out: &'a [usize],
+    /// When a node first sent to one that is absent. From then on, that is like a loss of messages.
+    pub sent_to_absent_at: Option<Time>,
     pub members: &'a Members,
     pub storm_end: Time,
 }
 
-impl FaultHistory<'_> {
+impl<'a> FaultHistory<'a> {
+    /// Returns that of a run whose nodes are all present, and allow all faults.
+    pub fn new(faults: &'a [Fault], members: &'a Members, storm_end: Time) -> FaultHistory<'a> {
+        FaultHistory { faults, ruled_out: &[], sent_to_absent_at: None, members, storm_end }
+    }
+
     /// Returns a fault as judges see it: its kind, its nodes, its start and end, and the links that it cuts.
     fn period_of(&self, fault: &Fault) -> FaultPeriod {
         let (from, to) = fault.period(self.storm_end);
@@ -42,7 +51,8 @@ impl FaultHistory<'_> {
 
 impl FaultLog for FaultHistory<'_> {
     fn periods(&self) -> Vec<FaultPeriod> {
-        self.faults.iter().map(|fault| self.period_of(fault)).collect()
+        let allowed = self.faults.iter().enumerate().filter(|(index, _)| !self.ruled_out.contains(index));
+        allowed.map(|(_, fault)| self.period_of(fault)).collect()
     }
 
     fn gone(&self) -> Vec<(NodeId, Time)> {
@@ -78,7 +88,7 @@ mod tests {
         ];
 
         let members = Members::all(3);
-        let history = FaultHistory { faults: &faults, members: &members, storm_end: second(9) };
+        let history = FaultHistory::new(&faults, &members, second(9));
         let [crash, cut] = history.periods().try_into().unwrap();
         assert_eq!(
             format!("{crash:?}; {cut:?}"),
