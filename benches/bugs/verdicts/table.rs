@@ -49,8 +49,7 @@ fn list_stores() -> Vec<Row> {
         broken(StuckAfterLostMessage),
         broken(DropsEveryHundredth).nodes(1),
         // A pass has exercised each of its claims.
-        // Each twentieth case loses a node, and only the loss of the primary shows this.
-        broken(Plain).with(Tolerates(1)).cases(200),
+        broken(Plain).with(Tolerates(1)).cases(3),
         never_works(RefusesAll),
         never_works(CasCrashes),
         never_works(CasNeverMatches),

@@ -79,16 +79,12 @@ impl Claims {
         self.runs_with_gone_nodes += other.runs_with_gone_nodes;
     }
 
-    /// Returns whether the nodes must serve without some of them, and no run has shown that yet.
-    pub(crate) fn lacks_gone_nodes(&self) -> bool {
-        self.tolerates_loss && self.runs_with_gone_nodes == 0
-    }
-
     /// Says what no run has exercised, and what to do about it, as a part of a sentence.
     pub fn describe_unexercised(&self) -> Option<String> {
         let text = "`tolerates` demands that the nodes serve without some of them, but no run has lost one. \
                     That takes a second node of some role, and more than a few seeds";
-        self.describe_unserved().or_else(|| self.lacks_gone_nodes().then(|| text.to_owned()))
+        let lacks_gone_nodes = self.tolerates_loss && self.runs_with_gone_nodes == 0;
+        self.describe_unserved().or_else(|| lacks_gone_nodes.then(|| text.to_owned()))
     }
 
     /// Says which type of request no run has served, as a part of a sentence.

@@ -1,9 +1,11 @@
 //! Lasting outages: a scenario gets faults that take as many nodes away forever as it tolerates.
 //!
-//! The outage begins right after a step, because a node that leaves in the middle of an exchange is what
+//! Most outages begin right after a step, because a node that leaves in the middle of an exchange is what
 //! blocks the others. The result is an ordinary scenario, and the pipeline demands progress in it.
 
 use std::ops::Range;
+
+use rumormill_node::node::roles::layout::RoleLayout;
 
 use super::plan::mix::Strategy;
 use super::protocol::Protocol;
@@ -21,6 +23,7 @@ use crate::run::judging::warnings::groups::WarningGroup;
 use crate::run::search::protocol::options::RunOptions;
 use crate::scenario::Scenario;
 use crate::scenario::groups::nodes_without_clients;
+use crate::sim::active_faults::is_ruled_out;
 use crate::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
 use crate::sim::reactive::busiest::BusiestFinder;
 use crate::sim::reactive::steering::Steering;
@@ -39,6 +42,9 @@ const MAX_SKIPPED_STEPS_PER_NODE: u64 = 4;
 /// The most outages that are drawn in search of one that leaves the topology connected.
 const MAX_ATTEMPTS: u32 = 4;
 
+/// The most nodes of one role that each get a run in which they are lost.
+const MAX_LOST_PER_ROLE: usize = 5;
+
 /// The kinds of faults that can take a node away.
 const KINDS: [NemesisKind; 4] =
     [NemesisKind::Crash, NemesisKind::Kill, NemesisKind::Partition, NemesisKind::Pause];
@@ -48,6 +54,8 @@ const KINDS: [NemesisKind; 4] =
 pub enum OutageChoice {
     /// The leader goes, in a run without other random faults. This stops most clusters that can be stopped.
     LeaderAlone,
+    /// This node is among those that go, at a random time in a run without other random faults.
+    Alone(NodeId),
     /// The seed decides which nodes go, and whether the nemesis works, too.
     Drawn,
 }
@@ -92,6 +100,7 @@ impl Standstill {
 struct Candidates {
     /// The members of each role that has several. Nodes without clients count as a role of their own.
     roles: Vec<Vec<NodeId>>,
+    layout: Option<RoleLayout>,
     kinds: Vec<NemesisKind>,
     max_count: usize,
 }
@@ -100,6 +109,23 @@ impl LastingOutage {
     /// Returns whether [`draw`](LastingOutage::draw) can add an outage to a scenario.
     pub fn is_possible(protocol: &dyn Protocol, scenario: &Scenario) -> bool {
         Candidates::find(protocol, scenario).is_some()
+    }
+
+    /// Returns runs that lose each node once, if a scenario has `tolerates`. Of a large role, they lose the
+    /// first nodes and the last, which are the usual places of a fixed primary.
+    pub(super) fn list_for_each_node(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Scenario> {
+        let candidates = Candidates::find(protocol, scenario).filter(|_| scenario.tolerates().is_some());
+        let mut runs = Vec::new();
+        for mut role in candidates.map_or(Vec::new(), |candidates| candidates.roles) {
+            if role.len() > MAX_LOST_PER_ROLE {
+                role.drain(MAX_LOST_PER_ROLE - 1..role.len() - 1);
+            }
+            for node in role {
+                let outage = LastingOutage::draw(protocol, scenario, OutageChoice::Alone(node));
+                runs.extend(outage.map(|outage| outage.scenario));
+            }
+        }
+        runs
     }
 
     /// Runs an outage that the cluster does not claim to survive. Returns `None` if it does survive.
@@ -140,28 +166,32 @@ impl LastingOutage {
         protocol.run_for(&temporary, &[]).find_unsafe_problem().is_some().then_some(temporary)
     }
 
-    /// Adds an outage to a scenario, which takes a run of it to find the leader.
+    /// Adds an outage to a scenario. Unless the choice names a node, that takes a run to find the leader.
     ///
     /// Returns `None` if the scenario tolerates none, has lasting faults or churn already, or has no node to
     /// spare. Without the key `tolerates`, its nemesis must also have a kind that takes nodes away.
     /// The result is also `None` if each attempt has split a topology that the user has chosen.
     pub fn draw(protocol: &dyn Protocol, scenario: &Scenario, choice: OutageChoice) -> Option<LastingOutage> {
         let candidates = Candidates::find(protocol, scenario)?;
-        let stream = &mut Key::new(scenario.seed, "lasting").stream();
+        let key = Key::new(scenario.seed, "lasting");
+        let key = if let OutageChoice::Alone(node) = choice { key.with(node.0.into()) } else { key };
+        let stream = &mut key.stream();
+
         let mut base = scenario.clone();
         base.tolerates = scenario.tolerates().or(Some(1));
 
         // No protocol survives if the last copy of a value is wiped. And programs do not say where a value
         // is, so their judges could not tell that other faults have kept it on the node that goes.
         let must_be_calm = list_kinds(scenario).contains(&NemesisKind::Wipe) || scenario.program.is_some();
-        if choice == OutageChoice::LeaderAlone || must_be_calm || stream.below(3) == 0 {
+        if choice != OutageChoice::Drawn || must_be_calm || stream.below(3) == 0 {
             base.nemesis = None;
         }
 
         // Nodes that only talk to their neighbours are not to blame if the topology falls apart.
         let is_topology_chosen = base.topology != Topology::default() || base.edges.is_some();
         for attempt in 0..MAX_ATTEMPTS {
-            let choice = if attempt > 0 && is_topology_chosen { OutageChoice::Drawn } else { choice };
+            let spares_leader = attempt > 0 && is_topology_chosen && choice == OutageChoice::LeaderAlone;
+            let choice = if spares_leader { OutageChoice::Drawn } else { choice };
             let outage = candidates.draw_outage(protocol, &base, choice, stream)?;
             if is_connected(&outage.scenario) {
                 return Some(outage);
@@ -194,7 +224,8 @@ impl Candidates {
         }
 
         let members = scenario.members();
-        let whole_roles = match protocol.role_layout(&scenario.protocol) {
+        let layout = protocol.role_layout(&scenario.protocol);
+        let whole_roles = match &layout {
             Some(layout) => {
                 // The end of a run waits for the steps of each client.
                 let mut roles = layout.split_members(&members);
@@ -229,10 +260,10 @@ impl Candidates {
         if roles.is_empty() || kinds.is_empty() || max_count == 0 {
             return None;
         }
-        Some(Candidates { roles, kinds, max_count })
+        Some(Candidates { roles, layout, kinds, max_count })
     }
 
-    /// Runs a scenario to find a step, and returns it with the faults that follow that step.
+    /// Returns a scenario with the faults of an outage, which follow a step unless the choice names a node.
     fn draw_outage(
         &self,
         protocol: &dyn Protocol,
@@ -241,18 +272,34 @@ impl Candidates {
         stream: &mut Stream,
     ) -> Option<LastingOutage> {
         let mut finder = StepFinder::draw(base, stream)?;
-        protocol.run_with(base, RunOptions::steered(&Steering::default(), &mut finder).for_verdict_of(base));
-        let Step { at, receiver, leader } = finder.step;
+        if !matches!(choice, OutageChoice::Alone(_)) {
+            let steering = Steering::default();
+            protocol.run_with(base, RunOptions::steered(&steering, &mut finder).for_verdict_of(base));
+        }
 
-        let takes_leader = choice == OutageChoice::LeaderAlone || stream.below(2) == 0;
-        let nodes = self.draw_nodes(if takes_leader { leader } else { receiver }, choice, stream);
+        let Step { at, receiver, leader } = finder.step;
+        let first = match choice {
+            OutageChoice::LeaderAlone => leader,
+            OutageChoice::Alone(node) => node,
+            OutageChoice::Drawn => stream.pick_one(&[leader, receiver]),
+        };
+        let nodes = self.draw_nodes(first, choice, stream);
 
         let mut scenario = base.clone();
         for node in &nodes {
-            let fault = to_fault(stream.pick_one(&self.kinds), *node);
-            scenario.faults.push(Fault { at: at + Span::from_nanos(1), lasts: Some(Span::FOREVER), fault });
+            scenario.faults.push(self.draw_fault(*node, at + Span::from_nanos(1), stream));
         }
         Some(LastingOutage { scenario, nodes })
+    }
+
+    /// Draws a fault that takes a node away forever. If its role rules out each kind, it is cut off.
+    fn draw_fault(&self, node: NodeId, at: Time, stream: &mut Stream) -> Fault {
+        let to_lasting = |kind| Fault { at, lasts: Some(Span::FOREVER), fault: to_fault(kind, node) };
+        let mut kinds = self.kinds.clone();
+        if let Some(layout) = &self.layout {
+            kinds.retain(|kind| !is_ruled_out(&to_lasting(*kind), layout));
+        }
+        to_lasting(if kinds.is_empty() { NemesisKind::Partition } else { stream.pick_one(&kinds) })
     }
 
     /// Draws the nodes that go, mostly as many as may. Each role keeps a node. `first` goes if it can.

@@ -176,11 +176,6 @@ impl Plan {
         case.unwrap_or_else(|| self.draw_largest(seed))
     }
 
-    /// Returns the [further runs](focused_runs) that belong to the case of a seed.
-    pub(crate) fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
-        self.scenarios.list_focused_runs(seed)
-    }
-
     /// Like [`draw`](Plan::draw), for a caller that makes one run for each seed. This makes the further runs
     /// of the case, and one that fails takes its place.
     pub fn draw_with_focused_runs(&self, seed: u64) -> Case {
@@ -197,16 +192,6 @@ impl Plan {
             case.walk_count += 1;
         }
         case
-    }
-
-    /// Returns a short run without faults, unless the user has ruled those out.
-    pub(crate) fn draw_calm(&self, seed: u64) -> Option<Scenario> {
-        self.scenarios.to_first_calm(seed)
-    }
-
-    /// Returns those of these seeds whose cases take nodes away forever.
-    pub(crate) fn filter_lasting_outages(&self, seeds: Range<u64>) -> impl Iterator<Item = u64> {
-        seeds.filter(|seed| self.mix.turn_of(*seed).0 == Strategy::LastingOutages)
     }
 
     /// Returns the case with the largest load, which replaces one that was too small for a verdict.

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, Write as _};
+use std::sync::{Arc, Mutex};
 use std::time::UNIX_EPOCH;
 
 use rumormill_hosts::{Fault, OrUnknown as _, Result, Sim};
@@ -60,48 +61,60 @@ fn a_proxy_with_a_stale_pool_fails() {
     assert_passes_without_warning(&report(new_test("fresh-pool", |sim| add_proxy(sim, false)), 2));
 }
 
+/// Answers each request whose deadline on the wall clock has not passed, and drops the others.
+async fn answer_in_time(mut stream: TcpStream) -> io::Result<()> {
+    loop {
+        if stream.read_u64().await? > UNIX_EPOCH.elapsed().unwrap().as_secs() {
+            stream.write_u64(1).await?;
+        }
+    }
+}
+
 #[test]
 fn a_deadline_on_the_wall_clock_gets_its_warning_among_the_usual_faults() {
     let test = new_test("wall-deadline", |sim| {
         let server = sim.host::<()>("db", async || {
             let listener = TcpListener::bind("0.0.0.0:7").await?;
             loop {
-                let mut stream = listener.accept().await?.0;
-                tokio::spawn(async move {
-                    let has_time = stream.read_u64().await? >= UNIX_EPOCH.elapsed().unwrap().as_secs();
-                    stream.write_u64(has_time.into()).await
-                });
+                tokio::spawn(answer_in_time(listener.accept().await?.0));
             }
         });
-        server.with_faults([Fault::ClockStep]);
-        let clients = sim.clients("app", 1, async |_| Ok(())).with_faults([Fault::ClockStep]);
-        clients.timeout(SECOND).step("ask", async |(), _| {
-            let deadline = UNIX_EPOCH.elapsed()?.as_secs() + 10;
-            let has_time = exchange(&mut TcpStream::connect("db:7").await.or_unknown()?, deadline).await;
-            if has_time.or_unknown()? == 1 { Ok(()) } else { Err("deadline exceeded").or_unknown() }
+        server.with_faults([Fault::ClockSkew, Fault::ClockStep, Fault::Kill, Fault::Crash]);
+
+        let clients = sim.clients("app", 2, async |_| TcpStream::connect("db:7").await.or_unknown());
+        let clients = clients.with_faults([Fault::ClockSkew, Fault::ClockStep]).reconnect();
+        clients.timeout(10 * SECOND).step("ask", async |stream, _| {
+            exchange(stream, UNIX_EPOCH.elapsed()?.as_secs() + 10).await.map(drop).or_unknown()
         });
     });
-    assert_says(Some(&report(test, 2)), &["passed", "warning: `ask` on app0", "a wrong wall clock"]);
+    assert_says(Some(&report(test, 12)), &["passed", "warning: `ask` on app", "a wrong wall clock"]);
+}
+
+/// Syncs a request, and answers it unless any sync has failed.
+async fn answer_until_error(mut stream: TcpStream, log: Arc<Mutex<Option<File>>>) -> io::Result<()> {
+    let number = stream.read_u64().await?;
+    log.lock().unwrap().take_if(|file| file.write_all(b"request").and_then(|()| file.sync_data()).is_err());
+    if log.lock().unwrap().is_none() {
+        std::future::pending::<()>().await;
+    }
+    stream.write_u64(number).await
 }
 
 #[test]
 fn restarts_do_not_hide_a_hang_after_an_error_of_the_disk() {
     let test = new_test("disk-hang", |sim| {
         let server = sim.host::<()>("db", async || {
-            let mut log = File::create("log")?;
+            let log = Arc::new(Mutex::new(Some(File::create("log")?)));
             let listener = TcpListener::bind("0.0.0.0:7").await?;
             loop {
-                let mut stream = listener.accept().await?.0;
-                if log.write_all(b"request").and_then(|()| log.sync_data()).is_err() {
-                    std::future::pending::<()>().await;
-                }
-                _ = stream.write_u8(1).await;
+                tokio::spawn(answer_until_error(listener.accept().await?.0, Arc::clone(&log)));
             }
         });
         server.with_faults([Fault::FailingDisk]);
+
         sim.clients("app", 2, async |_| Ok(())).timeout(SECOND).step("call", async |(), _| {
-            TcpStream::connect("db:7").await.or_unknown()?.read_u8().await.map(drop).or_unknown()
+            exchange(&mut TcpStream::connect("db:7").await.or_unknown()?, 1).await.map(drop).or_unknown()
         });
     });
-    assert_says(Some(&report(test, 6)), &["FAIL", "`call` on app"]);
+    assert_says(Some(&report(test, 1)), &["FAIL", "`call` on app", "keeps failing"]);
 }

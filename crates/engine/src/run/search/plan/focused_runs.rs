@@ -1,4 +1,5 @@
-//! Long runs without faults, or with a few faults of one kind. The first cases of a cycle each have some.
+//! Long runs without faults, without one node, or with faults of one kind. They come on top of the
+//! runs that the strategy of a case makes.
 //!
 //! Among many faults, nearly every error has an excuse, and one fault may repair what another has broken, as
 //! a restart ends a hang. So these runs keep a further kind of fault from hiding a bug.
@@ -7,17 +8,21 @@ use std::collections::BTreeMap;
 
 use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::node::adapters::LATE_POWER_LOSS;
+use rumormill_node::node::roles::layout::RoleLayout;
 
 use super::loads::Load;
-use super::{Scenarios, with_seed};
+use super::{Plan, Scenarios, with_seed};
+use crate::base::id::NodeId;
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::run::judging::lost_requests::DEFAULT_RECOVERY_TIME;
+use crate::run::search::lasting_outage::LastingOutage;
 use crate::run::search::shrink::without_faults;
 use crate::run::search::walks::size::find_rate;
 use crate::run::search::walks::{IdleCost, OpenSettings, SMALL_BATCH_COUNT};
 use crate::scenario::Scenario;
-use crate::sim::fault::{Nemesis, NemesisKind};
+use crate::sim::active_faults::is_ruled_out;
+use crate::sim::fault::{Fault, Nemesis, NemesisKind};
 use crate::sim::network::NetworkConfig;
 use crate::sim::script::scale;
 
@@ -32,18 +37,20 @@ const CALM_REQUESTS: f64 = 1_200.0;
 const CASES_PER_CALM_RUN: u64 = 20;
 const CALM_POSITION: u64 = 8;
 
-/// The interval of the faults of one kind as a share of the usual one, and the intervals in which they begin.
+/// The interval of the faults of one kind, as a share of the usual one.
 const INTERVAL_SHARE: f64 = 0.4;
-const INTERVAL_COUNT: f64 = 10.0;
 
-/// The requests of a run with one kind of fault.
-const ONE_KIND_REQUESTS: f64 = 120.0;
+/// The number of intervals in which they begin, for the rounds in turn. Few faults cannot repair each other,
+/// and many reach a bug that needs a rare one, such as a large step of the server's clock.
+const INTERVAL_COUNTS: [f64; 2] = [10.0, 30.0];
+
+/// The requests of a run with one kind of fault, for each of those intervals.
+const REQUESTS_PER_INTERVAL: f64 = 12.0;
 
 /// The longest time to recover that such a run outlasts.
 const MAX_TRIED_RECOVERY_TIME: Span = Span::from_secs(60);
 
-/// The number of such runs that each kind has in a cycle, and of the cases of costly nodes that share one.
-const RUNS_PER_KIND: usize = 3;
+/// The number of cases of costly nodes that share such a run.
 const CASES_PER_COSTLY_RUN: u64 = 4;
 
 /// The least `max_events` of a focused run.
@@ -86,22 +93,46 @@ fn to_undisturbed(scenario: &Scenario) -> Scenario {
     Scenario { nemesis: None, network, ..calm }
 }
 
-impl Scenarios {
+/// Moves a fault that the roles of its nodes rule out to the next nodes that allow it, if there are any.
+fn move_to_allowed_nodes(fault: &mut Fault, roles: &RoleLayout, node_count: u32) {
+    let to_shifted = |shift: u32| fault.clone().map_nodes(|node| NodeId((node.0 + shift) % node_count));
+    if let Some(moved) = (0..node_count).map(to_shifted).find(|moved| !is_ruled_out(moved, roles)) {
+        *fault = moved;
+    }
+}
+
+impl Plan {
     /// Returns the focused runs that belong to the case of a seed.
-    pub(super) fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
-        let calm = match seed % SEEDS_PER_CYCLE {
-            SMALL_BATCH_COUNT => self.to_first_calm(seed),
-            number if number % CASES_PER_CALM_RUN == CALM_POSITION => self.to_calm(seed, CALM_REQUESTS),
-            _ => None,
+    pub(crate) fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
+        let mut runs = match seed % SEEDS_PER_CYCLE {
+            SMALL_BATCH_COUNT => self.list_runs_of_pass(seed),
+            number if number % CASES_PER_CALM_RUN == CALM_POSITION => {
+                Vec::from_iter(self.scenarios.to_calm(seed, CALM_REQUESTS))
+            }
+            _ => Vec::new(),
         };
-        calm.into_iter().chain(self.to_one_kind(seed)).collect()
+
+        let roles = self.protocol.role_layout(&self.scenarios.usual.protocol);
+        runs.extend(self.scenarios.to_one_kind(seed, roles.as_ref()));
+        runs
     }
 
-    /// Returns the short run without faults that each pass has.
-    pub(super) fn to_first_calm(&self, seed: u64) -> Option<Scenario> {
-        self.to_calm(seed, FIRST_CALM_REQUESTS)
+    /// Returns the runs that each pass has: one without faults, and one without each node that may be lost.
+    pub(crate) fn list_runs_of_pass(&self, seed: u64) -> Vec<Scenario> {
+        let usual = with_seed(&self.scenarios.usual, seed);
+        self.draw_calm(seed)
+            .into_iter()
+            .chain(LastingOutage::list_for_each_node(self.protocol, &usual))
+            .collect()
     }
 
+    /// Returns a short run without faults, unless the user has ruled those out.
+    pub(crate) fn draw_calm(&self, seed: u64) -> Option<Scenario> {
+        self.scenarios.to_calm(seed, FIRST_CALM_REQUESTS)
+    }
+}
+
+impl Scenarios {
     /// Returns a run without faults that has so many requests after the nodes have had their time to start.
     fn to_calm(&self, seed: u64, request_count: f64) -> Option<Scenario> {
         let mut scenario = Scenario { seed, ..self.focused.calm.clone()? };
@@ -116,8 +147,8 @@ impl Scenarios {
         Some(scenario)
     }
 
-    /// Returns the run of a case that has a few faults of one kind and then a long load, if it has one.
-    fn to_one_kind(&self, seed: u64) -> Option<Scenario> {
+    /// Returns the run of a case that has faults of one kind and then a long load, if it has one.
+    fn to_one_kind(&self, seed: u64, roles: Option<&RoleLayout>) -> Option<Scenario> {
         let FocusedRuns { stormy, recovery_time, .. } = &self.focused;
         let usual = stormy.nemesis.as_ref().filter(|nemesis| nemesis.max_faults.is_none())?;
         let (kind, round) = self.choose_kind(usual, seed)?;
@@ -125,23 +156,30 @@ impl Scenarios {
         let interval =
             if self.open.interval { scale(usual.interval, INTERVAL_SHARE) } else { usual.interval };
         let delay = if self.open.delay { interval } else { usual.delay };
-        let window = scale(interval, INTERVAL_COUNT).max(delay + interval + interval);
+        let interval_count = INTERVAL_COUNTS[round % INTERVAL_COUNTS.len()];
+        let window = scale(interval, interval_count).max(delay + interval + interval);
         let nemesis = Nemesis { kinds: vec![kind], interval, delay, ..usual.clone() };
 
-        // A sync that has failed is followed by a power loss, which would end any hang.
+        // A sync that has failed is followed by a power loss, which would end any hang. Each third round
+        // postpones that, so both numbers of faults get such runs.
         let mut scenario = with_seed(&Scenario { nemesis: Some(nemesis), ..stormy.clone() }, seed);
-        if kind == NemesisKind::Disk && round == 0 && scenario.protocol.draws_rare_paths() {
+        if kind == NemesisKind::Disk && round.is_multiple_of(3) && scenario.protocol.draws_rare_paths() {
             scenario.protocol.set_rare_paths(&BTreeMap::from([(LATE_POWER_LOSS.to_owned(), Chance::ALWAYS)]));
         }
 
         // A longer recovery stretches the run, which keeps its number of requests.
         let half = window + MAX_TRIED_RECOVERY_TIME.min(*recovery_time);
         let time_limit = half + half;
-        self.apply_load(
-            Load { time_limit, rate: ONE_KIND_REQUESTS / time_limit.as_secs_f64() },
-            &mut scenario,
-        );
-        Some(Scenario { faults: scenario.drawn_faults(window), nemesis: None, ..scenario })
+        let rate = interval_count * REQUESTS_PER_INTERVAL / time_limit.as_secs_f64();
+        self.apply_load(Load { time_limit, rate }, &mut scenario);
+
+        let mut faults = scenario.drawn_faults(window);
+        if let Some(roles) = roles {
+            for fault in &mut faults[scenario.faults.len()..] {
+                move_to_allowed_nodes(fault, roles, scenario.nodes);
+            }
+        }
+        Some(Scenario { faults, nemesis: None, ..scenario })
     }
 
     /// Returns the one kind of a case, and how many runs that has had in its cycle. The kinds take turns.
@@ -157,7 +195,7 @@ impl Scenarios {
         kinds.retain(|kind| ![NemesisKind::LongOutage, NemesisKind::Churn].contains(kind));
         kinds.sort_by_key(|kind| FIRST_KINDS.iter().position(|first| first == kind).unwrap_or(usize::MAX));
 
-        let has_run = self.open.time_limit && turn < kinds.len() * RUNS_PER_KIND;
+        let has_run = self.open.time_limit && !kinds.is_empty();
         has_run.then(|| (kinds[turn % kinds.len()], turn / kinds.len()))
     }
 

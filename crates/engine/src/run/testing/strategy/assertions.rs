@@ -7,7 +7,7 @@ use rumormill_harness::allowance::Budget;
 use rumormill_harness::batch::Batch;
 use rumormill_harness::output::print_note;
 use rumormill_harness::thread_pool::{core_count, lock, run_on_worker};
-use rumormill_harness::variables::{SEEDS_PER_CYCLE, draw_first_seed};
+use rumormill_harness::variables::draw_first_seed;
 
 use super::Storms;
 use super::further_failures::collect_reports;
@@ -124,29 +124,25 @@ impl Storms {
         final_case
     }
 
-    /// Makes the runs that belong to each pass, if the budget has ended before them: one without faults, and
-    /// one without the nodes whose loss the scenario tolerates. Returns the first that ends the test, if any.
+    /// Makes the runs that belong to each pass, if the budget has ended before them. Returns the first that
+    /// ends the test, if any.
     fn exercise_claims(&self, first_seed: u64, allowance: Allowance) -> Option<JudgedCase> {
-        let next_seed = lock(&self.cases).next_seed.max(first_seed);
-        let has_calm_run = lock(&self.cases).has_calm_run;
-        if !has_calm_run && let Some(scenario) = self.plan().draw_calm(first_seed + SMALL_BATCH_COUNT) {
-            match allowance.spend_with_reserve(|| self.run_single(scenario)) {
+        if lock(&self.cases).has_runs_of_pass {
+            return None;
+        }
+
+        for scenario in self.plan().list_runs_of_pass(first_seed + SMALL_BATCH_COUNT) {
+            // Only a run that has lost nodes can show `tolerates`, so no clock cuts that short.
+            let case = if scenario.list_gone_nodes().is_empty() {
+                allowance.spend_with_reserve(|| self.run_single(scenario))
+            } else {
+                Some(self.run_single(scenario))
+            };
+            match case {
                 Some(case) if case.ends_test() => return Some(case),
                 Some(case) => lock(&self.cases).add_further_run(&case),
                 None => lock(&self.cases).abandonment_warning = Some(NO_CALM_RUN.to_owned()),
             }
-        }
-
-        for seed in self.plan().filter_lasting_outages(next_seed..first_seed + SEEDS_PER_CYCLE) {
-            if !lock(&self.cases).totals.claims.lacks_gone_nodes() {
-                break;
-            }
-
-            let case = self.run_case(seed);
-            if case.ends_test() {
-                return Some(case);
-            }
-            lock(&self.cases).add_further_run(&case);
         }
         None
     }
@@ -183,7 +179,7 @@ impl Storms {
                 return Some(case);
             }
         }
-        lock(&self.cases).has_calm_run &= !allowance.is_over();
+        lock(&self.cases).has_runs_of_pass &= !allowance.is_over();
         None
     }
 
@@ -197,8 +193,7 @@ impl Storms {
         let first_seed = batch.first_seed();
         let count = |seed, mut case: JudgedCase| {
             lock(&self.cases).add(&mut case);
-            lock(&self.cases).next_seed = seed + 1;
-            lock(&self.cases).has_calm_run |= seed - first_seed == SMALL_BATCH_COUNT;
+            lock(&self.cases).has_runs_of_pass |= seed - first_seed == SMALL_BATCH_COUNT;
             if case.ends_test() {
                 return ControlFlow::Break(case);
             }

@@ -241,10 +241,8 @@ pub(super) struct Cases {
     pub(super) totals: RunTotals,
     /// The number of all cases. The tally may begin anew.
     pub(super) count: u64,
-    /// The seed after the last one that the search has counted.
-    pub(super) next_seed: u64,
-    /// Whether the search has made its first run without faults.
-    pub(super) has_calm_run: bool,
+    /// Whether the search has made the runs that belong to each pass.
+    pub(super) has_runs_of_pass: bool,
     /// The first small walk of the search and its first whole run, until their determinism has been checked.
     pub(super) unchecked_walk: Option<Scenario>,
     pub(super) unchecked_run: Option<Scenario>,

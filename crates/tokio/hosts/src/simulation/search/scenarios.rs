@@ -331,6 +331,14 @@ fn to_plain(session: &Session, mut json: Value) -> Scenario {
     to_scenario(&json)
 }
 
+/// Returns what the runs with one kind of fault are made from. No flood or lag excuses their errors.
+fn to_one_kind_base(session: &Session) -> Scenario {
+    let mut json = to_paced(session, PACES[0]);
+    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(false);
+    json["protocol"][PROTOCOL]["max_lag"] = Value::Null;
+    to_plain(session, json)
+}
+
 fn list_paces(idle_cost: IdleCost) -> &'static [u64] {
     match idle_cost {
         IdleCost::Low => &PACES,
@@ -359,7 +367,7 @@ pub(super) fn to_plan(session: &Session) -> Scenarios {
 
     let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
     // Hosts have runs without faults of their own.
-    let stormy = to_plain(session, to_paced(session, PACES[0]));
+    let stormy = to_one_kind_base(session);
     let focused = FocusedRuns { calm: None, stormy, recovery_time: session.outline.recovery_time.into() };
     Scenarios {
         focused,
