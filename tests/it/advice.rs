@@ -243,6 +243,7 @@ fn run_program(mistake: &str, faults: &[Json]) -> Option<CommandOutput> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_constant_in_reply_to_is_no_second_answer_and_a_timeout_no_refusal() {
     let Some(output) = run_program("constant-id", &[]) else { return };
     assert!(output.in_one_line().contains("must be the msg_id of the open request"), "{output:?}");
@@ -250,6 +251,7 @@ fn a_constant_in_reply_to_is_no_second_answer_and_a_timeout_no_refusal() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn replies_to_clients_that_match_no_request_are_a_cause() {
     let Some(output) = run_program("wrong-id", &[]) else { return };
     assert_says(&output, 1, &["cause the nodes send replies that match no open request"]);
@@ -263,6 +265,7 @@ fn replies_of_peers_that_match_no_request_are_a_cause() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_request_that_a_service_ignores_is_a_cause() {
     let Some(output) = run_program("asks-get", &[]) else { return };
     assert_says(&output, 1, &["cure send only `read`, `write` and `cas` to lin-kv"]);

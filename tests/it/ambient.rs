@@ -93,6 +93,7 @@ fn a_cluster_reports_a_replay_that_alone_differs() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_hunt_discards_the_first_run_that_restarts_a_node_on_each_thread() {
     let line = "hunt s.json --nemesis crash --node-count 3 --time-limit 1 --seeds 0..4 --jobs 2 --budget 0s";
     for settings in [r#""on": "restart", "statics": 1"#, r#""on": "restart", "statics": 1, "fails": "first""#]

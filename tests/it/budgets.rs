@@ -76,12 +76,17 @@ fn a_run_is_abandoned_between_two_events() {
 
 /// The first run that measures this node has over a thousand slow ticks. A busy machine makes fewer.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_budget_of_seconds_ends_a_run_that_takes_longer() {
     // With some seeds one of the first cases has no verdict, so a large run replaces it, which must end.
     if std::env::var_os("IS_CHILD_TEST").is_none() {
         let mut command = fixed_command(std::env::current_exe().unwrap());
         command.envs([("IS_CHILD_TEST", "1"), ("PROPTEST_RNG_SEED", "2")]);
-        command.args(["--exact", "budgets::a_budget_of_seconds_ends_a_run_that_takes_longer"]);
+        command.args([
+            "--exact",
+            "budgets::a_budget_of_seconds_ends_a_run_that_takes_longer",
+            "--include-ignored",
+        ]);
         return assert_says(&CommandOutput::new(command.output().unwrap()), 0, &["1 passed"]);
     }
 

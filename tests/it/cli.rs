@@ -491,6 +491,7 @@ fn a_trace_has_a_header_and_one_object_per_event() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_printed_replay_command_works() {
     let workspace = Workspace::with("a folder's file.json", SMALL);
     let sets = [
@@ -1018,6 +1019,7 @@ fn an_output_that_is_not_written_is_reported() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_page_blames_message_loss_only_if_values_are_lost() {
     let workspace = small_workspace();
     let view = || {

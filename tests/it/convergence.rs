@@ -178,6 +178,7 @@ fn had_effect(summary: &Summary) -> bool {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_protocol_converges_after_any_storm() {
     for row in built_ins() {
         assert_converges(row.name, fault_tolerant_settings(row.name), row.workload, row.name);

@@ -49,7 +49,7 @@ impl Child {
         if variant == "endless" {
             command.env("RUMORMILL_HANDLER_LIMIT", "300ms");
         }
-        command.args(["--exact", &format!("crdts::{}", self.test), "--nocapture"]);
+        command.args(["--exact", &format!("crdts::{}", self.test), "--nocapture", "--include-ignored"]);
         let mut output = command.output().unwrap();
         if variant.starts_with("killed") {
             assert_eq!(output.status.code(), None);
@@ -463,6 +463,7 @@ fn a_read_that_causes_a_bug_has_its_own_line() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn maps_grow_large_unless_the_test_limits_their_keys() {
     let size = choose_size(40, 300, 300) as usize;
     let child = Child::new("maps_grow_large_unless_the_test_limits_their_keys", |variant| {

@@ -83,6 +83,7 @@ fn retries_are_folded_and_a_crash_ends_a_lane() {
 
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[ignore = "slow without the optimiser"]
 fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

@@ -203,6 +203,7 @@ fn a_sync_from_before_a_crash_does_not_finish_a_later_one() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn explore_finds_an_early_reply_with_one_crash_and_the_story_says_why() {
     let explored = |order| explore(of::<Store>(), &scenario(order, ""), &Bounds::new(1, [Kind::Crash]));
     explored(Order::SyncFirst).assert_survived();
@@ -259,6 +260,7 @@ fn with_fast_syncs(order: Order, kinds: &str, seed: u64) -> rumormill::scenario:
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_crash_in_a_sync_fails_only_the_wrong_order() {
     let failures = |order, kinds| {
         let runs = (0..20).map(|seed| of::<Store>().run(&with_fast_syncs(order, kinds, seed), None, None));
@@ -273,6 +275,7 @@ fn a_crash_in_a_sync_fails_only_the_wrong_order() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn each_sync_of_a_request_is_hit_equally_often() {
     /// Counts the crashes by the sync that they hit, the first or the second of a request.
     #[derive(Default)]

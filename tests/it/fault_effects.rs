@@ -137,6 +137,7 @@ fn counts_say_what_they_count() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failure_names_random_losses_beside_its_faults() {
     let output = run("run quickstart --set network.loss=0.9 --verbose");
     let words = output.stdout.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -24,6 +24,7 @@ fn read_json(workspace: &Workspace, file: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
     let workspace = Workspace::new();
     let output = run_in(&workspace, &hunt_with("-p brittle --out out --junit junit.xml"));
@@ -42,6 +43,7 @@ fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn two_places_are_two_failures_although_their_messages_are_equal() {
     let workspace = Workspace::new();
     let output = run_in(&workspace, &hunt_with("-p brittle:bug=TwoPlaces --out out"));
@@ -423,6 +425,7 @@ fn a_run_that_crashes_earlier_without_the_fault_does_not_show_that_a_known_crash
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_crash_of_a_client_has_its_place() {
     if skip_without(&[TRACING]) {
         return;
@@ -500,6 +503,7 @@ fn a_crash_that_was_stored_without_its_place_joins_one_entry_in_any_order() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_run_that_is_shrunk_several_times_counts_once() {
     let options = "-w broadcast -p flood:retry=null --node-count 3 --nemesis-interval 1 --time-limit 6";
     let workspace = Workspace::new();

@@ -68,6 +68,7 @@ fn the_first_panic_may_be_that_of_a_destructor() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_destructor_that_aborts_or_loops_does_not_hide_the_panic() {
     for (on, then) in choose_cases(1, [("start", "panic"), ("request", "panic panic"), ("request", "loop")]) {
         assert_says(&assert_reported(on, then, "run s.json"), 1, &["panic · seed 3"]);

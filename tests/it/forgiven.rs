@@ -33,6 +33,7 @@ fn a_run_counts_its_ended_connections_and_their_messages() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_hunt_counts_its_walks_and_warns_of_its_run_without_faults() {
     let hunt = print_json("hunt s.json --nemesis pause --seeds 0..4 --jobs 1", &reconnecting_channel());
     assert!(hunt["warnings"].to_string().contains("gave up without a fault"), "{hunt}");

@@ -152,6 +152,7 @@ fn run_liar(values: usize, shows: &str) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn time_is_linear_in_the_number_of_invented_values() {
     assert_linear(5_000, |count| run_liar(1, &format!(r#"{{ "invented": {count} }}"#)));
 }

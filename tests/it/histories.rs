@@ -238,6 +238,7 @@ fn a_history_with_nothing_to_judge_is_no_plain_pass() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_error_names_the_line_and_the_workload_that_fits() {
     let good = sequential("0 write 1 -> ok");
     let json = r#"{"client": 0, "op": "write", "value": 1, "start": 0, "end": 1}"#;

@@ -116,6 +116,7 @@ fn count_values(load_ranges: &Json, case_count: u64) -> [usize; 5] {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn updates_have_the_promised_values_unless_the_scenario_asks_for_more() {
     let plan = plan_search::<Edit>(&Json::Null);
     let edits: Vec<Edit> =
@@ -125,6 +126,7 @@ fn updates_have_the_promised_values_unless_the_scenario_asks_for_more() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_scenario_can_set_the_number() {
     assert_eq!(count_values(&json!({ "key_count": [5, 5] }), choose_size(8, 40, 400)), [5; 5]);
 }

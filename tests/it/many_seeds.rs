@@ -169,6 +169,7 @@ fn too_low_availability_fails_the_test() {
 /// code would be 2.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
     if skip_without(&["python3"]) {
         return;

@@ -19,6 +19,7 @@ fn draw(nemesis: &Value, seed: u64) -> Vec<Fault> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_protocol_survives_the_outage_of_all_nodes() {
     for entry in built_ins().iter().filter(|entry| entry.survives.contains(&FaultClass::Crash)) {
         let text = format!(

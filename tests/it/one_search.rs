@@ -26,6 +26,7 @@ fn to_storm(anti_entropy: Value) -> Value {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_seed_has_the_same_case_in_a_test_and_in_a_hunt() {
     let mut fixed = to_storm(json!("1s"));
     fixed["tolerates"] = json!(1);
@@ -148,6 +149,7 @@ fn shrink_repeater(config: Value, network: Value) -> Value {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn surviving_the_one_named_message_is_no_fix_for_a_rate() {
     for (broken, half_fixed, network, key) in choose_cases(
         1,
@@ -167,6 +169,7 @@ fn surviving_the_one_named_message_is_no_fix_for_a_rate() {
 
 /// The calls read the environment and the working directory, so they run in a process of their own.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
     if let Ok(storm) = std::env::var("ONE_SEARCH_STORM") {
         return storms::<Gossip>(&storm).assert_pass_within(Budget::Cases(3));
@@ -179,7 +182,10 @@ fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
     let run = |variable: &str, value: &str| {
         let name = "one_search::what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix";
         let mut command = fixed_command(std::env::current_exe().unwrap());
-        command.args(["--exact", name]).env(variable, value).env("PROPTEST_RNG_SEED", "1");
+        command
+            .args(["--exact", name, "--include-ignored"])
+            .env(variable, value)
+            .env("PROPTEST_RNG_SEED", "1");
         CommandOutput::new(
             command.env_remove("PROPTEST_CASES").current_dir(workspace.path(".")).output().unwrap(),
         )

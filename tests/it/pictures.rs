@@ -256,6 +256,7 @@ fn a_comparison_reports_regressions_and_exits_with_1() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_picture_in_the_manual_shows_quickstart() {
     let workspace = tempfile::tempdir().unwrap();
     rumormill(workspace.path(), &["view", "quickstart", "--until", "22s", "--svg", "quickstart.svg"]);

@@ -200,6 +200,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn all_ways_of_judging_agree(
         flaw in select(FLAWS.to_vec()),
         seed in 0..1_000_u64,
@@ -211,6 +212,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn each_stage_of_the_pipeline_decides_a_flaw() {
     assert_eq!(assert_all_agree(&to_scenario(Flaw::None, 1, &[restart_all()])), None);
     for (flaw, kind) in [

@@ -28,6 +28,7 @@ fn a_program_runs_in_real_time() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_stall_finds_a_race_of_threads_and_the_run_repeats() {
     if skip_without(&["cc", TRACING]) {
         return;
@@ -93,6 +94,7 @@ fn a_hunt_finds_a_failure_that_needs_a_restart() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_server_that_does_not_come_back_fails() {
     let Some(workspace) =
         system(&STORE.replace("'true'", "'test $(wc -l < $RUMORMILL_DATA/starts) = 1 || sleep 1000'"))

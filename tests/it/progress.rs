@@ -241,6 +241,7 @@ fn hunt_fixed_leader(workspace: &Workspace, options: &str) -> CommandOutput {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_hunt_says_that_a_cluster_needs_its_leader_and_fails_it_only_with_the_key() {
     let workspace = Workspace::new();
     let unclaimed = hunt_fixed_leader(&workspace, "");

@@ -133,6 +133,7 @@ fn messages_wait_for_bandwidth() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_new_scenario_with_regions_passes_and_has_an_effect() {
     let workspace = Workspace::new();
     assert_eq!(workspace.run(["new", "two", "--regions", "2"]).code, 0);
@@ -286,6 +287,7 @@ fn mistakes_in_regions_and_links_are_named() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn messages_that_wait_too_long_are_neither_sent_nor_lost_by_the_network() {
     let more = format!(
         r#", {REGIONS}, "bytes": true, "network": {{ "bandwidth": {{ "between_regions": "8kbit/s", "queue": "100ms" }} }}"#

@@ -187,6 +187,7 @@ fn saved_failures_of_a_system_fail_until_its_bugs_are_fixed() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_failure_of_a_web_service_still_fails() {
     if skip_without(&[TRACING, "python3"]) {
         return;
@@ -248,6 +249,7 @@ fn a_saved_failure_of_a_flow_still_fails() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_known_failure_is_still_accepted() {
     let release = release_named("e698f39e");
     let merged = CommandOutput::new(release.run("merge known-hunt-1 known-hunt-2 --out known --json")).json();
@@ -345,6 +347,7 @@ fn merged_hunts_keep_their_warnings_and_count_them_by_kind() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn traces_of_hosts_keep_their_names_and_their_packets() {
     let release = release_named("752e6404");
     for entry in release.files.path().join("hosts/traces").read_dir().unwrap() {

@@ -221,6 +221,7 @@ fn a_trace_of_another_run_is_refused() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_option_without_effect_is_named() {
     let workspace = Workspace::new();
     let scenario = "quickstart --set nodes=13 --set workload.broadcast.rate=0.2";

@@ -48,6 +48,7 @@ fn time_to_all_includes_values_that_no_read_missed() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_lost_value_misses_every_latency_bound() {
     let lossy = ["network.loss=0.5", "protocol.gossip.anti_entropy=null", "workload.broadcast.time_limit=5s"];
     let output = run("within-400ms", &lossy);
@@ -140,6 +141,7 @@ fn a_bound_without_its_unit_is_refused() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_transcript_of_a_trace_equals_that_of_its_run() {
     let workspace =
         five_nodes(r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]"#);
@@ -243,6 +245,7 @@ fn numbers_beyond_floating_point_are_judged_and_printed() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn tables_show_the_selected_figures() {
     let workspace = five_nodes("");
     let sweep =

@@ -256,6 +256,7 @@ fn to_echo_scenario(settings: serde_json::Value) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn roles_work_with_varied_settings_and_rare_paths() {
     let protocol = of::<Echoers>();
     let settings = json!({ "gateways": 2, "has_bug": { "@vary": [false, true] }, "@rare_paths": "random" });

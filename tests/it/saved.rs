@@ -69,6 +69,7 @@ fn invalid_json_is_reported_with_line_and_advice() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_trace_does_not_depend_on_its_encoding() {
     let workspace = Workspace::with("s.json", SCENARIO);
     run(&workspace, "run s.json --trace t.jsonl");

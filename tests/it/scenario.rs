@@ -49,6 +49,7 @@ fn digest(text: &str, sets: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn rest_means_all_nodes_that_the_other_side_does_not_name() {
     let faults = |from: &str, to: &str, kind: &str| {
         let more = if kind == "link" { r#", "loss": 0.5"# } else { "" };

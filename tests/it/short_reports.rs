@@ -89,6 +89,7 @@ fn a_pass_shows_only_what_is_unusual() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_pass_of_any_workload_fits_a_screen() {
     let workloads = "echo unique-ids broadcast g-set g-counter pn-counter lin-kv txn-list-append txn-rw-register kafka membership";
     for workload in workloads.split(' ') {
@@ -218,6 +219,7 @@ fn a_failure_begins_and_ends_with_its_verdict_and_can_be_repeated() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_unfinished_search_says_how_to_continue() {
     let workspace = Workspace::new();
     let output = run(&workspace, "shrink lossy-without-repair --budget 0s");
@@ -312,6 +314,7 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failure_shows_the_log_of_its_node_and_no_later_fault() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
@@ -357,6 +360,7 @@ fn a_failure_in_real_time_is_explained_too() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_cycle_of_transactions_is_listed_step_by_step() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

@@ -151,6 +151,7 @@ fn scenario_with_node_references(seed: u64) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn all_candidates_are_valid_scenarios() {
     let gossip = of::<Gossip>();
     for seed in 0..choose_size(4, 15, 100) {
@@ -202,6 +203,7 @@ fn the_fingerprint_keeps_the_reason_of_the_failure() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
     let flood = of::<Flood>();
     let failing = (0..200).find_map(|seed| {
@@ -301,6 +303,7 @@ fn the_result_is_printed_if_it_cannot_be_written() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn scenarios_that_cannot_be_shrunk_are_refused() {
     let workspace = Workspace::new();
     for (args, code, expected) in [

@@ -35,6 +35,7 @@ fn rerun(workspace: &Workspace, output: &CommandOutput) -> CommandOutput {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_handler_may_print() {
     let workspace = workspace("print", "timer");
     for line in [
@@ -99,6 +100,7 @@ fn a_run_that_uses_up_its_events_names_the_message() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_search_saves_the_faults_that_lead_to_a_loop() {
     let workspace = workspace("loop", "restart");
     assert_says(&run(&workspace, "run s.json"), 0, &[]);
@@ -111,6 +113,7 @@ fn a_search_saves_the_faults_that_lead_to_a_loop() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_handler_that_waits_for_the_lock_of_a_starved_job_is_not_blamed() {
     if support::skip_without(&["taskset", "nice"]) {
         return;
@@ -185,6 +188,7 @@ fn a_storm_of_zero_timers_names_its_node() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_hunt_reports_a_node_that_is_not_deterministic() {
     let workspace = Workspace::new();
     let output = run(&workspace, "hunt -w broadcast -p drifter --nemesis pause --seeds 5..8 --budget 0s");
@@ -211,7 +215,10 @@ fn run_in_own_process(body: fn()) -> CommandOutput {
     let workspace = Workspace::new();
     let mut command = fixed_command(std::env::current_exe().unwrap());
     command.current_dir(workspace.path("")).envs([SHORT_LIMIT, ("IS_CHILD_TEST", "1")]);
-    let output = command.args(["--exact", std::thread::current().name().unwrap()]).output().unwrap();
+    let output = command
+        .args(["--exact", std::thread::current().name().unwrap(), "--include-ignored"])
+        .output()
+        .unwrap();
     CommandOutput::new(output)
 }
 

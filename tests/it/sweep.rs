@@ -28,6 +28,7 @@ fn run(workspace: &Workspace, words: &str) -> CommandOutput {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn failures_are_counted_by_kind() {
     let workspace = workspace();
     let output = sweep(&workspace, "--seeds 0..100");

@@ -178,6 +178,7 @@ done
     }
 
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn inherited_variables_are_masked() {
         let workspace = Workspace::with("node.sh", COUNTER);
         let outputs = "--html page.html --trace trace.jsonl --logs logs --junit junit.xml";

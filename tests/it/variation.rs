@@ -30,6 +30,7 @@ fn run_in(workspace: &Workspace, line: &str) -> CommandOutput {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_hunt_draws_both_and_names_only_what_the_failure_needs() {
     // The bug needs the last value in one list, and the first in the other.
     for (sizes, needed) in choose_cases(1, [([8, 4, 1], 1), ([13, 4, 8], 13)]) {

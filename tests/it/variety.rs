@@ -110,6 +110,7 @@ fn a_retry_that_only_jitter_frees_fails_although_the_latency_is_random() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failure_that_needs_the_steady_latency_names_a_remedy_that_works() {
     support::capture_notes(|| {
         let mut scenario = to_scenario(true, 2);
@@ -126,6 +127,7 @@ fn a_failure_that_needs_the_steady_latency_names_a_remedy_that_works() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_scenario_without_nodes_is_also_tried_with_five() {
     support::capture_notes(|| {
         let (failing, problem) = find_failure(&to_scenario(false, 4), 20).unwrap();

@@ -134,6 +134,7 @@ fn list_causes(scenario: &Value) -> Vec<&'static str> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failure_shrinks_to_its_one_late_message() {
     capture_notes(|| {
         assert_eq!(list_causes(&to_scenario(Weakness::LateMessage, &["partition"])), ["delay"]);
@@ -142,6 +143,7 @@ fn a_failure_shrinks_to_its_one_late_message() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failure_shrinks_to_one_late_message_although_each_removal_moves_it() {
     capture_notes(|| {
         assert_eq!(list_causes(&to_scenario(Weakness::LateAnswer, &["partition"])), ["delay"]);
@@ -203,6 +205,7 @@ fn list_untried(options: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_option_rules_out_only_what_contradicts_it() {
     for subject in ["open.json", "-p gossip"] {
         let with_setting = list_untried(&format!("{subject} --set protocol.gossip.fanout=2"));

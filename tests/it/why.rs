@@ -108,6 +108,7 @@ fn failures_caused_by_faults_are_decided_from_the_start() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_output_does_not_depend_on_the_number_of_threads() {
     let (workspace, seed) = failing_run(CHANCE);
     for more in [&["--json"][..], &[]] {

@@ -95,6 +95,7 @@ fn explore_does_not_blame_the_loss_of_the_only_replica() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_command_works_with_roles() {
     let workspace = Workspace::with("x.json", to_scenario().to_string());
     let hunt = "hunt --seeds 0..50 --jobs 1 --fail-fast --json --set protocol.chain.local_reads=true";

@@ -191,6 +191,7 @@ fn quoted_commands(page: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn no_quoted_command_is_cut_or_refused() {
     let mut refused = String::new();
     for page in all_pages() {

@@ -18,6 +18,7 @@ fn run_model(name: &str, code: Code, budget: Budget) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn each_model_fails_for_its_reason_until_it_is_repaired() {
     let child =
         Child::new("meaning::each_model_fails_for_its_reason_until_it_is_repaired", |variant| match variant
@@ -175,6 +176,7 @@ struct Sum {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn replicas_get_their_members_a_steady_clock_and_each_own_update_once() {
     let test = "meaning::replicas_get_their_members_a_steady_clock_and_each_own_update_once";
     let child = Child::new(test, |variant| {

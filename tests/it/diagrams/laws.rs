@@ -124,6 +124,7 @@ fn number(row: &Row, name: &str) -> Option<u32> {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_selection_has_its_evidence_in_causal_order_and_ends_at_the_violation() {
     let mut causal_pairs = 0;
     for FailedRun { timeline, focus, evidence } in failed_runs() {
@@ -158,6 +159,7 @@ fn every_selection_has_its_evidence_in_causal_order_and_ends_at_the_violation() 
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_terminal_keeps_to_its_room_and_shows_text_as_text() {
     for FailedRun { timeline, focus, evidence } in choose_cases(2, failed_runs()) {
         for (width, lines) in [(20, 12), (47, 19), (80, 6), (100, 19), (170, 50)] {

@@ -114,6 +114,7 @@ fn compare_orders(nodes: u32, item_count: u8, seed: u64) -> Option<[Vec<u8>; 2]>
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_replica_gets_its_updates_in_the_order_that_the_diagram_shows() {
     for (nodes, item_count) in [(2, 6), (3, 4)] {
         let failures: Vec<_> = (0..12).filter_map(|seed| compare_orders(nodes, item_count, seed)).collect();

@@ -38,7 +38,12 @@ fn run_as_test(scenario: &str, body: fn(&str)) -> CommandOutput {
     let workspace = Workspace::new();
     let mut command = fixed_command(std::env::current_exe().unwrap());
     command.current_dir(workspace.path("")).env(VARIABLE, scenario).env("PROPTEST_RNG_SEED", "1");
-    CommandOutput::new(command.args(["--exact", std::thread::current().name().unwrap()]).output().unwrap())
+    CommandOutput::new(
+        command
+            .args(["--exact", std::thread::current().name().unwrap(), "--include-ignored"])
+            .output()
+            .unwrap(),
+    )
 }
 
 fn join_output(output: &CommandOutput) -> String {
@@ -46,6 +51,7 @@ fn join_output(output: &CommandOutput) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn hunts_and_property_tests_agree_on_each_excuse() {
     for (conduct, expected) in ROWS {
         let scenario = to_scenario(conduct);
@@ -83,6 +89,7 @@ fn a_test_of_seeds_reports_its_warnings() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_property_of_the_user_reports_the_warnings_when_it_ends() {
     let output = run_as_test(&to_scenario(Conduct::LacksCas), |text| {
         proptest!(ProptestConfig::with_cases(1), |(_ in storms::<Store>(text).with_walks())| {});

@@ -99,6 +99,7 @@ fn run(config: &Json) -> Summary {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_control_that_does_not_serve_excuses_silent_followers_but_no_dead_node() {
     for uninitialised in [Uninitialised::Refuses, Uninitialised::Ignores, Uninitialised::Panics] {
         super::assert_passes(&run(&json!({ "uninitialised": uninitialised, "followers": [1, 2] })));

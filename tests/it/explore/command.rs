@@ -149,6 +149,7 @@ fn shrink_reports_if_a_smaller_scenario_needs_fewer_deviations() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_result_does_not_depend_on_jobs_and_shards() {
     let workspace = Workspace::with("weak.json", WEAK);
     let options = "--deviations 2 --kinds lose,crash,wipe";

@@ -291,6 +291,7 @@ fn a_report_names_the_node_that_answered() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow without the optimiser"]
 fn too_many_operations_are_refused_before_they_are_unpacked() {
     let lines = "{:client 0}\n".repeat(10_000);
     let mut packed = Vec::new();

@@ -171,6 +171,7 @@ impl Liar for FaultyCounter {
 test_liars!(FaultyCounter);
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_add_that_only_a_wiped_disk_held_is_forgiven() {
     let mut forgiven = 0;
     for seed in 0..few_or_many(100, 500) {

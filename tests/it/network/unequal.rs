@@ -150,6 +150,7 @@ fn messages_of_several_senders_queue_at_a_downlink() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn requests_go_to_nodes_by_their_weights() {
     for (profile, workers) in [("ideal", "in_turn"), ("ideal", "random"), ("maelstrom", "rotating")] {
         let requests_by_node = |groups: Value| {

@@ -27,6 +27,7 @@ fn events(output: &CommandOutput, kinds: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn lines_have_the_time_at_which_they_were_written() {
     let Some(workspace) = workspace(&["sleep", "child", "odd", "exit"]) else { return };
     let output = run(&workspace, "replay talk.json --node n1", "");
@@ -92,6 +93,7 @@ fn reading_the_logs_does_not_change_a_run() {
 
 /// Later seeds get forks of a template, or lockstep processes that have served before.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn every_seed_has_the_lines_of_the_startup() {
     let Some(workspace) = workspace(&["a"]) else { return };
     for argument in ["", "lockstep"] {

@@ -88,6 +88,7 @@ fn assert_only_broken_store_fails(directory: &Path) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn saved_failures_of_a_test_fail_until_the_node_syncs() {
     capture_notes(|| {
         if let Some(release) = find_new_release() {

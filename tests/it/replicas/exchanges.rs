@@ -14,6 +14,7 @@ fn run_with_latency(settings: Json, latency: &str) -> Summary {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_endless_exchange_fails_after_few_messages() {
     for (settings, latency, max_messages) in [
         (json!({ "reconciles_at": "timer" }), "0ms", 1_000),

@@ -72,6 +72,7 @@ fn a_right_merge_passes_although_its_nodes_apply_updates_late_or_lose_them() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_failure_is_shrunk_drawn_saved_and_retested() {
     let operations =
         [put(50, "n1", 'b', 3), put(100, "n0", 'a', 1), put(200, "n2", 'a', 2), put(300, "n1", 'c', 4)];

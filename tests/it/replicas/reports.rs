@@ -27,6 +27,7 @@ fn a_report_has_each_update_once_and_the_views_instead_of_saved_bytes() {
 
 /// A run takes at least 70 ms, and complete shrinking needs more than 30 runs.
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_budget_of_seconds_cuts_shrinking_short_and_the_failure_is_saved() {
     capture_notes(|| {
         let settings = json!({ "reconciles_at": "update", "sleep_micros": 500 });

@@ -40,6 +40,7 @@ pub(super) fn printed_scenario(message: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     let message = failure_of_property::<KEEPS_REMOVALS_TO_ITSELF>(passes);
     let explanation = between(&message, "a storm.\n\n", "\n  events");

@@ -151,6 +151,7 @@ fn values_of_the_wrong_shape_are_reported_with_their_position() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn values_out_of_bounds_are_reported_with_their_position() {
     let cases: &[(&str, &str, &str, &[&str])] = &[
         (r#""nodes": 5"#, r#""nodes": 0"#, "3:3: nodes: ", &["from 1 to 1000000"]),

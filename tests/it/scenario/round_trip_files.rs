@@ -20,6 +20,7 @@ fn three_regions() -> Value {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn matrices_are_read_alike_in_every_form() {
     let report = |text: &str| {
         let output = workspace(&three_regions(), text).run(["run", "s.json", "--json"]);

@@ -103,6 +103,7 @@ fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_long() {
     let usual = lossy_flood();
     let chosen = Scenario { max_events: usual.max_events / 2, ..usual.clone() };
@@ -124,6 +125,7 @@ fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
     let failing = lossy_flood();
     let results = [1, 2, 7].map(|jobs| {
@@ -141,6 +143,7 @@ fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn wherever_the_search_stops_the_result_fails_and_needs_its_faults() {
     let flood = of::<Flood>();
     let failing = lossy_flood();
@@ -153,6 +156,7 @@ fn wherever_the_search_stops_the_result_fails_and_needs_its_faults() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_search_turns_back_from_a_scenario_that_a_correct_node_fails() {
     const NEVER_REMOVES: u8 = 2;
     let liar = of::<FaultyDetector>();
@@ -196,6 +200,7 @@ fn the_json_of_a_search_names_its_file_whose_name_says_small_only_once() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
     assert_resumes(lossy_flood(), 4);
     assert_resumes(

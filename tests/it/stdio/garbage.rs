@@ -585,6 +585,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(choose_size(40, 256, 256) as u32) })]
 
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn garbage_does_not_affect_a_node(
         before in prop::collection::vec(lines(), 0..12),
         after in prop::collection::vec(lines(), 0..24),

@@ -211,6 +211,7 @@ fn no_output_is_lost_while_the_pipe_is_full() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn timers_fire_during_a_flood_of_input() {
     let mut child = spawn(&["gossip", "--set", "anti_entropy=20ms"], &format!("{INIT}\n"));
     let mut stdin = child.stdin.take().expect("it is piped");

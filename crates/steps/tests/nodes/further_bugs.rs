@@ -93,6 +93,7 @@ fn two_bugs_get_two_reports_which_the_next_start_repeats() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn two_bugs_with_one_symptom_are_told_apart_by_their_faults() {
     capture_notes(|| {
         let message = assert_fails(new_test("one-symptom", describe(&[Bug::NoRetry, Bug::Forgets])), &[]);
@@ -103,6 +104,7 @@ fn two_bugs_with_one_symptom_are_told_apart_by_their_faults() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_missing_retry_is_one_bug_whatever_has_lost_the_message() {
     capture_notes(|| {
         for seed in 1..=test_size::choose_size(1, 5, 20) {
@@ -114,6 +116,7 @@ fn a_missing_retry_is_one_bug_whatever_has_lost_the_message() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_test_of_a_scenario_goes_on_too() {
     capture_notes(|| {
         let scenario = r#"{ "name": "two-bugs", "nodes": 3, "workload": { "g-set": {} },

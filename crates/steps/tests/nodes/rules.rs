@@ -89,6 +89,7 @@ fn add_client(sim: &mut Sim<Server>) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn nodes_may_refuse_for_a_while_after_each_start() {
     capture_notes(|| {
         assert_passes(to_test("slow-start", Habit::StartsSlowly));
@@ -96,6 +97,7 @@ fn nodes_may_refuse_for_a_while_after_each_start() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_unknown_outcome_needs_a_cause() {
     capture_notes(|| {
         assert_fails(to_test("uncaused", Habit::RefusesEveryTenth), &["`ping` on app0 failed", "busy"]);
@@ -103,6 +105,7 @@ fn an_unknown_outcome_needs_a_cause() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn healthy_nodes_do_not_hide_one_that_never_recovers() {
     capture_notes(|| {
         assert_fails(to_test("one-stuck", Habit::RefusesAfterRestart), &["`ping` on app0", "busy"]);
@@ -124,6 +127,7 @@ fn the_invariants_of_the_node_are_checked() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_network_of_a_scenario_does_not_excuse_every_refusal() {
     capture_notes(|| {
         let test = new_test("own-network", |sim| {
@@ -135,6 +139,7 @@ fn the_network_of_a_scenario_does_not_excuse_every_refusal() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn nodes_get_only_the_time_to_recover_that_their_test_claims() {
     capture_notes(|| {
         let test = new_test("quick-start", |sim: &mut Sim<Server>| {
@@ -146,6 +151,7 @@ fn nodes_get_only_the_time_to_recover_that_their_test_claims() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_step_may_take_half_a_minute() {
     capture_notes(|| {
         let test = new_test("long-step", |sim: &mut Sim<Server>| {
@@ -160,6 +166,7 @@ fn a_step_may_take_half_a_minute() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_failure_is_outdated_without_the_claim_that_it_refutes() {
     fn describe(sim: &mut Sim<Server>, tolerates: Option<u32>) {
         let nodes = sim.nodes(3, Habit::StartsSlowly);

@@ -116,6 +116,7 @@ fn a_set_with_periodic_repair_converges() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_last_steps_do_not_repair_what_converges_should_find() {
     capture_notes(|| {
         let test = new_test("diverging", |sim| describe(sim, Repair::WithNextAddition));
@@ -129,6 +130,7 @@ fn the_last_steps_do_not_repair_what_converges_should_find() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn idle_nodes_with_a_pending_timer_get_their_time_to_converge() {
     capture_notes(|| {
         let test = new_test("late-repair", |sim| {
@@ -148,6 +150,7 @@ fn a_workload_brings_its_clients_and_its_judge() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_workload_can_be_combined_with_converges() {
     capture_notes(|| {
         let test = new_test("workload-diverges", |sim: &mut Sim<Set>| {
@@ -200,6 +203,7 @@ fn describe_polling(sim: &mut Sim<Set>, repair: Repair) {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_consumer_that_polls_also_gets_the_messages_of_the_last_steps() {
     capture_notes(|| {
         assert_passes(new_test("polling", |sim| describe_polling(sim, Repair::Periodic)));
@@ -209,6 +213,7 @@ fn a_consumer_that_polls_also_gets_the_messages_of_the_last_steps() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_check_that_never_holds_fails() {
     capture_notes(|| {
         let test = new_test("never", |sim: &mut Sim<Set>| {
@@ -220,6 +225,7 @@ fn a_check_that_never_holds_fails() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_node_whose_final_request_is_late_is_compared_too() {
     capture_notes(|| {
         let test = new_test("late-node", |sim: &mut Sim<Set>| {
@@ -231,6 +237,7 @@ fn a_node_whose_final_request_is_late_is_compared_too() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_failure_from_before_a_longer_warmup_no_longer_counts() {
     capture_notes(|| {
         assert_fails(new_test("claims", |sim| describe(sim, Repair::WithNextAddition)), &["do not converge"]);

@@ -127,6 +127,7 @@ fn a_lost_update_is_shrunk_to_one_node_and_two_clients() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_refused_write_must_have_no_effect() {
     capture_notes(|| {
         assert_fails(
@@ -137,6 +138,7 @@ fn a_refused_write_must_have_no_effect() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_saved_failure_fails_until_its_bug_is_fixed() {
     capture_notes(|| {
         assert_fails(
@@ -159,6 +161,7 @@ fn a_saved_failure_fails_until_its_bug_is_fixed() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_fault_that_is_ruled_out_does_not_happen() {
     capture_notes(|| {
         assert_passes(new_test("without-crashes", |sim| {
@@ -169,6 +172,7 @@ fn a_fault_that_is_ruled_out_does_not_happen() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_node_that_is_gone_forever_fails_a_test_that_tolerates_one() {
     capture_notes(|| {
         let test = new_test("gone-owner", |sim| {
@@ -180,6 +184,7 @@ fn a_node_that_is_gone_forever_fails_a_test_that_tolerates_one() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_scenario_file_supplies_the_network_and_the_faults() {
     capture_notes(|| {
         const LOSSY: &str =

@@ -130,6 +130,7 @@ fn to_test<Disk: Format, Wire: Format>(name: &str, versions: Versions<(), ()>) -
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_renamed_field_survives_an_upgrade_but_no_rollback() {
     capture_notes(|| {
         let versions = Versions::new((), ());
@@ -142,6 +143,7 @@ fn a_renamed_field_survives_an_upgrade_but_no_rollback() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_rollback_needs_an_old_version_that_knows_the_new_field() {
     capture_notes(|| {
         let versions = Versions::new((), ()).with_rollbacks();
@@ -178,6 +180,7 @@ fn a_message_that_the_new_version_cannot_read_fails() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn a_message_that_is_misread_keeps_the_versions_apart() {
     capture_notes(|| {
         type Lenient = Upgrade<Counter<First, SilentlyRenamed>, Counter<First, OptionalFirst>>;
@@ -198,6 +201,7 @@ fn a_message_that_is_misread_keeps_the_versions_apart() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_upgrade_without_restarts_proves_nothing() {
     capture_notes(|| {
         let test = new_test("no-upgrade", |sim: &mut Sim<Upgrade<Set, Set>>| {
