@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install stable --profile minimal && rustup default stable
-      - run: cargo test --locked --no-fail-fast
+      - run: cargo test --locked --no-fail-fast --profile long
         working-directory: crates/tokio
 
   # These jobs type-check everything, also the long suites, for the other platforms and with the oldest supported Rust.

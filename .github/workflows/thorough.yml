@@ -23,6 +23,7 @@ jobs:
           - thorough -- --partition count:5/6
           - thorough -- --partition count:6/6
           - browser bare confined tokio
+          - packages
     runs-on: ubuntu-latest
     timeout-minutes: 240
     container:
@@ -31,5 +32,5 @@ jobs:
       options: --security-opt seccomp=unconfined --cap-add SYS_PTRACE
     steps:
       - uses: actions/checkout@v5
-      - run: rustup component add rustfmt
+      - run: rustup component add clippy rustfmt
       - run: RUMORMILL_THOROUGH=1 .ci/run ${{ matrix.arguments }}

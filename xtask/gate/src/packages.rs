@@ -1,5 +1,6 @@
 //! Runs rustfmt and clippy on every workspace but the main one, which has the stages `format` and `clippy`.
-//! It also checks that no package of the repository is outside these workspaces.
+//! It also checks that no package of the repository is outside these workspaces. Most time would go into the
+//! other people's libraries of the trials, so only a thorough gate lints trials whose code has not changed.
 //!
 //! The checks have one target folder, one profile and the same flags, so that they share their dependencies.
 //! `xtask/shared-features` makes the features of those equal, too.
@@ -10,7 +11,7 @@ use std::time::Instant;
 
 use serde_json::Value;
 
-use super::{Outcome, command, files, output, root};
+use super::{Outcome, command, files, is_thorough, output, root};
 
 /// Maximum number of workspaces in the repository, including the main one.
 const MAX_WORKSPACES: usize = 9;
@@ -27,11 +28,13 @@ const WORKSPACES: &[&str] = &[
     MADSIM,
 ];
 
+/// The folder of the workspaces that try rumormill on other people's libraries.
+const TRIALS: &str = "benches/trials";
+
 /// The only workspace that needs another flag. It shares no build with the others.
 const MADSIM: &str = "benches/trials/three-simulators/madsim";
 
-/// The flags and the profile of `crates/tokio/`, whose tests thus share macros and build scripts with this
-/// stage.
+/// The flags and the profile of `crates/tokio/`, so that the stage `tokio` shares its check with this one.
 const SETTINGS: [(&str, &str); 6] = [
     ("RUSTFLAGS", "--cfg tokio_unstable"),
     ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
@@ -56,11 +59,32 @@ pub(super) fn check_workspaces() -> Outcome {
 
     let mut times = String::new();
     for workspace in WORKSPACES {
+        if workspace.starts_with(TRIALS) && !is_thorough() && !has_new_code(workspace) {
+            times += &format!("{workspace}: unchanged since the last release\n");
+            continue;
+        }
+
         let start = Instant::now();
         check_lints(workspace)?;
         times += &format!("{workspace}: {} s\n", start.elapsed().as_secs());
     }
     Ok(times)
+}
+
+/// Returns whether the Rust files of a workspace differ from those of the last release, or git cannot tell.
+fn has_new_code(workspace: &str) -> bool {
+    let Some(release) = find_last_release() else { return true };
+    let changes =
+        ["-c", "safe.directory=*", "diff", "--name-only", &release, "--", &format!("{workspace}/*.rs")];
+    output(command("git").args(changes)).map_or(true, |names| !names.is_empty())
+}
+
+/// Returns the newest of the commits that have a folder in `tests/released/`.
+fn find_last_release() -> Option<String> {
+    let lists = files(&["tests/released/*/opened.tsv"]).ok()?;
+    let releases = lists.iter().filter_map(|list| list.split('/').nth(2));
+    let newest = ["-c", "safe.directory=*", "rev-list", "--max-count=1"];
+    Some(output(command("git").args(newest).args(releases)).ok()?.trim().to_owned())
 }
 
 /// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.

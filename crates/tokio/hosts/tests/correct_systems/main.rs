@@ -18,11 +18,6 @@ mod workers;
 
 use rumormill_hosts::{Budget, Sim, Test, probes};
 
-/// Returns the number of seeds for each system. The variable `SEEDS` can lower it.
-fn count_seeds() -> u64 {
-    std::env::var("SEEDS").map_or(20, |text| text.parse().expect("SEEDS is a number"))
-}
-
 /// Asserts that a system passes with each seed, and without a warning about its behaviour.
 fn assert_passes(name: &str, describe: fn(&mut Sim), seed_count: u64) {
     let mut alarms = Vec::new();
@@ -51,9 +46,9 @@ fn a_pool_a_store_and_a_gateway_pass_with_one_seed() {
 macro_rules! test_systems {
     ($($module:ident :: $system:ident),* $(,)?) => {$(
         #[test]
-        #[ignore = "only among the thorough tests"]
+        #[ignore = "slow without the optimiser"]
         fn $system() {
-            assert_passes(stringify!($system), $module::$system, count_seeds());
+            assert_passes(stringify!($system), $module::$system, test_size::few_or_many(1, 20));
         }
     )*};
 }
