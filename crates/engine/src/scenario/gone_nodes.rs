@@ -109,7 +109,10 @@ impl FaultLog for JudgedFaults<'_> {
             Deviation::Delay(late) | Deviation::Duplicate(late) => Some(late.at..late.until),
             Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
         };
-        let to_absent = self.history.sent_to_absent_at.map(|at| at..Time::MAX);
+
+        // A system file says itself which of its nodes the others can do without.
+        let sent_to_absent_at = self.history.sent_to_absent_at.filter(|_| self.scenario.system.is_none());
+        let to_absent = sent_to_absent_at.map(|at| at..Time::MAX);
         self.scenario.deviations.iter().filter_map(to_period).chain(to_absent).collect()
     }
 
