@@ -161,7 +161,6 @@ fn a_saved_failure_fails_until_its_bug_is_fixed() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_fault_that_is_ruled_out_does_not_happen() {
     capture_notes(|| {
         assert_passes(new_test("without-crashes", |sim| {

@@ -130,7 +130,6 @@ fn to_test<Disk: Format, Wire: Format>(name: &str, versions: Versions<(), ()>) -
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_renamed_field_survives_an_upgrade_but_no_rollback() {
     capture_notes(|| {
         let versions = Versions::new((), ());
