@@ -17,11 +17,11 @@ gate *STAGES:
 
 # the quick tests with those of hosts, or some of the main workspace: just test --test it lin_kv
 test *ARGUMENTS:
-    cargo test {{ARGUMENTS}} && if [ -z "{{ARGUMENTS}}" ]; then cd crates/tokio && CARGO_TARGET_DIR=../../target/tokio cargo test --profile long; fi
+    cargo test {{ARGUMENTS}} && if [ -z "{{ARGUMENTS}}" ]; then cd crates/tokio && CARGO_TARGET_DIR=../../target/tokio RUSTC_WRAPPER=$PWD/../../.ci/rustc-wrapper cargo test --profile long; fi
 
 # the tests of hosts and async nodes, or some: just hosts --test hosts sockets
 hosts *ARGUMENTS:
-    cd crates/tokio && CARGO_TARGET_DIR=../../target/tokio cargo test --profile long {{ARGUMENTS}}
+    cd crates/tokio && CARGO_TARGET_DIR=../../target/tokio RUSTC_WRAPPER=$PWD/../../.ci/rustc-wrapper cargo test --profile long {{ARGUMENTS}}
 
 # the long tests, or some: just long sockets
 long *NAMES:

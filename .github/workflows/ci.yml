@@ -48,6 +48,8 @@ jobs:
     timeout-minutes: 40
     env:
       PROPTEST_RNG_SEED: "1"
+      # The optimiser inlines functions whose names some tests would look for.
+      WITHOUT_NAMES: "1"
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install stable --profile minimal && rustup default stable

@@ -1,6 +1,6 @@
 //! Runs rustfmt and clippy on every workspace but the main one, which has the stages `format` and `clippy`.
-//! It also checks that no package of the repository is outside these workspaces. Most time would go into the
-//! other people's libraries of the trials, so only a thorough gate lints trials whose code has not changed.
+//! It also checks that no package of the repository is outside these workspaces.
+//! The libraries that the trials use take long to check, so only a thorough gate lints unchanged trials.
 //!
 //! The checks have one target folder, one profile and the same flags, so that they share their dependencies.
 //! `xtask/shared-features` makes the features of those equal, too.
@@ -57,9 +57,10 @@ pub(super) fn check_workspaces() -> Outcome {
         check_format(workspace)?;
     }
 
+    let lints_trials = is_thorough() || has_new_trials();
     let mut times = String::new();
     for workspace in WORKSPACES {
-        if workspace.starts_with(TRIALS) && !is_thorough() && !has_new_code(workspace) {
+        if workspace.starts_with(TRIALS) && !lints_trials {
             times += &format!("{workspace}: unchanged since the last release\n");
             continue;
         }
@@ -71,12 +72,12 @@ pub(super) fn check_workspaces() -> Outcome {
     Ok(times)
 }
 
-/// Returns whether the Rust files of a workspace differ from those of the last release, or git cannot tell.
-fn has_new_code(workspace: &str) -> bool {
+/// Returns whether the code or a manifest of a trial has changed since the last release, or git cannot tell.
+fn has_new_trials() -> bool {
     let Some(release) = find_last_release() else { return true };
-    let changes =
-        ["-c", "safe.directory=*", "diff", "--name-only", &release, "--", &format!("{workspace}/*.rs")];
-    output(command("git").args(changes)).map_or(true, |names| !names.is_empty())
+    let changes = ["-c", "safe.directory=*", "diff", "--name-only", &release, "--"];
+    let patterns = ["*.rs", "*Cargo.toml"].map(|pattern| format!("{TRIALS}/{pattern}"));
+    output(command("git").args(changes).args(patterns)).map_or(true, |names| !names.is_empty())
 }
 
 /// Returns the newest of the commits that have a folder in `tests/released/`.
