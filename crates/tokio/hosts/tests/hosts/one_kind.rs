@@ -64,7 +64,7 @@ fn a_proxy_with_a_stale_pool_fails() {
 /// Answers each request whose deadline on the wall clock has not passed, and drops the others.
 async fn answer_in_time(mut stream: TcpStream) -> io::Result<()> {
     loop {
-        if stream.read_u64().await? > UNIX_EPOCH.elapsed().unwrap().as_secs() {
+        if stream.read_u64().await? > UNIX_EPOCH.elapsed().map_err(io::Error::other)?.as_secs() {
             stream.write_u64(1).await?;
         }
     }
@@ -93,8 +93,12 @@ fn a_deadline_on_the_wall_clock_gets_its_warning_among_the_usual_faults() {
 /// Syncs a request, and answers it unless any sync has failed.
 async fn answer_until_error(mut stream: TcpStream, log: Arc<Mutex<Option<File>>>) -> io::Result<()> {
     let number = stream.read_u64().await?;
-    log.lock().unwrap().take_if(|file| file.write_all(b"request").and_then(|()| file.sync_data()).is_err());
-    if log.lock().unwrap().is_none() {
+    let has_log = {
+        let mut log = log.lock().expect("no task panics");
+        log.take_if(|file| file.write_all(b"request").and_then(|()| file.sync_data()).is_err());
+        log.is_some()
+    };
+    if !has_log {
         std::future::pending::<()>().await;
     }
     stream.write_u64(number).await
