@@ -109,11 +109,15 @@ impl FaultLog for JudgedFaults<'_> {
             Deviation::Delay(late) | Deviation::Duplicate(late) => Some(late.at..late.until),
             Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
         };
+        let mut periods: Vec<_> = self.scenario.deviations.iter().filter_map(to_period).collect();
 
         // A system file says itself which of its nodes the others can do without.
-        let sent_to_absent_at = self.history.sent_to_absent_at.filter(|_| self.scenario.system.is_none());
-        let to_absent = sent_to_absent_at.map(|at| at..Time::MAX);
-        self.scenario.deviations.iter().filter_map(to_period).chain(to_absent).collect()
+        if let Some(at) = self.history.sent_to_absent_at
+            && self.scenario.system.is_none()
+        {
+            periods.push(at..Time::MAX);
+        }
+        periods
     }
 
     fn has_unreliable_network(&self) -> bool {

@@ -114,9 +114,13 @@ impl LastingOutage {
     /// Returns runs that lose each node once, if a scenario has `tolerates`. Of a large role, they lose the
     /// first nodes and the last, which are the usual places of a fixed primary.
     pub(super) fn list_for_each_node(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Scenario> {
-        let candidates = Candidates::find(protocol, scenario).filter(|_| scenario.tolerates().is_some());
+        if scenario.tolerates().is_none() {
+            return Vec::new();
+        }
+        let Some(candidates) = Candidates::find(protocol, scenario) else { return Vec::new() };
+
         let mut runs = Vec::new();
-        for mut role in candidates.map_or(Vec::new(), |candidates| candidates.roles) {
+        for mut role in candidates.roles {
             if role.len() > MAX_LOST_PER_ROLE {
                 role.drain(MAX_LOST_PER_ROLE - 1..role.len() - 1);
             }
