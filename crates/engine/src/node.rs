@@ -14,6 +14,6 @@ pub use rumormill_node::node::{
     ClusterState, EarlierInputs, HandlerEnv, Input, InputOf, Outbox, QueuedEffect, RngScope, Source,
     dispatch, start, stdio, wire,
 };
-pub(crate) use rumormill_node::node::{
+pub use rumormill_node::node::{
     SettingsReview, SyncRequest, Violation, client_hosts, file_operation, kernel, log, program_disks,
 };

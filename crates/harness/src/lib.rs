@@ -17,6 +17,7 @@ pub mod overflow_checks;
 pub mod panics;
 pub mod real_files;
 pub mod replay_request;
+pub mod secret_variables;
 pub mod shell;
 pub mod stack_text;
 pub mod supervision;

@@ -299,7 +299,7 @@ impl Heartbeat {
 
 #[cfg(test)]
 mod tests {
-    use rumormill_engine::run::cluster::{Cluster, ms, secs};
+    use rumormill_steps::testing::cluster::{Cluster, ms, secs};
 
     use super::*;
 

@@ -353,8 +353,8 @@ impl Plumtree {
 #[cfg(test)]
 mod tests {
     use rumormill_engine::base::figure::Metric;
-    use rumormill_engine::run::cluster::{Cluster, ms, secs};
     use rumormill_engine::workload::Verdict;
+    use rumormill_steps::testing::cluster::{Cluster, ms, secs};
 
     use super::*;
 

@@ -260,8 +260,8 @@ impl PushPull {
 #[cfg(test)]
 mod tests {
     use rumormill_engine::base::figure::Metric;
-    use rumormill_engine::run::cluster::{Cluster, ms, secs};
     use rumormill_engine::workload::Verdict;
+    use rumormill_steps::testing::cluster::{Cluster, ms, secs};
     use test_size::choose_size;
 
     use super::*;

@@ -1,6 +1,6 @@
 //! Compares a saved run with what its test has and allows today. This module runs nothing.
 
-use rumormill_engine::run::strategy::test_search::Retest;
+use crate::testing::strategy::test_search::Retest;
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_node::time::Span;
 use serde_json::{Value, json};

@@ -8,11 +8,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
-use rumormill_engine::run::testing::secret_variables::{MIN_SECRET_BYTES, list_secret_values};
 use rumormill_engine::scenario::document::{Document, ScenarioError};
 use rumormill_engine::scenario::maelstrom_timeout;
 use rumormill_engine::scenario::names::with_node_names;
 use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_harness::secret_variables::{MIN_SECRET_BYTES, list_secret_values};
 use rumormill_node::base::text::file_names::to_path;
 use rumormill_node::time::Span;
 use serde_json::{Value, json};

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::testing::secret_variables::is_listed;
+use rumormill_harness::secret_variables::is_listed;
 
 use super::process_handle::Environment;
 

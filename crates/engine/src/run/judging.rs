@@ -22,4 +22,4 @@ pub mod stats;
 pub mod summary;
 pub mod warnings;
 
-pub(crate) use summary::Summary;
+pub use summary::Summary;

@@ -7,6 +7,7 @@
 pub mod advice;
 pub mod anchors;
 pub mod cures;
+pub mod determinism;
 pub mod explicit;
 pub mod explore;
 pub mod finding;

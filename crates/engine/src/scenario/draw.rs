@@ -93,7 +93,8 @@ impl Scenario {
     }
 
     /// Returns the settings that the nodes see.
-    pub(crate) fn protocol_config<N: Node>(&self) -> N::Config {
+    #[doc(hidden)]
+    pub fn protocol_config<N: Node>(&self) -> N::Config {
         self.protocol.draw_settings(self.seed).expect(ALREADY_VALIDATED).read().expect(ALREADY_VALIDATED)
     }
 

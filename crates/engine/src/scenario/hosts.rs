@@ -20,20 +20,24 @@ pub const END_OF_RUN: &str = "end-of-run";
 
 impl Scenario {
     /// Returns whether its clients are code, which runs on nodes of the cluster.
-    pub(crate) fn has_steps(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_steps(&self) -> bool {
         self.workload.name == HOST_WORKLOAD
     }
 
-    pub(crate) fn is_of_hosts(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_of_hosts(&self) -> bool {
         self.has_steps() && !self.is_of_node_test()
     }
 
-    pub(crate) fn is_of_node_test(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_of_node_test(&self) -> bool {
         self.protocol.name == NODE_TEST_PROTOCOL
     }
 
     /// Returns whether a `Test` has written it, of hosts or of nodes.
-    pub(crate) fn is_of_test(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_of_test(&self) -> bool {
         self.has_steps() || self.is_of_node_test()
     }
 
@@ -47,7 +51,8 @@ impl Scenario {
     }
 
     /// Returns words that tell its user how to say that the others must serve while so many nodes are gone.
-    pub(crate) fn advise_tolerates(&self, count: usize) -> String {
+    #[doc(hidden)]
+    pub fn advise_tolerates(&self, count: usize) -> String {
         if self.is_of_node_test() {
             format!("call `.tolerates({count})` on the nodes")
         } else {
@@ -56,7 +61,8 @@ impl Scenario {
     }
 
     /// Returns the folder for the failures of its `Test`.
-    pub(crate) fn to_own_folder(&self) -> String {
+    #[doc(hidden)]
+    pub fn to_own_folder(&self) -> String {
         if self.is_of_node_test() { to_node_test_folder(&self.name) } else { to_host_folder(&self.name) }
     }
 }
@@ -73,7 +79,7 @@ pub fn to_node_test_folder(test_name: &str) -> String {
 }
 
 /// Writes a file to the folder of the `Test` of a scenario, and returns rows that say so.
-pub(crate) fn save_for_test(file: &FailureFile, scenario: &Scenario) -> String {
+pub fn save_for_test(file: &FailureFile, scenario: &Scenario) -> String {
     let folder = scenario.to_own_folder();
     let rows = file.save_in(&folder, &[]) + &format_replay_row(&file.to_path(&folder));
     rows + "  rerun   run this test again: it begins with its saved failures\n"

@@ -93,7 +93,8 @@ impl Scenario {
     /// Returns a guard that makes node ids print as names of roles, such as "replica0", until it is dropped.
     /// Returns `None` if the protocol has no roles. Every run needs the guard, because a node can print an
     /// id.
-    pub(crate) fn show_roles<N: Node>(&self) -> Option<NodeLabels> {
+    #[doc(hidden)]
+    pub fn show_roles<N: Node>(&self) -> Option<NodeLabels> {
         layout_of::<N>(&self.protocol).map(|layout| show_to_handlers(&layout, self.nodes))
     }
 }

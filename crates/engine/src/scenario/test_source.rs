@@ -21,7 +21,7 @@ fn to_literal(file: &FailureFile) -> String {
 }
 
 /// Returns a test that fails as long as the run does, with a line that introduces it.
-pub(crate) fn to_regression_test(file: &FailureFile, node_type: &str) -> String {
+pub fn to_regression_test(file: &FailureFile, node_type: &str) -> String {
     let name = to_test_name(file);
     let literal = to_literal(file);
     format!(
@@ -32,7 +32,7 @@ pub(crate) fn to_regression_test(file: &FailureFile, node_type: &str) -> String 
 
 /// Returns a property test for this run alone.
 /// Its body is missing, so it does not compile: an empty test would pass.
-pub(crate) fn to_property_test(file: &FailureFile, node_type: &str) -> String {
+pub fn to_property_test(file: &FailureFile, node_type: &str) -> String {
     let name = to_test_name(file);
     let literal = to_literal(file);
     format!(

@@ -10,7 +10,8 @@ use crate::workload::convergence;
 
 impl Scenario {
     /// Returns the first invalid value, without its position in the file.
-    pub(crate) fn find_error(&self) -> Option<ScenarioError> {
+    #[doc(hidden)]
+    pub fn find_error(&self) -> Option<ScenarioError> {
         self.find_error_in_basics()
             .or_else(|| self.find_error_in_claims())
             .or_else(|| self.find_error_in_cluster())

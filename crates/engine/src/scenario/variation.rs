@@ -224,12 +224,14 @@ impl Choice {
         read_chances(self.parse_if_has(RARE_PATHS)?.child(RARE_PATHS)?).ok()
     }
 
-    pub(crate) fn draws_rare_paths(&self) -> bool {
+    #[doc(hidden)]
+    pub fn draws_rare_paths(&self) -> bool {
         self.rare_path_chances() == Some(RarePathChances::Drawn)
     }
 
     /// Returns the rare paths that the scenario names.
-    pub(crate) fn list_rare_paths(&self) -> BTreeMap<String, Chance> {
+    #[doc(hidden)]
+    pub fn list_rare_paths(&self) -> BTreeMap<String, Chance> {
         match self.rare_path_chances() {
             Some(RarePathChances::Listed(chances)) => chances,
             Some(RarePathChances::Drawn) | None => BTreeMap::new(),
@@ -237,7 +239,8 @@ impl Choice {
     }
 
     /// Switches on these rare paths, and no others.
-    pub(crate) fn set_rare_paths(&mut self, chances: &BTreeMap<String, Chance>) {
+    #[doc(hidden)]
+    pub fn set_rare_paths(&mut self, chances: &BTreeMap<String, Chance>) {
         let mut settings = parse(&self.config);
         settings.take_field(RARE_PATHS);
         if !chances.is_empty() {
@@ -250,7 +253,8 @@ impl Choice {
     /// Writes what `seed` draws into the settings, so that they no longer depend on the seed.
     /// Each `@vary` list gets its `@drawn` value. Random rare paths are replaced by those that the run took,
     /// which only `uses` can tell. If `uses` is `None`, they stay random.
-    pub(crate) fn fix_variation(&mut self, seed: u64, uses: Option<&[RarePathUse]>) {
+    #[doc(hidden)]
+    pub fn fix_variation(&mut self, seed: u64, uses: Option<&[RarePathUse]>) {
         for (index, setting) in self.list_varied(seed).iter().enumerate() {
             self.fix_varied(index, &setting.drawn);
         }
@@ -266,7 +270,7 @@ impl Choice {
 /// Returns the switch that decides whether a node takes a rare path, up to the time `until`.
 /// A scenario without rare paths gets a switch, too. That switch only collects the names of the paths, so
 /// that the report of a pass can list those that were not tested.
-pub(crate) fn to_rare_path_switch(scenario: &Scenario, until: Time) -> RarePathSwitch {
+pub fn to_rare_path_switch(scenario: &Scenario, until: Time) -> RarePathSwitch {
     let chances = scenario.protocol.rare_path_chances().unwrap_or(RarePathChances::Listed(BTreeMap::new()));
     RarePathSwitch::new(chances, scenario.seed, until)
 }

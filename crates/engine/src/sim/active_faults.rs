@@ -124,7 +124,7 @@ fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
 }
 
 /// Returns whether a fault is meant for nodes, and the roles of all these nodes rule it out.
-pub(crate) fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
+pub fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
     let nodes = match &fault.fault {
         FaultKind::Skew(skew) => Some(&skew.nodes),
         FaultKind::ClockStep(step) => Some(&step.nodes),

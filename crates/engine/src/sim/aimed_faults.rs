@@ -50,7 +50,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the faults that a scenario must list to repeat this run: all but those that aimed faults have
     /// appended.
-    pub(crate) fn planned_faults(&self) -> Vec<Fault> {
+    pub fn planned_faults(&self) -> Vec<Fault> {
         let mut planned = Vec::new();
         for (index, fault) in self.faults.all.iter().enumerate() {
             if self.faults.from_aimed.binary_search(&index).is_err() {

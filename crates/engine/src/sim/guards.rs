@@ -18,7 +18,7 @@ pub(super) mod timer_storm;
 
 impl<N: Node, W> Sim<'_, N, W> {
     /// Makes the simulation write to this status, which an earlier one may have used.
-    pub(crate) fn report_handlers_to(&mut self, status: &Arc<HandlerStatus>) {
+    pub fn report_handlers_to(&mut self, status: &Arc<HandlerStatus>) {
         status.reset();
         self.handler = Arc::clone(status);
         self.hosts.handler = Some(Arc::clone(status));

@@ -74,7 +74,7 @@ impl<N: Node, W> HostedNodes for Sim<'_, N, W> {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Checks these invariants from now on, in place of any earlier ones.
-    pub(crate) fn attach_invariants(&mut self, invariants: Invariants<N>) {
+    pub fn attach_invariants(&mut self, invariants: Invariants<N>) {
         self.invariant_checks = None;
         if !invariants.is_empty() {
             self.invariant_checks = Some(Box::new(InvariantChecks {
@@ -87,7 +87,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Continues the checks of another simulation, whose handlers this one has repeated.
-    pub(crate) fn take_invariants_from(&mut self, other: &mut Sim<'_, N, W>) {
+    pub fn take_invariants_from(&mut self, other: &mut Sim<'_, N, W>) {
         self.invariant_checks = other.invariant_checks.take();
         if let Some(checks) = &mut self.invariant_checks {
             checks.checked_events.set(None);
@@ -103,27 +103,27 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Ends the checks, and returns the invariants with all that they remember.
-    pub(crate) fn detach_invariants(&mut self) -> Invariants<N> {
+    pub fn detach_invariants(&mut self) -> Invariants<N> {
         self.invariant_checks.take().map(|checks| checks.invariants.into_inner()).unwrap_or_default()
     }
 
     /// Returns the view that invariants have of the cluster.
-    pub(crate) fn to_view(&self) -> View<'_, N> {
+    pub fn to_view(&self) -> View<'_, N> {
         view_of(self, self)
     }
 
     /// Returns the broken invariant that has stopped the simulation.
-    pub(crate) fn violation(&self) -> Option<&Violation> {
+    pub fn violation(&self) -> Option<&Violation> {
         self.invariant_checks.as_ref()?.violation.get()
     }
 
     /// Returns whether an invariant is broken, so that no further handler may run.
-    pub(crate) fn is_stopped(&self) -> bool {
+    pub fn is_stopped(&self) -> bool {
         self.violation().is_some()
     }
 
     /// Returns the name of the invariant that has panicked, if the last check has ended that way.
-    pub(crate) fn find_panicked_invariant(&self) -> Option<&'static str> {
+    pub fn find_panicked_invariant(&self) -> Option<&'static str> {
         find_unfinished_invariant(&self.invariant_checks.as_ref()?.invariants.borrow())
     }
 
@@ -160,7 +160,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     ///
     /// This also covers the fast path of messages, which has no check of its own, so that nodes without
     /// invariants pay nothing there. Such a delivery is a whole event with one handler.
-    pub(crate) fn check_after_event(&mut self) {
+    pub fn check_after_event(&mut self) {
         let Some(checks) = &self.invariant_checks else { return };
         let call = self.handler.latest_call();
         match checks.checked_events.get() {

@@ -17,7 +17,7 @@ use crate::base::id::{Members, NodeId, by_name};
 use crate::base::time::{Span, Time};
 
 pub mod aftermath;
-pub(crate) mod chains;
+pub mod chains;
 pub mod driver;
 pub mod effect;
 pub mod failovers;

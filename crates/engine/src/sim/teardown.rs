@@ -96,7 +96,7 @@ fn run_deferred_destructors(earlier_count: u64, handler: Option<&HandlerStatus>)
 impl<N: Node, W> Sim<'_, N, W> {
     /// Runs the destructor of each node as its last handler, unless a handler has panicked.
     /// The simulation has no hosts afterwards.
-    pub(crate) fn drop_nodes(&mut self) {
+    pub fn drop_nodes(&mut self) {
         if self.handler.describe_unfinished().is_some() {
             return;
         }

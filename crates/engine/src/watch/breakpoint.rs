@@ -12,7 +12,7 @@ use crate::node::inspection::InspectedState;
 use crate::sim::{Observer, TraceEvent};
 
 /// The place at which one run stops. It numbers events as a [transcript](super::transcript) does.
-pub(crate) struct Breakpoint {
+pub struct Breakpoint {
     event_number: NonZeroU64,
     stop: fn(NonZeroU64),
     events_seen: Cell<u64>,
@@ -20,7 +20,7 @@ pub(crate) struct Breakpoint {
 
 impl Breakpoint {
     /// Creates a breakpoint that calls `stop` with the number of its event.
-    pub(crate) fn new(event_number: NonZeroU64, stop: fn(NonZeroU64)) -> Breakpoint {
+    pub fn new(event_number: NonZeroU64, stop: fn(NonZeroU64)) -> Breakpoint {
         Breakpoint { event_number, stop, events_seen: Cell::new(0) }
     }
 

@@ -75,9 +75,9 @@ pub struct Focus {
     /// The text of the problem. A check that cites nothing may name an id or a key in it.
     pub sentence: String,
     /// The type of the requests that are shown only if they are cited.
-    pub(crate) routine_request: Option<&'static str>,
+    pub routine_request: Option<&'static str>,
     /// Whether requests are the steps of clients that have columns, and so have the names of those.
-    pub(crate) has_client_nodes: bool,
+    pub has_client_nodes: bool,
 }
 
 impl Focus {

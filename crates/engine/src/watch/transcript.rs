@@ -110,7 +110,7 @@ impl<W: Write> Transcript<W> {
 
     /// Leaves nothing out: events have their numbers, messages are whole JSON, packets have their ports and
     /// all their bytes, and each change of a durable state has a line, too.
-    pub(crate) fn in_full(self) -> Transcript<W> {
+    pub fn in_full(self) -> Transcript<W> {
         Transcript { form: Form::Full, ..self.with_extent(Extent::Whole) }
     }
 

@@ -30,7 +30,8 @@ pub use rumormill_node::workload::convergence::{Convergence, Request, Response, 
 pub(crate) const NAME: &str = "convergence";
 
 /// The label of the rows that show what clients have read in a run that fails.
-pub(crate) const VIEW_LABEL: &str = "view";
+#[doc(hidden)]
+pub const VIEW_LABEL: &str = "view";
 
 /// Maximum length of a state in such a row, in characters.
 const MAX_VIEW_CHARS: usize = 400;

@@ -81,7 +81,7 @@ impl Forgiven {
     }
 
     /// Returns the kinds in [`Forgivable::ILLUSTRATED`] that have occurred.
-    pub(crate) fn list_illustrated(self) -> impl Iterator<Item = Forgivable> {
+    pub fn list_illustrated(self) -> impl Iterator<Item = Forgivable> {
         Forgivable::ILLUSTRATED.into_iter().filter(move |kind| self.count(*kind) > 0)
     }
 

@@ -27,7 +27,7 @@ pub fn problem_title(kind: &str) -> &str {
 }
 
 /// Returns a few words that say what fails in the runs with a fingerprint, for the name of a file.
-pub(crate) fn to_file_title(fingerprint: &str) -> String {
+pub fn to_file_title(fingerprint: &str) -> String {
     match Fingerprint::parse(fingerprint) {
         Some(Fingerprint::Bound { figure }) => format!("bound on {figure}"),
         // The name of an invariant says more than the title of its kind.

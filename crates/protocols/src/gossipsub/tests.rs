@@ -1,8 +1,8 @@
 //! The rules of GossipSub, on a single node.
 
-use rumormill_engine::run::cluster::{ms, secs};
 use rumormill_node::node::{Effect, EffectOf};
 use rumormill_node::solo::Solo;
+use rumormill_steps::testing::cluster::{ms, secs};
 
 use super::*;
 

@@ -395,7 +395,7 @@ impl PartialView {
 
 #[cfg(test)]
 mod tests {
-    use rumormill_engine::run::cluster::{Cluster, ms, secs};
+    use rumormill_steps::testing::cluster::{Cluster, ms, secs};
     use test_size::choose_size;
 
     use super::*;
@@ -411,6 +411,7 @@ mod tests {
     /// In a random list, each node is as likely as any other.
     /// If shuffles preferred some, they would soon fill all lists.
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn ids_have_no_influence_on_the_replacements() {
         let cluster = overlay(300, 1);
         let ids: Vec<u32> =

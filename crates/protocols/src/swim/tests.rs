@@ -1,8 +1,8 @@
 //! Small clusters: failures, returns, partitions, seeds and departures.
 
-use rumormill_engine::run::cluster::{Cluster, ms, secs};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::workload::Verdict;
+use rumormill_steps::testing::cluster::{Cluster, ms, secs};
 
 use super::*;
 

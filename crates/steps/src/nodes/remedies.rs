@@ -1,8 +1,8 @@
 //! Finds the calls that would excuse the failure of a test of nodes. The engine adds those that concern
 //! clocks, power losses and slow repairs.
 
+use crate::testing::strategy::test_search::TestSearch;
 use rumormill_engine::run::search::cures::{is_clean, with_longer_warmup};
-use rumormill_engine::run::strategy::test_search::TestSearch;
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::thread_pool::lock;
 

@@ -4,11 +4,11 @@
 use std::error::Error;
 use std::path::Path;
 
+use crate::testing::examination::{Examination, limit_by_budget};
+use crate::testing::replay::replay;
+use crate::testing::strategy::test_search::{Retest, retest};
 use rumormill_engine::run::read;
 use rumormill_engine::run::search::reduction::StageLimit;
-use rumormill_engine::run::strategy::test_search::{Retest, retest};
-use rumormill_engine::run::testing::examination::{Examination, limit_by_budget};
-use rumormill_engine::run::testing::replay::replay;
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, NODE_TEST_PROTOCOL, to_node_test_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::allowance::{Allowance, Budget};

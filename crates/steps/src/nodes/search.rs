@@ -1,10 +1,10 @@
 //! The stages of a test of nodes: saved failures, the engine's search, and the rules for a pass.
 
+use crate::testing::examination::{Examination, ReportedFailure, limit_by_budget};
+use crate::testing::strategy::further_failures::collect_reports;
+use crate::testing::strategy::test_search::{SearchEnd, TestSearch, run_quietly};
 use rumormill_engine::run::search::cures::find_cure_of_unserved;
 use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::strategy::further_failures::collect_reports;
-use rumormill_engine::run::strategy::test_search::{SearchEnd, TestSearch, run_quietly};
-use rumormill_engine::run::testing::examination::{Examination, ReportedFailure, limit_by_budget};
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::allowance::{Allowance, Budget};
 use rumormill_harness::overflow_checks;

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
 
-use rumormill_engine::run::strategy::{Storms, storms};
+use crate::testing::strategy::{Storms, storms};
 use rumormill_engine::run::{Protocol, of};
 use rumormill_node::node::Files;
 use rumormill_node::node::program_disks::DataLoss;

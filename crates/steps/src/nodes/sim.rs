@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::run::strategy::{Storms, storms};
+use crate::testing::strategy::{Storms, storms};
 use rumormill_engine::run::{Protocol, of};
 use rumormill_engine::scenario::names::is_usable_name;
 use rumormill_engine::workload::{FaultClass, Workload};

@@ -113,9 +113,9 @@ impl Test {
 
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
-            Ok(note) => rumormill_engine::run::testing::secret_variables::print_masked_note(&note),
+            Ok(note) => rumormill_harness::secret_variables::print_masked_note(&note),
             Err(report) => {
-                panic!("{}", rumormill_engine::run::testing::secret_variables::mask_text(&report.to_string()))
+                panic!("{}", rumormill_harness::secret_variables::mask_text(&report.to_string()))
             }
         }
     }
@@ -162,7 +162,7 @@ impl Test {
                 }
             }
             Err(report) => {
-                panic!("{}", rumormill_engine::run::testing::secret_variables::mask_text(&report.to_string()))
+                panic!("{}", rumormill_harness::secret_variables::mask_text(&report.to_string()))
             }
         }
     }

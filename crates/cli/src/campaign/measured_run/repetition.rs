@@ -1,6 +1,6 @@
 //! Repeats some runs of a hunt, to notice nodes in Rust that are not deterministic.
 
-use rumormill_engine::run::testing::determinism::find_differing_event;
+use rumormill_engine::run::search::determinism::find_differing_event;
 use rumormill_engine::scenario::Scenario;
 
 use crate::results::hunt_result::Divergence;

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use rumormill_engine::run::cluster::kebab;
+use rumormill_engine::base::text::kebab;
 use rumormill_examples::read_template;
 
 use super::folder::write_new_folder;

@@ -1,9 +1,9 @@
 //! Turns the options into what runs on the nodes, and starts it in virtual time.
 
-use rumormill_engine::run::testing::secret_variables::list_secret_values;
 use rumormill_engine::scenario::Date;
 use rumormill_engine::scenario::document::ScenarioError;
 use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_harness::secret_variables::list_secret_values;
 
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};

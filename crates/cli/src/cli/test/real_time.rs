@@ -8,7 +8,6 @@ use rumormill_engine::run::Summary;
 use rumormill_engine::run::judging::recovery::Recovery;
 use rumormill_engine::run::judging::summary::mask_summary;
 use rumormill_engine::run::judging::warnings::add_warnings;
-use rumormill_engine::run::testing::secret_variables::list_secret_values;
 use rumormill_engine::scenario::needs::check_fault_needs;
 use rumormill_engine::scenario::{Choice, Scenario};
 use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
@@ -19,6 +18,7 @@ use rumormill_engine::watch::traffic::Traffic;
 use rumormill_engine::watch::transcript::Window;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
+use rumormill_harness::secret_variables::list_secret_values;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
 

@@ -1,6 +1,6 @@
 //! What a client remembers between flows: the values of its login, and its cookies. It sends nothing.
 
-use rumormill_engine::run::testing::secret_variables::MIN_GUESSED_SECRET_BYTES;
+use rumormill_harness::secret_variables::MIN_GUESSED_SECRET_BYTES;
 
 use super::cookies::Cookies;
 use super::links::{resolve_link, without_query};

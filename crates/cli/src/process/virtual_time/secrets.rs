@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode_str;
-use rumormill_engine::run::testing::secret_variables::MIN_SECRET_BYTES;
+use rumormill_harness::secret_variables::MIN_SECRET_BYTES;
 use rumormill_node::base::hash::{IndexSet, hash_of};
 use rumormill_node::base::text::printable;
 use serde_json::Value;

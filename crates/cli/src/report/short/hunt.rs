@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use rumormill_engine::run::testing::determinism::advise_on_nondeterminism;
+use rumormill_engine::run::search::determinism::advise_on_nondeterminism;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::rounded::format_span;

@@ -52,7 +52,7 @@ impl Recipe {
 
 /// A guard that supervises the simulations which report to its [`status`](Supervision::status). They must
 /// run on the thread that has created it.
-pub(crate) struct Supervision {
+pub struct Supervision {
     run: Arc<NodeRun>,
     registration: Registration,
 }
@@ -69,7 +69,7 @@ impl Supervision {
         Supervision::begin(scenario.seed, Some(recipe))
     }
 
-    pub(crate) fn of_cluster(seed: u64) -> Supervision {
+    pub fn of_cluster(seed: u64) -> Supervision {
         Supervision::begin(seed, None)
     }
 
@@ -95,7 +95,7 @@ impl Supervision {
         }
     }
 
-    pub(crate) fn status(&self) -> &Arc<HandlerStatus> {
+    pub fn status(&self) -> &Arc<HandlerStatus> {
         self.registration.status()
     }
 }

@@ -102,7 +102,8 @@ impl Progress {
 impl Summary {
     /// Returns the first problem of a failing run that is more than a lack of progress.
     /// A cluster that misses a node may stop, but it may not panic, break an invariant or answer wrongly.
-    pub(crate) fn find_unsafe_problem(&self) -> Option<&Problem> {
+    #[doc(hidden)]
+    pub fn find_unsafe_problem(&self) -> Option<&Problem> {
         use ProblemKind::{Interrupted, MaxEvents};
         if self.verdict != Verdict::Fail {
             return None;

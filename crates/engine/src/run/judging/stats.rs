@@ -156,7 +156,7 @@ impl Stats {
     }
 
     /// Returns each kind of operation, with the numbers of those that were ok and of all.
-    pub(crate) fn list_successes(&self) -> impl Iterator<Item = (&'static str, [u64; 2])> {
+    pub fn list_successes(&self) -> impl Iterator<Item = (&'static str, [u64; 2])> {
         self.by_f.iter().map(|(name, counts)| (*name, [counts.ok_count, counts.count]))
     }
 

@@ -205,7 +205,7 @@ pub fn has_judged(summary: &Summary, kind: &str) -> bool {
 }
 
 /// Returns whether a run fails or misses a bound. A run without a verdict does neither.
-pub(crate) fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
+pub fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
     summary.verdict != Verdict::Unknown && summary.fingerprint(scenario).is_some()
 }
 
@@ -227,7 +227,8 @@ impl Summary {
     }
 
     /// Returns the kind of the worst problem, if it is a built-in one.
-    pub(crate) fn worst_kind(&self) -> Option<ProblemKind> {
+    #[doc(hidden)]
+    pub fn worst_kind(&self) -> Option<ProblemKind> {
         ProblemKind::of(self.problems.first()?)
     }
 

@@ -21,7 +21,7 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
 }
 
 /// Like [`explicit`], but random rare paths stay random, because the caller's run may reach other paths.
-pub(crate) fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
+pub fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let recorder = ExplicitRecorder { draws_rare_paths: false, ..ExplicitRecorder::new(protocol, scenario) };
     recorder.run_and_finish(protocol, scenario)
 }

@@ -65,12 +65,12 @@ pub struct KnownFailure {
     /// If it is empty, the failure explains every run with its symptom.
     needs: BTreeSet<Harm>,
     /// The seed of the run that was found.
-    pub(crate) seed: u64,
+    pub seed: u64,
 }
 
 impl KnownFailure {
     /// Examines a run after its reduction. That may take one further run.
-    pub(crate) fn new(reduction: &Reduction<'_>) -> KnownFailure {
+    pub fn new(reduction: &Reduction<'_>) -> KnownFailure {
         let Reduction { protocol, original, smallest, summary, position } = reduction;
         let identity = identify_symptom(smallest, summary).unwrap_or_default();
 
@@ -87,7 +87,7 @@ impl KnownFailure {
 
 /// Returns a run that fails for another cause than all `known` failures, if this run has one.
 /// The result may lack some of its faults.
-pub(crate) fn isolate_further_failure(
+pub fn isolate_further_failure(
     protocol: &dyn Protocol,
     known: &[KnownFailure],
     failing: FailingRun,

@@ -33,7 +33,7 @@ pub fn explain_outdated(
 
 /// Returns whether what [`explain_outdated`] has found may be the effect of a fix: only a rare path of the
 /// simulator is not asked for. Unlike one of a node, that cannot have been renamed or removed.
-pub(crate) fn may_be_harmless(
+pub fn may_be_harmless(
     protocol: &dyn Protocol,
     document: &Document,
     scenario: &Scenario,

@@ -34,7 +34,7 @@ pub mod omissions;
 pub mod pace;
 mod scenario_trials;
 pub mod trials;
-pub(crate) mod variety;
+pub mod variety;
 
 use deal::Turn;
 use focused_runs::FocusedRuns;
@@ -53,7 +53,7 @@ pub struct Plan {
     /// The number of nodes that some seeds have in place of the usual one.
     larger_count: Option<u32>,
     /// The runs that have measured the nodes, if the search must count them.
-    pub(crate) counted_trials: Vec<(Scenario, Summary)>,
+    pub counted_trials: Vec<(Scenario, Summary)>,
 }
 
 /// The scenarios from which a plan draws. They have a value for each open setting.
@@ -88,17 +88,17 @@ pub struct Case {
     pub walk_count: u64,
     /// The number of faults in those walks.
     pub walk_fault_count: u64,
-    pub(crate) walk_reach: WalkReach,
+    pub walk_reach: WalkReach,
     /// What was forgiven in those walks.
     pub forgiven: Forgiven,
     /// The walk that it repeats, if that fails.
     pub failing_walk: Option<FailingWalk>,
     /// The summary of its run, if drawing the case has already made that run.
-    pub(crate) summary: Option<Summary>,
+    pub summary: Option<Summary>,
     /// How the cluster stops if its outage has no end, which the scenario does not claim to survive.
     pub standstill: Option<Standstill>,
     /// Whether drawing it has made a run with such an outage.
-    pub(crate) has_tried_outage: bool,
+    pub has_tried_outage: bool,
 }
 
 impl Case {
@@ -122,7 +122,7 @@ impl Case {
 
 impl Strategy {
     /// Returns what a case of this strategy has added to its scenario, if it has drawn so many listed faults.
-    pub(crate) fn to_addition(self, drawn_count: usize) -> Addition {
+    pub fn to_addition(self, drawn_count: usize) -> Addition {
         if self == Strategy::Walks { Addition::Walk } else { Addition::Faults(drawn_count) }
     }
 }
@@ -149,12 +149,12 @@ impl Plan {
     }
 
     /// Returns the plan in which some seeds have this number of nodes, if there is one.
-    pub(crate) fn with_larger_count(self, larger_count: Option<u32>) -> Plan {
+    pub fn with_larger_count(self, larger_count: Option<u32>) -> Plan {
         Plan { larger_count, ..self }
     }
 
     /// Returns the scenario with the usual load.
-    pub(crate) fn usual(&self) -> &Scenario {
+    pub fn usual(&self) -> &Scenario {
         &self.scenarios.usual
     }
 
@@ -313,7 +313,7 @@ fn with_seed(scenario: &Scenario, seed: u64) -> Scenario {
 }
 
 /// Returns the time from the first fault that a nemesis allows until this share of the load has passed.
-pub(crate) fn find_fault_period(scenario: &Scenario, share: f64) -> Option<Range<Time>> {
+pub fn find_fault_period(scenario: &Scenario, share: f64) -> Option<Range<Time>> {
     let load_start = Time::ZERO + scenario.warmup;
     let end = load_start + scale(find_time_limit(scenario)?, share);
     Some((load_start + scenario.nemesis.as_ref()?.delay).min(end)..end)

@@ -203,7 +203,7 @@ pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario,
 }
 
 /// Like [`read`], with the keys that a file has besides its scenario.
-pub(crate) fn read_file(protocol: &dyn Protocol, document: &Document) -> Result<ScenarioFile, ScenarioError> {
+pub fn read_file(protocol: &dyn Protocol, document: &Document) -> Result<ScenarioFile, ScenarioError> {
     let file = ScenarioFile::read(&role_names::with_role_names(protocol, document))?;
     Ok(ScenarioFile { scenario: protocol.in_full(&file.scenario, document)?, ..file })
 }

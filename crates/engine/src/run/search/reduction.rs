@@ -58,13 +58,13 @@ pub type StageLimit<'a> = &'a dyn Fn(ReductionStage) -> bool;
 
 /// A failing run, and the smallest one with its failure so far.
 pub struct Reduction<'a> {
-    pub(crate) protocol: &'a dyn Protocol,
+    pub protocol: &'a dyn Protocol,
     /// The run as it was found, with its requests and faults written out.
-    pub(crate) original: Scenario,
-    pub(crate) smallest: Scenario,
-    pub(crate) summary: Summary,
+    pub original: Scenario,
+    pub smallest: Scenario,
+    pub summary: Summary,
     /// Where the shrinker was cut short, if it was.
-    pub(crate) position: Option<SearchPosition>,
+    pub position: Option<SearchPosition>,
 }
 
 impl<'a> Reduction<'a> {
@@ -84,7 +84,7 @@ impl<'a> Reduction<'a> {
         &self.smallest
     }
 
-    pub(crate) fn fingerprint(&self) -> Option<String> {
+    pub fn fingerprint(&self) -> Option<String> {
         self.summary.fingerprint(&self.smallest)
     }
 

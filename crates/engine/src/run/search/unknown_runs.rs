@@ -57,7 +57,7 @@ pub fn has_too_little_to_judge(scenario: &Scenario, summary: &Summary) -> bool {
 }
 
 /// Returns whether a run has no verdict and no problem, so that a larger load may give it a verdict.
-pub(crate) fn is_too_small(summary: &Summary) -> bool {
+pub fn is_too_small(summary: &Summary) -> bool {
     summary.verdict == Verdict::Unknown && summary.problems.is_empty()
 }
 

@@ -234,14 +234,14 @@ impl ChosenWalk {
 
 /// What the walks of a batch have tested.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct WalkReach {
+pub struct WalkReach {
     /// The number of those that had a fault or a late message.
-    pub(crate) walks_with_faults: u64,
+    pub walks_with_faults: u64,
     /// The `sometimes` conditions that have held in any.
-    pub(crate) conditions: BTreeSet<&'static str>,
+    pub conditions: BTreeSet<&'static str>,
     /// The numbers of their faults, by group. `None` stands for those of single messages.
-    pub(crate) faults: BTreeMap<Option<FaultGroup>, u64>,
-    pub(crate) request_count: u64,
+    pub faults: BTreeMap<Option<FaultGroup>, u64>,
+    pub request_count: u64,
 }
 
 /// The totals of a batch of walks so far.

@@ -97,7 +97,8 @@ impl ScenarioError {
     }
 
     /// Prepends a dotted path to the error's path. The path of the root is "".
-    pub(crate) fn under_path(self, path: &str) -> ScenarioError {
+    #[doc(hidden)]
+    pub fn under_path(self, path: &str) -> ScenarioError {
         if path.is_empty() { self } else { self.under_key(path) }
     }
 

@@ -77,7 +77,10 @@ impl LinkQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::cluster::ms;
+
+    fn ms(millis: u64) -> Span {
+        Span::from_millis(millis)
+    }
 
     #[test]
     fn a_link_sends_messages_in_the_order_in_which_they_reach_it() {

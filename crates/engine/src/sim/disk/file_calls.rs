@@ -85,7 +85,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns a copy of a node's files, if it has any.
-    pub(crate) fn copy_files(&self, id: NodeId) -> Option<Root> {
+    pub fn copy_files(&self, id: NodeId) -> Option<Root> {
         Some(self.hosts.files(id)?.disk.copy_files())
     }
 

@@ -55,7 +55,8 @@ impl Nemesis {
         }
     }
 
-    pub(crate) fn is_reactive(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_reactive(&self) -> bool {
         self.kinds.contains(&NemesisKind::Reactive)
     }
 

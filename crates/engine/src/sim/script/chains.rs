@@ -21,22 +21,22 @@ const MAX_ROUNDS: u64 = 500;
 
 /// What the chains of a run may do.
 #[derive(Clone, Debug)]
-pub(crate) struct Chains {
+pub struct Chains {
     /// The ways to take a node away. It must not be empty.
-    pub(crate) absences: Vec<Absence>,
+    pub absences: Vec<Absence>,
     /// A time that outlasts a failover.
-    pub(crate) unit: Span,
+    pub unit: Span,
     /// The time in which all faults begin and end.
-    pub(crate) period: Range<Time>,
+    pub period: Range<Time>,
     /// The nodes among which there may be a leader.
-    pub(crate) replicas: Vec<NodeId>,
+    pub replicas: Vec<NodeId>,
 }
 
 impl Chains {
     /// Draws one or two scripts for a seed.
     /// If there are two, one has the outages and the other all remaining faults. They play side by side, so
     /// that, for example, nodes restart during a partition.
-    pub(crate) fn draw(self, seed: u64) -> Vec<Script> {
+    pub fn draw(self, seed: u64) -> Vec<Script> {
         let stream = &mut Key::new(seed, "chain").stream();
         let (outages, others): (Vec<Absence>, Vec<Absence>) =
             self.absences.iter().partition(|absence| absence.is_outage());

@@ -5,10 +5,10 @@ use std::rc::Rc;
 use std::time::UNIX_EPOCH;
 
 use rumormill::run::of;
-use rumormill_engine::run::testing::strategy::test_search::{Retest, retest};
 use rumormill_hosts::probes::{self, limit_shrinking};
 use rumormill_hosts::{Budget, Fault, Sim, Step, Test};
 use rumormill_protocols::echo::Echoer;
+use rumormill_steps::testing::strategy::test_search::{Retest, retest};
 
 use crate::{SECOND, assert_says, check, new_test};
 

@@ -103,7 +103,7 @@ fn move_to_allowed_nodes(fault: &mut Fault, roles: &RoleLayout, node_count: u32)
 
 impl Plan {
     /// Returns the focused runs that belong to the case of a seed.
-    pub(crate) fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
+    pub fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
         let mut runs = match seed % SEEDS_PER_CYCLE {
             SMALL_BATCH_COUNT => self.list_runs_of_pass(seed),
             number if number % CASES_PER_CALM_RUN == CALM_POSITION => {
@@ -118,7 +118,7 @@ impl Plan {
     }
 
     /// Returns the runs that each pass has: one without faults, and one without each node that may be lost.
-    pub(crate) fn list_runs_of_pass(&self, seed: u64) -> Vec<Scenario> {
+    pub fn list_runs_of_pass(&self, seed: u64) -> Vec<Scenario> {
         let usual = with_seed(&self.scenarios.usual, seed);
         self.draw_calm(seed)
             .into_iter()
@@ -127,7 +127,7 @@ impl Plan {
     }
 
     /// Returns a short run without faults, unless the user has ruled those out.
-    pub(crate) fn draw_calm(&self, seed: u64) -> Option<Scenario> {
+    pub fn draw_calm(&self, seed: u64) -> Option<Scenario> {
         self.scenarios.to_calm(seed, FIRST_CALM_REQUESTS)
     }
 }

@@ -124,7 +124,7 @@ impl Mix {
 }
 
 /// Returns the ways in which the kinds of a nemesis may take a node away.
-pub(crate) fn list_absences(nemesis: &Nemesis) -> Vec<Absence> {
+pub fn list_absences(nemesis: &Nemesis) -> Vec<Absence> {
     nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied().collect()
 }
 

@@ -32,16 +32,16 @@ const KEYS_WITH_NODES: [&str; 10] = [
 ];
 
 /// A scenario file that leaves the number of its nodes to the search.
-pub(crate) struct OpenCluster {
+pub struct OpenCluster {
     /// The file with the smallest cluster in which a majority outlasts the outages that it `tolerates`.
-    pub(crate) document: Document,
+    pub document: Document,
     /// A number that is greater by two, unless the settings of the protocol rule it out.
-    pub(crate) larger_count: Option<u32>,
+    pub larger_count: Option<u32>,
 }
 
 impl OpenCluster {
     /// Returns `None` if the file has the number of its nodes, or needs it.
-    pub(crate) fn find(protocol: &dyn Protocol, document: &Document) -> Option<OpenCluster> {
+    pub fn find(protocol: &dyn Protocol, document: &Document) -> Option<OpenCluster> {
         if KEYS_WITH_NODES.iter().any(|key| document.root().find(key).is_some()) {
             return None;
         }
@@ -78,7 +78,7 @@ fn may_be_steady(scenario: &Scenario) -> bool {
 }
 
 /// Names the numbers of nodes from which a search of this scenario draws, and its latency if that is fixed.
-pub(crate) fn describe_clusters(scenario: &Scenario, larger_count: Option<u32>) -> String {
+pub fn describe_clusters(scenario: &Scenario, larger_count: Option<u32>) -> String {
     let nodes = match larger_count {
         Some(count) => format!("{} or {count} nodes", scenario.nodes),
         None => format_count(scenario.nodes.into(), "node"),

@@ -40,7 +40,8 @@ impl fmt::Display for MissingDurable {
 
 impl MissingDurable {
     /// Returns an error if a fault takes one of these nodes down.
-    pub(crate) fn check_fault(&self, fault: &FaultKind) -> Result<(), String> {
+    #[doc(hidden)]
+    pub fn check_fault(&self, fault: &FaultKind) -> Result<(), String> {
         let nodes = match fault {
             FaultKind::Crash(nodes) | FaultKind::Wipe(nodes) | FaultKind::Kill(nodes) => nodes,
             FaultKind::Aimed(aimed) => &aimed.nodes,

@@ -79,7 +79,7 @@ pub struct Additions<'a> {
     /// Up to this time, the observer also gets what a client would read at a replica after each handler.
     pub(crate) views_until: Option<Time>,
     /// The event before which the run stops. The runs of a warm-up do not stop.
-    pub(crate) breakpoint: Option<&'a Breakpoint>,
+    pub breakpoint: Option<&'a Breakpoint>,
 }
 
 impl Additions<'_> {

@@ -123,7 +123,7 @@ pub struct Neighbours {
     /// Whether the limit on runs has left a step untried at which a fault may now belong.
     pub has_untried_steps: bool,
     /// Whether the judge has no verdict even with further requests after all faults.
-    pub(crate) is_unserved: bool,
+    pub is_unserved: bool,
 }
 
 impl Neighbours {

@@ -232,7 +232,7 @@ pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
 
 /// Returns whether a node has sent to one that is absent, and so may wait for it forever.
 /// A system file says itself which of its nodes the others can do without.
-pub(crate) fn lacks_receivers(scenario: &Scenario, summary: &Summary) -> bool {
+pub fn lacks_receivers(scenario: &Scenario, summary: &Summary) -> bool {
     summary.counters.to_absent > 0 && scenario.system.is_none()
 }
 

@@ -198,11 +198,7 @@ impl<'a> Search<'a> {
 
 /// Shrinks an explicit scenario on one thread, trying at most `max_candidates`.
 /// Returns `None` if it passes, or fails only sometimes.
-pub(crate) fn shrink_in_test(
-    protocol: &dyn Protocol,
-    failing: Scenario,
-    max_candidates: u64,
-) -> Option<Shrunk> {
+pub fn shrink_in_test(protocol: &dyn Protocol, failing: Scenario, max_candidates: u64) -> Option<Shrunk> {
     let summary = protocol.run_without_digest(&failing);
     let run_indices = (0..request_count(&failing)).collect();
     let failing = ExplicitScenario { scenario: failing, run_indices, record: RunRecord::default() };

@@ -1,9 +1,9 @@
 //! Warns of a pass that has tried little, and says what makes a slow test faster.
 
 use rumormill_engine::IS_OPTIMISED;
-use rumormill_engine::run::testing::strategy::test_search::TestSearch;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::thread_pool::lock;
+use rumormill_steps::testing::strategy::test_search::TestSearch;
 
 use crate::simulation::session::Session;
 

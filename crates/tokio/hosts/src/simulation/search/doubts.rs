@@ -4,10 +4,10 @@
 
 use rumormill_engine::run::search::cures::with_steady_clocks;
 use rumormill_engine::run::search::reduction::Reduction;
-use rumormill_engine::run::testing::strategy::test_search::TestSearch;
-use rumormill_engine::run::testing::test_failure;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::forgiven::Forgivable;
+use rumormill_steps::testing::strategy::test_search::TestSearch;
+use rumormill_steps::testing::test_failure;
 
 use super::scenarios::forbid_clock_errors;
 use super::shrinking::shrink_briefly;

@@ -5,12 +5,12 @@
 //! runs are limited by their events, and a test that cannot afford one says so.
 
 use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::testing::strategy::test_search::TestSearch;
 use rumormill_engine::run::{Summary, of};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::Allowance;
 use rumormill_node::time::Span;
+use rumormill_steps::testing::strategy::test_search::TestSearch;
 
 use super::has_reached_event_limit;
 use super::scenarios::{to_idle, to_very_long_outage};

@@ -3,9 +3,9 @@
 use std::ops::{ControlFlow, Range};
 
 use rumormill_engine::run::of;
-use rumormill_engine::run::testing::strategy::test_search::{SearchEnd, run_quietly};
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::thread_pool::run_in_order;
+use rumormill_steps::testing::strategy::test_search::{SearchEnd, run_quietly};
 
 use super::long_outages::try_outages;
 use super::report::{Lack, Report, TestError};

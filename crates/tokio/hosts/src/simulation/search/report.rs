@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
 
-use rumormill_engine::run::testing::examination::ReportedFailure;
 use rumormill_harness::failure_folder::UnreadableFolder;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::text::{format_thousands, printable};
+use rumormill_steps::testing::examination::ReportedFailure;
 
 use super::coverage::describe_slowness;
 use crate::simulation::os::clocks::describe_counter_clock;

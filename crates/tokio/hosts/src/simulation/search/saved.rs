@@ -5,17 +5,17 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::testing::replay::replay;
-use rumormill_engine::run::testing::secret_variables::print_masked_note;
-use rumormill_engine::run::testing::strategy::test_search::{Retest, retest};
 use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
+use rumormill_harness::secret_variables::print_masked_note;
 use rumormill_harness::thread_pool::lock;
 use rumormill_steps::outline::Outline;
 use rumormill_steps::saved_run::{find_changed_steps, judge_forbidden_fault, judge_forbidden_run};
+use rumormill_steps::testing::replay::replay;
+use rumormill_steps::testing::strategy::test_search::{Retest, retest};
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde_json::{Value, json};
 

@@ -5,14 +5,11 @@ use std::any::Any;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::cluster::{Cluster, Sent};
 use rumormill_engine::run::of;
-use rumormill_engine::run::testing::secret_variables::print_masked_note;
-use rumormill_engine::run::testing::strategy::test_search::run_quietly;
-use rumormill_engine::run::testing::test_failure::explain;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::catch_node_panic;
+use rumormill_harness::secret_variables::print_masked_note;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::rounded::{format_span, format_time};
 use rumormill_node::base::text::printable;
@@ -21,6 +18,9 @@ use rumormill_node::time::Span;
 use rumormill_steps::judge::delivery::find_broken_promise;
 use rumormill_steps::judge::workload::Request;
 use rumormill_steps::plan::RoleKind;
+use rumormill_steps::testing::cluster::{Cluster, Sent};
+use rumormill_steps::testing::strategy::test_search::run_quietly;
+use rumormill_steps::testing::test_failure::explain;
 
 use super::own_causes::{describe_revision, find_own_cause};
 use super::report::{Report, TestError};

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use rumormill_engine::run::of;
 use rumormill_engine::run::search::known_failures::KnownFailure;
 use rumormill_engine::run::search::reduction::{FailingRun, Reduction, ReductionStage};
-use rumormill_engine::run::testing::examination::{Examination, ReportedFailure};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
+use rumormill_steps::testing::examination::{Examination, ReportedFailure};
 
 use super::own_causes::find_own_cause;
 use super::remedies::advise;

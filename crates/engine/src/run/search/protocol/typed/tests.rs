@@ -6,7 +6,6 @@ use super::*;
 use crate::base::id::NodeId;
 use crate::base::value::{Value, ValueSet};
 use crate::node::{Call, Context, Invariants};
-use crate::run::testing::cluster::{Cluster, ms};
 use crate::run::{read, shrink};
 use crate::sim::{Digest, RunOutcome, Sim};
 use crate::workload::broadcast::{Broadcast, Event, Request, Response};
@@ -169,16 +168,6 @@ fn invariants_do_not_change_a_run() {
 
     assert_eq!(plain.final_digest(), checked.final_digest());
     assert_eq!(plain.sends_forever(1_000), checked.sends_forever(1_000));
-}
-
-#[test]
-#[should_panic(expected = "\"no node has more than 5 values\" does not hold after the event at 0.010 s")]
-fn a_manual_cluster_checks_invariants() {
-    let mut cluster = Cluster::<Shout>::new(2).latency(ms(10)).start();
-    for value in 0..6 {
-        _ = cluster.send(value % 2, Request::Broadcast { message: i64::from(value).into() })
-    }
-    cluster.run_for(ms(50));
 }
 
 #[test]

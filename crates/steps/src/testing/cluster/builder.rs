@@ -1,0 +1,374 @@
+//! The settings of a cluster before it starts.
+
+use std::cell::Cell;
+use std::fmt;
+use std::marker::PhantomData;
+
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::ambient::AmbientKind;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::journal::Journal;
+use super::{Cluster, Simulation, or_panic};
+use crate::testing::durable::assert_durable;
+use rumormill_engine::base::byte_size::ByteSize;
+use rumormill_engine::base::distribution::Distribution;
+use rumormill_engine::base::ratio::Chance;
+use rumormill_engine::base::time::{Span, Time};
+use rumormill_engine::base::topology::Topology;
+use rumormill_engine::node::Node;
+use rumormill_engine::node::log::LogQueue;
+use rumormill_engine::run::execution::supervision::Supervision;
+use rumormill_engine::run::judging::warnings::DATE_WITHOUT_EFFECT;
+use rumormill_engine::run::search::explicit::explicit_schedule;
+use rumormill_engine::run::search::protocol::{Protocol, of};
+use rumormill_engine::scenario::document::{Document, Raw, ScenarioError};
+use rumormill_engine::scenario::groups::NodeGroup;
+use rumormill_engine::scenario::variation::to_rare_path_switch;
+use rumormill_engine::scenario::{Scenario, TopologySeed};
+use rumormill_engine::sim::bandwidth::Bandwidth;
+use rumormill_engine::sim::fault::Nemesis;
+use rumormill_engine::sim::network::{Latency, LinkOverride};
+use rumormill_engine::sim::{Setup, Sim, WhenBusy};
+use rumormill_engine::workload::{Phase, Workload};
+
+/// What errors have in place of a position in a file.
+const NAME_IN_ERRORS: &str = "the cluster";
+
+/// Settings of a [`Cluster`] before it starts. They have the names and defaults of scenario files.
+/// A method panics if such a file could not have its value, such as a duration of centuries.
+#[must_use = "the cluster starts with `start`"]
+pub struct Builder<N> {
+    scenario: Scenario,
+    checks_determinism: bool,
+    node: PhantomData<fn() -> N>,
+}
+
+impl<N> fmt::Debug for Builder<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "a cluster of {} nodes that has not started", self.scenario.nodes)
+    }
+}
+
+impl<N: Node<Workload: Workload>> Builder<N> {
+    pub(super) fn new(scenario: Scenario) -> Self {
+        Builder { scenario, checks_determinism: true, node: PhantomData }
+    }
+
+    /// Turns off the second run that checks whether the nodes are deterministic.
+    pub fn once(mut self) -> Self {
+        self.checks_determinism = false;
+        self
+    }
+
+    /// Sets how long a [sync](rumormill_engine::node::Context::sync) takes: a duration, or a distribution.
+    /// The default is 1 ms.
+    #[track_caller]
+    pub fn sync_time(mut self, time: impl Into<Latency>) -> Self {
+        self.scenario.disk.sync = read_back("disk.sync", time.into());
+        self
+    }
+
+    /// Sets the seed of all random choices.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.scenario.seed = seed;
+        self
+    }
+
+    /// Sets the latency of messages between nodes: a duration, or a distribution.
+    #[track_caller]
+    pub fn latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.latency = read_back("network.latency", latency.into());
+        self
+    }
+
+    /// Sets an extra latency that is drawn once for each pair of nodes, and added to that of every message
+    /// between them.
+    #[track_caller]
+    pub fn pair_latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.pair_latency = read_back("network.pair_latency", latency.into());
+        self
+    }
+
+    /// Limits how much nodes and regions can send.
+    #[track_caller]
+    pub fn bandwidth(mut self, limits: Bandwidth) -> Self {
+        self.scenario.network.bandwidth = Some(read_back("network.bandwidth", limits));
+        self
+    }
+
+    /// Sets the maximum size of a message between nodes. Longer messages are dropped.
+    #[track_caller]
+    pub fn longest(mut self, size: ByteSize) -> Self {
+        self.scenario.network.longest = Some(read_back("network.longest", size));
+        self
+    }
+
+    /// Adds a group of nodes with its own bandwidth and its own share of the [load](Builder::load).
+    #[track_caller]
+    pub fn group(mut self, group: NodeGroup) -> Self {
+        self.scenario.groups.push(read_back("groups", group));
+        self
+    }
+
+    /// Sets the simulated bytes that each value adds to a message: a size, or a distribution.
+    /// Only for broadcast and g-set.
+    pub fn size(self, size: impl Into<Distribution<ByteSize>>) -> Self {
+        self.with_workload_setting("size", serde_json::json!(size.into()))
+    }
+
+    /// Sets the seed from which a random topology is drawn.
+    pub fn topology_seed(mut self, seed: TopologySeed) -> Self {
+        self.scenario.topology_seed = Some(seed);
+        self
+    }
+
+    /// Sets the latency of requests and responses between clients and nodes.
+    #[track_caller]
+    pub fn client_latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.client_latency = read_back("network.client_latency", latency.into());
+        self
+    }
+
+    /// Sets the probability that a message is lost.
+    ///
+    /// # Panics
+    /// If the probability is not from 0 to 1.
+    #[track_caller]
+    pub fn loss(mut self, probability: f64) -> Self {
+        self.scenario.network.loss = to_chance(probability);
+        self
+    }
+
+    /// Sets the probability that a message arrives twice.
+    ///
+    /// # Panics
+    /// If the probability is not from 0 to 1.
+    #[track_caller]
+    pub fn duplicate(mut self, probability: f64) -> Self {
+        self.scenario.network.duplicate = to_chance(probability);
+        self
+    }
+
+    /// Overrides the latency, loss or duplication of some links for the whole run.
+    #[track_caller]
+    pub fn links(mut self, links: LinkOverride) -> Self {
+        self.scenario.network.links.push(read_back("network.links", links));
+        self
+    }
+
+    /// Sets the topology that is announced to the nodes. Without it, they form a grid.
+    #[track_caller]
+    pub fn topology(mut self, topology: Topology) -> Self {
+        self.scenario.topology = read_back("topology", topology);
+        self
+    }
+
+    /// Sets how long a client waits for a response.
+    #[track_caller]
+    pub fn timeout(mut self, timeout: Span) -> Self {
+        self.scenario.timeout = read_back("timeout", timeout);
+        self
+    }
+
+    /// Sets the protocol's configuration.
+    pub fn config(mut self, config: &N::Config) -> Self {
+        // The rare paths are stored in the configuration, so carry them over to the new one.
+        let rare_paths = self.scenario.protocol.list_rare_paths();
+        self.scenario.protocol.config = Raw::of_config(config);
+        if !rare_paths.is_empty() {
+            self.scenario.protocol.set_rare_paths(&rare_paths);
+        }
+        self
+    }
+
+    /// Lets the nodes take a [rare path](rumormill_engine::node::Context::rare_path) with this probability.
+    ///
+    /// # Panics
+    /// If the probability is not a number from 0 to 1.
+    #[track_caller]
+    pub fn rare_path(mut self, name: &str, probability: f64) -> Self {
+        let mut rare_paths = self.scenario.protocol.list_rare_paths();
+        rare_paths.insert(name.to_owned(), to_chance(probability));
+        self.scenario.protocol.set_rare_paths(&rare_paths);
+        self
+    }
+
+    /// Adds the load of the workload: requests per second over all clients, for a duration.
+    pub fn load(mut self, rate: f64, duration: Span) -> Self {
+        self.scenario.operations = None;
+        let time_limit = format!("{}ns", duration.as_nanos());
+        self.with_workload_setting("rate", rate.into()).with_workload_setting("time_limit", time_limit.into())
+    }
+
+    fn with_workload_setting(mut self, key: &str, value: serde_json::Value) -> Self {
+        let config = &mut self.scenario.workload.config;
+        let mut settings: serde_json::Value = serde_json::from_str(&config.0).unwrap_or_default();
+        settings[key] = value;
+        *config = Raw(settings.to_string());
+        self
+    }
+
+    /// Delays the load and the random faults, for example to let the nodes find each other.
+    #[track_caller]
+    pub fn warmup(mut self, length: Span) -> Self {
+        self.scenario.warmup = read_back("warmup", length);
+        self
+    }
+
+    /// Sets the date at which `SystemTime` begins, in UTC, such as "2030-05-17" or "2030-05-17T08:30:00Z".
+    ///
+    /// # Panics
+    /// If the text is no such date, or if the node has not set [`AMBIENT`](Node::AMBIENT).
+    #[track_caller]
+    pub fn start_date(mut self, date: &str) -> Self {
+        assert!(AmbientKind::of::<N>() == AmbientKind::Virtual, "start_date {DATE_WITHOUT_EFFECT}");
+        self.scenario.start_date = Some(or_panic(date.parse().map_err(|advice| format!("{date}: {advice}"))));
+        self
+    }
+
+    /// Adds random faults for as long as the load lasts.
+    #[track_caller]
+    pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
+        self.scenario.nemesis = Some(read_back("nemesis", nemesis));
+        self
+    }
+
+    /// Sets the protocol's name in scenario files.
+    /// By default it is derived from the node's type: `MyNode` becomes `my-node`.
+    pub fn protocol_name(mut self, name: &str) -> Self {
+        self.scenario.protocol.name = name.to_owned();
+        self
+    }
+
+    /// Starts the nodes.
+    ///
+    /// # Panics
+    /// If a setting is invalid, or if the new nodes break an invariant. The message names it.
+    #[track_caller]
+    pub fn start(self) -> Cluster<N> {
+        let validated = or_panic(validate(of::<N>(), &self.scenario));
+        let missing_durable = assert_durable(of::<N>(), &validated);
+        let scenario = explicit_schedule(of::<N>(), &validated);
+        let names = scenario.show_roles::<N>();
+        let setup = draw_setup::<N>(&scenario);
+        let mut sim = build_sim(&scenario, &setup).check_serialization();
+        let log = LogQueue::default();
+        sim.write_notes_to(&log);
+
+        let supervision = Supervision::of_cluster(scenario.seed);
+        if AmbientKind::of::<N>() == AmbientKind::Virtual {
+            // The start is the only part of the run that is known, and so can be warmed up.
+            let mut discarded = build_sim(&scenario, &setup).check_serialization();
+            discarded.report_handlers_to(supervision.status());
+            _ = catch_node_panic(|| discarded.start_nodes());
+        }
+
+        sim.report_handlers_to(supervision.status());
+        sim.attach_invariants(N::invariants());
+        sim.start_nodes();
+
+        let cluster = Cluster {
+            sim,
+            scenario,
+            setup,
+            journal: Journal::new(self.checks_determinism),
+            now: Time::ZERO,
+            active_faults: Vec::new(),
+            fates: None,
+            triggers: Vec::new(),
+            run_failed: Cell::new(false),
+            log,
+            _names: names,
+            supervision,
+            missing_durable,
+        };
+        cluster.assert_invariants();
+        cluster
+    }
+}
+
+/// Writes the value of a key as JSON and reads it again, because some of its limits are checked only then.
+#[track_caller]
+fn read_back<T: Serialize + DeserializeOwned>(key: &str, value: T) -> T {
+    let json = or_panic(serde_json::to_string(&value));
+    let read = Document::parse(NAME_IN_ERRORS, &json).and_then(|document| document.root().read());
+    or_panic(read.map_err(|error| error.under_path(key).with_position(NAME_IN_ERRORS)))
+}
+
+/// Makes the checks that follow the parsing of a file, and returns the scenario with all defaults.
+/// Writing and reading the whole file would take longer than a small test.
+fn validate(protocol: &dyn Protocol, scenario: &Scenario) -> Result<Scenario, ScenarioError> {
+    let result = match scenario.find_error() {
+        Some(error) => Err(error),
+        None => {
+            scenario.to_untyped_parts(NAME_IN_ERRORS).and_then(|parts| protocol.in_full(scenario, &parts))
+        }
+    };
+    result.map_err(|error| error.with_position(NAME_IN_ERRORS))
+}
+
+/// Returns the setup of a cluster that a test controls. The workload's final reads are left out.
+fn draw_setup<N: Node<Workload: Workload>>(scenario: &Scenario) -> Setup<N> {
+    let mut setup = scenario.setup::<N>();
+    setup.operations.retain(|operation| operation.phase == Phase::Storm);
+    setup.when_busy = WhenBusy::StandIn;
+    setup
+}
+
+/// Creates a simulator with the setup that a scenario has drawn, and with its current deviations.
+pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    drawn: &Setup<N>,
+) -> Simulation<'a, N> {
+    // A clone of the settings might share state with the nodes of another simulator.
+    let config = scenario.protocol_config::<N>();
+    let setup = Setup { config, deviations: scenario.deviations.clone(), ..drawn.clone() };
+    let collector = N::Workload::witness(&setup.members);
+    let mut sim = Sim::with_start_date(setup, collector, scenario.start_date);
+    // The storm of such a cluster lasts as long as its test.
+    sim.set_rare_paths(to_rare_path_switch(scenario, Time::MAX));
+    sim
+}
+
+#[track_caller]
+fn to_chance(probability: f64) -> Chance {
+    let error = || format!("{probability} is not a probability; write a number from 0 to 1");
+    or_panic(Chance::new(probability).ok_or_else(error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn new_builder() -> Builder<rumormill_engine::protocol::gossip::Gossip> {
+        Cluster::new(2)
+    }
+
+    #[test]
+    #[should_panic(expected = "the cluster: timeout: ")]
+    fn a_value_that_no_file_can_have_is_refused() {
+        _ = new_builder().timeout(Span::FOREVER);
+    }
+
+    #[test]
+    #[should_panic(expected = "the cluster: network.latency: ")]
+    fn the_start_checks_the_keys_of_the_scenario() {
+        new_builder().latency(Latency::Uniform { min: Span::from_secs(2), max: Span::from_secs(1) }).start();
+    }
+
+    #[test]
+    #[should_panic(expected = "the cluster: workload.broadcast.rate: ")]
+    fn the_start_checks_the_settings_of_the_workload() {
+        new_builder().load(-1.0, Span::from_secs(1)).start();
+    }
+
+    #[test]
+    fn load_keeps_the_other_settings_of_the_workload() {
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": { "workers": "random" } } }"#;
+        let builder = Cluster::<rumormill_engine::protocol::gossip::Gossip>::from_scenario(text);
+        let Raw(settings) = builder.load(7.5, Span::from_secs(1)).scenario.workload.config;
+        assert!(settings.contains("random") && settings.contains("7.5"), "{settings}");
+    }
+}

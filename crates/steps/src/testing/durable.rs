@@ -1,0 +1,18 @@
+//! The check that the nodes of a test have a method for their durable state.
+
+use super::cluster::or_panic;
+use rumormill_engine::run::search::protocol::missing_durable::check_durable;
+use rumormill_engine::run::search::protocol::{MissingDurable, Protocol};
+use rumormill_engine::scenario::Scenario;
+
+/// Panics if a run of the scenario may need a method that is missing.
+/// Otherwise prints a warning for each such method, and returns them.
+#[track_caller]
+#[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
+pub(super) fn assert_durable(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<MissingDurable> {
+    let all_missing = or_panic(check_durable(protocol, scenario));
+    for missing in &all_missing {
+        eprintln!("warning: no crash can be tested, because {missing}");
+    }
+    all_missing
+}

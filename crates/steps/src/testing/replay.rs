@@ -1,0 +1,148 @@
+//! Repeats the one saved run that the variable `RUMORMILL_REPLAY` names, in place of a test's own runs.
+//!
+//! The folder of the file decides which test owns it. That test always fails, so that its output is shown,
+//! and so that a forgotten variable does not give a green result.
+
+use std::num::NonZeroU64;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rumormill_harness::debugger::{has_stopped_in_debugger, stop_in_debugger};
+use rumormill_harness::failure_file::{FailureFile, format_path, to_test_folder, write_at_once};
+use rumormill_harness::output::print_note;
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
+
+use super::cluster::or_panic;
+use super::test_failure::describe_verdict;
+use super::whole_run::{WholeRun, find_run_folder, record_whole_run};
+use rumormill_engine::base::text::{format_count, printable};
+use rumormill_engine::run::judging::summary::is_failure;
+use rumormill_engine::run::search::protocol::role_names::show_role_names;
+use rumormill_engine::run::search::protocol::{Protocol, read};
+use rumormill_engine::run::search::retest::expect_pass;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::watch::breakpoint::Breakpoint;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::secret_variables::mask_text;
+
+/// Whether a test of this process has taken the file. A search and a retest often both own it.
+static IS_TAKEN: AtomicBool = AtomicBool::new(false);
+
+/// What a test does after [`replay_or_skip`] has returned.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[must_use]
+pub(super) enum TestMode {
+    /// The variable is not set, so the test makes its own runs.
+    Run,
+    /// The run belongs to another test, whose breakpoints and coverage this one must not disturb.
+    Skip,
+}
+
+/// Obeys the variable in the test of a scenario, which owns the folder in which it saves its failures.
+///
+/// # Panics
+/// With the report of the run if the test owns the file, and if the variable is invalid.
+#[track_caller]
+pub(super) fn replay_or_skip(protocol: &dyn Protocol, scenario: &Scenario) -> TestMode {
+    let folder = to_test_folder(protocol.node_type_name(), &scenario.name);
+    replay_or_skip_folder(protocol, &folder, &|request| request.is_below_any(&folder))
+}
+
+/// Like [`replay_or_skip`], with another rule for the files that the test owns. `folder` names the test.
+#[track_caller]
+pub(super) fn replay_or_skip_folder(
+    protocol: &dyn Protocol,
+    folder: &str,
+    is_owned: &dyn Fn(&ReplayRequest) -> bool,
+) -> TestMode {
+    let Some(request) = or_panic(ReplayRequest::read()) else { return TestMode::Run };
+    let reason = if is_owned(&request) {
+        replay_unless_taken(protocol, &request);
+        "which another test repeats"
+    } else {
+        "which is not in that folder"
+    };
+
+    print_note(&format!(
+        "skipped the test of {}, which proves nothing: {REPLAY_VARIABLE} names a file, {reason}",
+        printable(folder)
+    ));
+    TestMode::Skip
+}
+
+/// Obeys the variable in a test that cannot be skipped, because proptest runs it.
+#[cfg(feature = "proptest")]
+pub(super) fn replay_if_owned(protocol: &dyn Protocol, scenario: &Scenario) {
+    if let Some(request) = or_panic(ReplayRequest::read())
+        && request.is_below_any(&to_test_folder(protocol.node_type_name(), &scenario.name))
+    {
+        replay_unless_taken(protocol, &request);
+    }
+}
+
+/// Repeats the file and panics with its report, unless another test has taken it.
+#[track_caller]
+fn replay_unless_taken(protocol: &dyn Protocol, request: &ReplayRequest) {
+    if IS_TAKEN.swap(true, Ordering::Relaxed) {
+        return;
+    }
+
+    let report = match std::fs::read_to_string(&request.path) {
+        Ok(text) => replay(protocol, request, &text),
+        Err(error) => format!("{REPLAY_VARIABLE}: {}: {error}\n", format_path(&request.path)),
+    };
+    panic!("{}", mask_text(&report));
+}
+
+/// Makes the run of a request on the calling thread, and returns the message with which its test fails.
+/// `text` is the content of the file. The message has no diagram, because that takes further runs.
+pub fn replay(protocol: &dyn Protocol, request: &ReplayRequest, text: &str) -> String {
+    let mut scenario = match read(protocol, &request.path.to_string_lossy(), text) {
+        Ok(scenario) => scenario,
+        Err(error) => return format!("{REPLAY_VARIABLE} names a file that this test cannot run:\n{error}\n"),
+    };
+    scenario.expect = expect_pass(&scenario.expect);
+
+    // On a quiet thread, the verdict gets the location of a panic, but its stack is not printed.
+    let _quiet = if wants_backtrace() { None } else { Some(QuietThread::begin()) };
+    let _names = show_role_names(protocol, &scenario);
+    let breakpoint = request.stop_before.map(|number| Breakpoint::new(number, stop_before_event));
+    let WholeRun { summary, event_count, rows } = record_whole_run(protocol, &scenario, breakpoint.as_ref());
+
+    let mut report = String::new();
+    if let Some(number) = request.stop_before.filter(|number| number.get() > event_count) {
+        let events = format_count(event_count, "event");
+        report += &format!("{REPLAY_VARIABLE} names the event {number}, but this run has only {events}.\n\n");
+    }
+
+    if summary.verdict == Verdict::Pass && !is_failure(&scenario, &summary) {
+        report += "UNKNOWN  The saved run passes now, but other timing may still show its bug.";
+    } else {
+        report += &describe_verdict(&scenario, &summary);
+    }
+    format!(
+        "{report}\n\n{rows}  note    this test has made only the saved run. To test a fix, unset {REPLAY_VARIABLE}\n"
+    )
+}
+
+fn wants_backtrace() -> bool {
+    std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0")
+}
+
+fn stop_before_event(number: NonZeroU64) {
+    print_note(&format!("stopping before the event {number}: set your breakpoints, and continue"));
+    stop_in_debugger();
+    if !has_stopped_in_debugger() {
+        print_note("no debugger has stopped the run, so it goes on");
+    }
+}
+
+/// Writes a run that is not among the saved failures to the target folder, and returns the row of a report
+/// that repeats it. The path ends in the folder of its test, which therefore owns it.
+pub(super) fn save_for_replay(protocol: &dyn Protocol, scenario: &Scenario) -> String {
+    let file = FailureFile::new(scenario.to_concise_json());
+    let folder = to_test_folder(protocol.node_type_name(), &scenario.name);
+    let path = find_run_folder().join(file.to_path(&folder));
+    _ = write_at_once(&path, file.json.as_bytes());
+    format_replay_row(&path)
+}

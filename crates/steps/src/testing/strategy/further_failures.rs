@@ -1,0 +1,89 @@
+//! Goes on after a test's first failure, because a shallow bug fails most runs before a deeper one can.
+
+use std::ops::ControlFlow;
+
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::batch::Batch;
+use rumormill_harness::further_failures::{FURTHER_SEARCH_DIVISOR, describe_finished, join_reports};
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::thread_pool::core_count;
+use rumormill_harness::variables::draw_first_seed;
+
+use super::Storms;
+use crate::testing::examination::ReportedFailure;
+use rumormill_engine::base::rng::Key;
+use rumormill_engine::run::search::known_failures::{KnownFailure, isolate_further_failure};
+use rumormill_engine::run::search::reduction::FailingRun;
+use rumormill_harness::secret_variables::print_masked_note;
+
+/// Maximum number of failures that one test shrinks. Each may take many seconds.
+const MAX_FAILURES: usize = 4;
+
+/// Maximum number of cases in the search for one further failure, however large the budget is.
+const MAX_FURTHER_CASES: u64 = 20;
+
+/// The number of cases with a known failure that count as one. Such a case ends at its first failing walk.
+const KNOWN_CASES_PER_CASE: u32 = 5;
+const _: () = assert!(FURTHER_SEARCH_DIVISOR.is_multiple_of(KNOWN_CASES_PER_CASE));
+
+/// How a case of the search for a further failure has ended.
+enum FurtherCase {
+    NoFailure,
+    Known,
+    Further(Box<FailingRun>),
+}
+
+/// Returns the reports of the `first` failure of a test, and of those that `report_next` finds after it.
+/// Each is printed before the next search, because that may take long, or end the process.
+pub fn collect_reports(
+    test_name: &str,
+    first: ReportedFailure,
+    mut report_next: impl FnMut(&[KnownFailure]) -> Option<ReportedFailure>,
+) -> String {
+    let mut reports = vec![first.report];
+    let mut known = vec![first.known];
+    while known.len() < MAX_FAILURES {
+        print_masked_note(&describe_finished(test_name, &reports[reports.len() - 1]));
+        let Some(next) = report_next(&known) else { break };
+        reports.push(next.report);
+        known.push(next.known);
+    }
+    join_reports(&reports)
+}
+
+impl Storms {
+    /// Searches for a run that no `known` failure explains, with a part of the `whole` budget.
+    /// It applies no rule for a pass, because the test has already failed.
+    pub(super) fn search_further(&self, known: &[KnownFailure], whole: Allowance) -> Option<FailingRun> {
+        let key = Key::new(known.last()?.seed, "further").with(known.len() as u64);
+        let mut batch = Batch::new(draw_first_seed(Some(key.stream().next_word() as u32)), core_count());
+
+        // The batch must allow all cases to be known ones, so `count` usually ends it sooner.
+        let part = whole.start_part(FURTHER_SEARCH_DIVISOR);
+        let limit = whole.start_part(FURTHER_SEARCH_DIVISOR / KNOWN_CASES_PER_CASE);
+        let mut spent_shares = 0;
+        let count = |_seed, case| {
+            spent_shares += match case {
+                FurtherCase::NoFailure => KNOWN_CASES_PER_CASE,
+                FurtherCase::Known => 1,
+                FurtherCase::Further(run) => return ControlFlow::Break(Some(*run)),
+            };
+
+            let case_count = u64::from(spent_shares / KNOWN_CASES_PER_CASE);
+            let may_go_on = case_count < MAX_FURTHER_CASES && part.allows_case(case_count);
+            if may_go_on { ControlFlow::Continue(()) } else { ControlFlow::Break(None) }
+        };
+
+        let is_further = |case: &FurtherCase| matches!(case, FurtherCase::Further(_));
+        batch.run(limit, |seed| self.run_further_case(known, seed), is_further, count).flatten()
+    }
+
+    fn run_further_case(&self, known: &[KnownFailure], seed: u64) -> FurtherCase {
+        let _quiet = QuietThread::begin();
+        let Ok(failing) = self.run_case(seed).into_failing_run() else { return FurtherCase::NoFailure };
+        match isolate_further_failure(self.template.protocol, known, failing) {
+            Some(further) => FurtherCase::Further(Box::new(further)),
+            None => FurtherCase::Known,
+        }
+    }
+}

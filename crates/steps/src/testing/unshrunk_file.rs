@@ -1,0 +1,84 @@
+//! The file of a failure as it was found. It keeps the failure if the test is stopped while that is shrunk.
+
+use std::path::{Path, PathBuf};
+
+use rumormill_harness::failure_file::{to_test_folder, write_at_once};
+
+use super::test_failure::{to_text, to_title};
+use super::whole_run::to_run_path;
+use rumormill_engine::run::judging::Summary;
+use rumormill_engine::run::search::finding::to_found_run;
+use rumormill_engine::run::search::protocol::Protocol;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::file::ScenarioFile;
+
+/// A saved failure that a smaller one will replace. Dropping it removes the file, except during a panic.
+#[derive(Debug)]
+pub(super) struct UnshrunkFile {
+    test_name: String,
+    /// `None` if this test has not written it. A file of an earlier test is the user's, and stays.
+    path: Option<PathBuf>,
+    /// The row of a report with its path, or with the reason why it is missing.
+    pub(super) rows: String,
+}
+
+impl UnshrunkFile {
+    /// Saves a scenario whose run has this summary, without making any run.
+    pub(super) fn save(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> UnshrunkFile {
+        let found = to_found_run(scenario, summary);
+        let file = ScenarioFile { scenario: scenario.clone(), anchors: None, found };
+
+        // The title may quote a panic, and one of hosts may contain a secret.
+        let (folder, title) = if scenario.is_of_test() {
+            (scenario.to_own_folder(), String::new())
+        } else {
+            (to_test_folder(protocol.node_type_name(), &scenario.name), to_title(scenario, summary))
+        };
+        let text = to_text(&file).with_title(&format!("unshrunk {title}"));
+        let path = Some(text.to_path(&folder)).filter(|path| !path.exists());
+        let rows = text.save_in(&folder, &[]);
+
+        // A note without a position and a fingerprint makes the next start shrink from the beginning.
+        if scenario.is_of_test()
+            && let Some(path) = &path
+        {
+            _ = write_at_once(&to_note_path(&scenario.name, path), b"\n");
+        }
+        UnshrunkFile { test_name: scenario.name.clone(), path, rows }
+    }
+
+    /// Removes the file, once the smaller one is saved.
+    pub(super) fn remove(&self) {
+        if let Some(path) = &self.path {
+            remove_saved(&self.test_name, path);
+        }
+    }
+
+    /// Leaves the file, because no smaller one could be saved.
+    pub(super) fn keep(mut self) {
+        self.path = None;
+    }
+}
+
+impl Drop for UnshrunkFile {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            self.remove();
+        }
+    }
+}
+
+/// Removes a saved failure with its note, and its folder if that is then empty.
+pub(super) fn remove_saved(test_name: &str, saved: &Path) {
+    _ = std::fs::remove_file(to_note_path(test_name, saved));
+    _ = std::fs::remove_file(saved);
+    if let Some(folder) = saved.parent() {
+        _ = std::fs::remove_dir(folder);
+    }
+}
+
+/// Returns the path of the note that says where the shrinking of a saved failure has stopped.
+pub(super) fn to_note_path(test_name: &str, saved: &Path) -> PathBuf {
+    to_run_path(test_name, &saved.file_stem().unwrap_or_default().to_string_lossy())
+        .with_extension("shrinking")
+}
