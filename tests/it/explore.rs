@@ -24,7 +24,6 @@ use rumormill_protocols::flood::Flood;
 use support::few_or_many;
 
 mod command;
-mod found;
 
 /// A protocol that records which runs are judged.
 struct Recorder {

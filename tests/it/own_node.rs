@@ -75,19 +75,6 @@ fn own_nodes_get_every_command() {
     assert_eq!(drifter.status.code(), Some(3), "{}", text(&drifter));
     assert!(text(&drifter).starts_with("NOT DETERMINISTIC: event "), "{}", text(&drifter));
     assert!(text(&drifter).contains("\"mark\": "), "the event that differs is shown: {}", text(&drifter));
-
-    #[cfg(target_os = "linux")]
-    {
-        let mut test = fixed_command(&program);
-        test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "600"]);
-
-        // A process in its own session that keeps stdout open hides the end of the node, unless it is killed,
-        // too.
-        let script = "setsid sleep 1300 & exit 3";
-        let tested =
-            test.args(["--verbose", "--settle", "0", "--bin", "sh", "--", "-c", script]).output().unwrap();
-        assert!(text(&tested).contains("ended (exit status: 3)"), "it guards nodes: {}", text(&tested));
-    }
 }
 
 #[test]

@@ -21,13 +21,6 @@ fn system(text: &str) -> Option<Workspace> {
 }
 
 #[test]
-fn a_program_runs_in_real_time() {
-    let test = "test -w echo --node-count 1 --time-limit 1 --rate 20 --settle 0 --timeout 600";
-    let output = run(&Workspace::new(), &format!("{test} --bin \"$RUMORMILL\" -- serve echo"));
-    assert_says(&output, 0, &["PASS"]);
-}
-
-#[test]
 #[ignore = "slow without the optimiser"]
 fn a_stall_finds_a_race_of_threads_and_the_run_repeats() {
     if skip_without(&["cc", TRACING]) {

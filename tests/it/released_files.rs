@@ -6,17 +6,15 @@
 //! The quick size must not grow with the releases, so it leaves out the lists of all but the newest.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Output;
 
 use rumormill_engine::sim::ENGINE;
+use support::releases::{last_answer, list_releases};
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
-mod node_tests;
-mod replicas;
 #[path = "../released/restore.rs"]
 mod restore;
-mod rust_nodes;
 
 use restore::{read_engine, restore_folder};
 
@@ -28,36 +26,6 @@ struct Release {
     commands: Vec<(String, i32, Option<String>)>,
     /// A copy of its files.
     files: tempfile::TempDir,
-}
-
-/// Returns the folders of all releases.
-fn list_releases() -> Vec<PathBuf> {
-    let folders =
-        std::fs::read_dir(root().join("tests/released")).unwrap().map(|entry| entry.unwrap().path());
-    let mut folders: Vec<PathBuf> = folders.filter(|folder| folder.join("opened.tsv").exists()).collect();
-    folders.sort();
-    folders
-}
-
-/// Returns the folders of the releases that have this engine or a later one.
-fn list_releases_since(engine: u32) -> Vec<PathBuf> {
-    let mut releases = list_releases();
-    releases.retain(|release| read_engine(release) >= engine);
-    assert!(!releases.is_empty());
-    releases
-}
-
-/// Returns the folder of the release that `add.sh` is registering, if any.
-fn find_new_release() -> Option<PathBuf> {
-    std::env::var_os("RELEASE").map(PathBuf::from)
-}
-
-/// Runs `body` in a working directory. This changes the whole process, so call it within `capture_notes`.
-fn run_in(directory: &Path, body: impl FnOnce()) {
-    let previous = std::env::current_dir().unwrap();
-    std::env::set_current_dir(directory).unwrap();
-    body();
-    std::env::set_current_dir(previous).unwrap();
 }
 
 /// Returns all releases, or at the quick size only the newest.
@@ -409,14 +377,6 @@ fn served_nodes_start_with_the_data_that_a_release_has_stored() {
     }
 
     assert!(count >= 9, "{count} folders");
-}
-
-/// Returns the body of a node's last line, without the id that changes with each start.
-fn last_answer(stdout: &[u8]) -> Option<serde_json::Value> {
-    let mut line: serde_json::Value =
-        serde_json::from_str(str::from_utf8(stdout).ok()?.lines().last()?).unwrap();
-    line["body"].as_object_mut().unwrap().remove("msg_id");
-    Some(line["body"].take())
 }
 
 #[test]

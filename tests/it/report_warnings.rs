@@ -269,15 +269,6 @@ fn tables_show_the_selected_figures() {
     assert!(vary.lines().any(|line| line.starts_with("cheapest ") && line.contains("fanout=1")), "{vary}");
 }
 
-#[cfg(unix)]
-#[test]
-fn a_program_that_is_no_node_is_reported() {
-    let test =
-        ["test", "-w", "echo", "--bin", "true", "--node-count", "1", "--time-limit", "1", "--settle", "0"];
-    let output = Workspace::new().run_verbose(test);
-    assert!(output.code == 1 && output.contains("Maelstrom would have aborted"), "{output:?}");
-}
-
 #[test]
 fn the_report_of_one_seed_shows_the_selected_figures() {
     let test = |figures: &str| {

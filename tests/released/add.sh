@@ -17,7 +17,7 @@ test_tokio() (cd crates/tokio && cargo test --locked --target-dir "$target/tokio
 cargo build --locked --bins --example bank --example odd_nodes
 (cd "$scratch" && "$target/debug/rumormill" new --crate my-node --example consensus && cd my-node && cargo build --target-dir "$target/my-node")
 tests/released/write.sh "$target/debug/rumormill" "$target/my-node/debug/my-node" "$target/debug/examples" "$staged"
-RELEASE=$staged cargo test --locked --test it -- --include-ignored released_files::rust_nodes released_files::node_tests released_files::replicas
+RELEASE=$staged cargo test --locked --test suites -- --include-ignored released_files::
 RELEASE=$staged test_tokio
 
 mkdir -p "$release"
@@ -25,5 +25,5 @@ cp -r "$staged/." "$release"
 chmod 755 "$release"
 python3 tests/released/deduplicate.py "$release"
 test_tokio
-cargo test --locked --test it released_ -- --include-ignored
+cargo test --locked --test it --test suites released_ -- --include-ignored
 du -sh "$release"

@@ -4,7 +4,7 @@ use std::path::Path;
 
 pub mod defects;
 pub mod fuzz;
-#[path = "../../tests/it/liars/mod.rs"]
+#[path = "../../tests/suites/liars/mod.rs"]
 #[expect(dead_code, unused_imports, clippy::unwrap_used, reason = "its tests are run elsewhere")]
 mod liars;
 pub mod pages;

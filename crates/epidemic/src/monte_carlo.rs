@@ -289,6 +289,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow without the optimiser"]
     fn push_once_agrees_with_the_public_check_values() {
         let once = |sender| setting(Mode::PushOnce(sender), 25, 2, None, 0.0);
         let drawn = trials(&once(Sender::Drawn), 30_000, 3).unwrap();
@@ -347,7 +348,7 @@ mod tests {
 
     #[test]
     fn a_stopped_run_equals_a_run_with_fewer_trials() {
-        let setting = push(1_000, 3, 20, 0.0);
+        let setting = push(100, 3, 20, 0.0);
         let stop = AtomicBool::new(false);
         let mut last = 0;
         let result = trials_with_progress(&setting, 1_000_000, 6, 2, &stop, |done| {

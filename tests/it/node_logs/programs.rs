@@ -1,4 +1,4 @@
-//! The stderr of programs on the timeline: traced, forked, in lockstep, with sockets, and in real time.
+//! The stderr of programs on the timeline: traced, forked, in lockstep and with sockets.
 
 use expect_test::expect;
 use support::{CommandOutput, ROOT, TRACING, Workspace, skip_without};
@@ -125,32 +125,4 @@ fn searches_log_only_the_run_that_they_report() {
         assert_eq!(output.stderr.matches(": got wrong\n").count(), 1, "{output:?}");
         assert_eq!(output.stderr.contains(": got a\n"), !command.starts_with("shrink"), "{output:?}");
     }
-}
-
-#[test]
-fn in_real_time_lines_lie_between_their_request_and_the_end_of_the_run() {
-    let Some(workspace) = workspace(&[]) else { return };
-    let test =
-        "test -w echo --node-count 1 --time-limit 1 --settle 1 --timeout 60 --log-stderr --trace trace.jsonl";
-    let node = format!("{ROOT}/{NODE}");
-    let output = workspace.run(test.split(' ').chain(["--bin", "python3", "--", "-B", &node]));
-    assert!(
-        output.stderr.starts_with("0.000s n0: starts\n") && output.stderr.contains("s n0: got "),
-        "{output:?}"
-    );
-
-    let mut last_time = 0;
-    let mut requests = 0;
-    let mut logged = 0;
-    for line in workspace.read("trace.jsonl").lines().skip(1) {
-        let event: serde_json::Value = serde_json::from_str(line).unwrap();
-        let time = event["at_ns"].as_u64().unwrap();
-        requests += u32::from(event["kind"] == "request");
-        logged += u32::from(event["kind"] == "log" && event["text"].as_str().unwrap().starts_with("got "));
-        assert!(time >= last_time && logged <= requests, "{line}");
-        last_time = time;
-    }
-
-    // On a busy machine, the last line may be read only during the check of recovery.
-    assert!(logged > 0 && logged + 1 >= requests);
 }

@@ -703,3 +703,47 @@ fn the_exit_status_of_a_node_is_reported() {
         }
     });
 }
+
+#[test]
+fn logged_lines_lie_between_their_request_and_the_end_of_the_run() {
+    if skip_without(&["python3"]) {
+        return;
+    }
+
+    let workspace = Workspace::new();
+    let test =
+        "test -w echo --node-count 1 --time-limit 1 --settle 1 --timeout 60 --log-stderr --trace trace.jsonl";
+    let node = root().join("tests/fixtures/talking_node.py").display().to_string();
+    let output = workspace.run(test.split(' ').chain(["--bin", "python3", "--", "-B", &node]));
+    assert!(
+        output.stderr.starts_with("0.000s n0: starts\n") && output.stderr.contains("s n0: got "),
+        "{output:?}"
+    );
+
+    let mut last_time = 0;
+    let mut requests = 0;
+    let mut logged = 0;
+    for line in workspace.read("trace.jsonl").lines().skip(1) {
+        let event: serde_json::Value = serde_json::from_str(line).unwrap();
+        let time = event["at_ns"].as_u64().unwrap();
+        requests += u32::from(event["kind"] == "request");
+        logged += u32::from(event["kind"] == "log" && event["text"].as_str().unwrap().starts_with("got "));
+        assert!(time >= last_time && logged <= requests, "{line}");
+        last_time = time;
+    }
+
+    // On a busy machine, the last line may be read only during the check of recovery.
+    assert!(logged > 0 && logged + 1 >= requests);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn the_program_of_a_user_also_ends_the_processes_of_a_node() {
+    // A process in its own session that keeps stdout open hides the end of the node, unless it is killed,
+    // too.
+    let script = "setsid sleep 1300 & exit 3";
+    let test =
+        "test -w broadcast --node-count 1 --time-limit 1 --timeout 600 --verbose --settle 0 --bin sh -- -c";
+    let output = fixed_command(example("odd_nodes")).args(test.split(' ')).arg(script).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains("ended (exit status: 3)"), "{output:?}");
+}

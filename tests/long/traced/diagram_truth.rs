@@ -1,5 +1,5 @@
 //! The calls, file operations and faults in the diagrams of a service are compared with the traces of its
-//! runs. `tests/it/diagrams/truth.rs` does that for the other rows, with nodes in Rust.
+//! runs. `tests/suites/diagrams/truth.rs` does that for the other rows, with nodes in Rust.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Failures whose causes are known, each with the rows that its diagram must show.
 //! A change of the selection must keep them all.
 //!
-//! `tests/it/diagrams/scripted.rs` has further cases, whose events are written by hand.
+//! `tests/suites/diagrams/scripted.rs` has further cases, whose events are written by hand.
 
 use serde_json::{Value, json};
 use support::{CommandOutput, TRACING, Workspace, assert_says, root, skip_without};

@@ -1,5 +1,5 @@
 //! After the faults, servers and programs must still have their data, and serve again.
-//! tests/it/liars/recovery.rs has the same for Rust nodes.
+//! tests/suites/liars/recovery.rs has the same for Rust nodes.
 
 use serde_json::Value as Json;
 use support::{CommandOutput, TRACING, Workspace, assert_says, skip_without};

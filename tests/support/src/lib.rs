@@ -16,6 +16,7 @@ pub mod manual;
 mod needs;
 mod notes;
 mod paths;
+pub mod releases;
 mod workspace;
 
 pub use built_ins::{BuiltIn, LARGE_SCENARIOS, built_in, built_ins, fault_tolerant_settings};

@@ -28,13 +28,15 @@ fn check<N: Node>(test: Test<N>, case_count: u32) -> Option<String> {
 /// Asserts that a correct system passes. Without the optimiser it gets only the first cases.
 #[track_caller]
 fn assert_passes<N: Node>(test: Test<N>) {
-    test.assert_pass_within(Budget::Cases(test_size::choose_size(5, 100, 1_000) as u32));
+    test.assert_pass_within(Budget::Cases(test_size::choose_size(2, 100, 1_000) as u32));
 }
 
 /// Asserts that a test fails with a message that has all these parts, and returns that message.
+/// The search for further bugs grows with the budget, so that is small without the optimiser.
 #[track_caller]
 fn assert_fails<N: Node>(test: Test<N>, parts: &[&str]) -> String {
-    let message = check(test, 100).unwrap_or_else(|| "(a pass)".to_owned());
+    let case_count = test_size::choose_size(10, 100, 100) as u32;
+    let message = check(test, case_count).unwrap_or_else(|| "(a pass)".to_owned());
     for part in parts {
         assert!(message.contains(part), "{part:?} is not in:\n{message}");
     }

@@ -127,6 +127,7 @@ fn the_invariants_of_the_node_are_checked() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn the_network_of_a_scenario_does_not_excuse_every_refusal() {
     capture_notes(|| {
         let test = new_test("own-network", |sim| {
@@ -138,6 +139,7 @@ fn the_network_of_a_scenario_does_not_excuse_every_refusal() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn nodes_get_only_the_time_to_recover_that_their_test_claims() {
     capture_notes(|| {
         let test = new_test("quick-start", |sim: &mut Sim<Server>| {

@@ -100,6 +100,7 @@ fn files_named_in_the_pages_exist() {
                 "tests/it/",
                 "tests/library/",
                 "tests/long/",
+                "tests/suites/",
                 "docs/",
                 "scenarios/",
                 "examples/",

@@ -1,7 +1,7 @@
 //! Compares the judge with a simple reference checker, on small random histories of correct and of faulty
 //! logs.
 
-use test_size::few_or_many;
+use test_size::choose_size;
 
 use super::*;
 use crate::base::rng::Stream;
@@ -209,7 +209,8 @@ fn the_judge_agrees_with_the_reference_checker() {
     let members = Members::all(1);
     let mut valid = 0;
     let mut invalid = 0;
-    for seed in 0..few_or_many(5_000, 50_000) {
+    let count = choose_size(1_000, 5_000, 50_000);
+    for seed in 0..count {
         let history = random_history(&mut Key::new(seed, "logs").stream());
         let judged = Kafka::judge(&history, &(), &RunContext::new(&members));
         let is_correct = is_correct(&history);
@@ -217,5 +218,5 @@ fn the_judge_agrees_with_the_reference_checker() {
         *if is_correct { &mut valid } else { &mut invalid } += 1;
     }
 
-    assert!(valid > 2_000 && invalid > 700, "{valid} right, {invalid} wrong");
+    assert!(valid > count * 2 / 5 && invalid > count / 8, "{valid} right, {invalid} wrong");
 }
