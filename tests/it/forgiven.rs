@@ -1,9 +1,7 @@
 //! Runs, seeds and hunts count what their judges forgive.
 
 use serde_json::{Value, json};
-use support::Workspace;
-
-use crate::own_node::run_odd_nodes;
+use support::{Workspace, run_odd_nodes};
 
 /// Returns what a command prints for a scenario that passes.
 fn print(command: &str, scenario: &Value) -> String {

@@ -5,17 +5,6 @@ use std::process::Output;
 
 use support::{CommandOutput, Workspace, choose_cases, example, fixed_command, root, with_input};
 
-/// Runs a command of the program with the odd nodes. `arguments` are separated by spaces.
-pub(crate) fn run_odd_nodes(workspace: &Workspace, arguments: &str, input: &str) -> CommandOutput {
-    let mut command = fixed_command(example("odd_nodes"));
-    CommandOutput::new(with_input(command.current_dir(workspace.path(".")).args(arguments.split(' ')), input))
-}
-
-/// Returns the message with which a test panics.
-pub(crate) fn catch_message(test: impl FnOnce()) -> String {
-    *std::panic::catch_unwind(std::panic::AssertUnwindSafe(test)).unwrap_err().downcast().unwrap()
-}
-
 fn text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }

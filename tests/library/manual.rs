@@ -102,7 +102,7 @@ fn find_gap(page: &str, block: &Block, later: &[Block]) -> Option<&'static str> 
             "a test could run this",
         ),
         Kind::Doctest => {
-            (read("src/lib.rs").contains(&format!("(\"../{page}\")")), "src/lib.rs lacks this page")
+            (read("tests/suites/guides.rs").contains(page), "tests/suites/guides.rs lacks this page")
         }
         Kind::Text => (!has_line(&["$ ", "rumormill ", "cargo "]), "a command is shown as text"),
         Kind::Untested => (false, "nothing tests this block"),

@@ -1,4 +1,4 @@
-//! Stored sweeps in states that only the library can make. `tests/it/sweep.rs` has the other tests.
+//! Stored sweeps in states that only the library can make. `tests/suites/sweep.rs` has the other tests.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,7 +1,7 @@
-//! Whole suites of right and broken nodes, for rules that `tests/it/` or a unit test tries once.
+//! The whole suites of the features that `tests/it/` or a unit test tries once.
 //!
-//! The simulator is compiled again for each type of node, so plain `cargo test` leaves them out. The gate
-//! runs them: `cargo test --profile long --test suites`.
+//! They run many commands, or have many types of nodes, for each of which the simulator is compiled again. So
+//! plain `cargo test` leaves them out. The gate runs them: `cargo test --profile long --test suites`.
 #![allow(
     clippy::unwrap_used,
     clippy::disallowed_methods,
@@ -17,24 +17,39 @@
 mod bridge;
 mod budgets;
 mod channel;
+mod definitions;
+mod determinism;
 mod diagrams;
 mod excuses;
 mod explored_failures;
+mod findings;
+#[path = "../fixtures/first_tries.rs"]
+mod first_tries;
 mod followers;
 #[cfg(unix)]
 mod growth;
+mod invariant_history;
 mod key_counts;
 mod lasting_defects;
 mod laws;
 mod liars;
 mod libraries;
 mod load;
+mod missing_durable;
 mod one_search;
 mod patience;
 mod pipeline;
+mod protocols;
 mod races;
 mod released_files;
 mod replicas;
 mod replicated_log;
+#[cfg(unix)]
+mod reports;
 mod shrink;
+mod snapshots;
+mod sweep;
+mod test_defaults;
+mod unknown_runs;
 mod variety;
+mod walks;

@@ -141,8 +141,3 @@ const STORM: &str = r#"{
     "load_ranges": { "key_count": [8, 8] },
     "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "1s" }
 }"#;
-
-/// Returns the message with which a test fails.
-fn failure_of(test: impl FnOnce() + std::panic::UnwindSafe) -> String {
-    *std::panic::catch_unwind(test).expect_err("the test fails").downcast::<String>().unwrap()
-}

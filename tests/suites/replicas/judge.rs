@@ -11,7 +11,7 @@ use rumormill::time::Time;
 use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, RunContext, Verdict, Workload};
 use rumormill::{Members, Value};
 use serde_json::{Value as Json, json};
-use support::{capture_notes, choose_size};
+use support::{capture_notes, catch_message, choose_size};
 
 use super::*;
 
@@ -29,8 +29,8 @@ fn a_right_set_passes_and_wrong_ones_fail() {
     capture_notes(|| {
         assert_seeds_pass::<OrSet<RIGHT>>(STORM, 0..choose_size(4, 20, 20));
         for (message, updates) in [
-            (failure_of(|| assert_seeds_pass::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(STORM, 0..20)), 2),
-            (failure_of(|| assert_seeds_pass::<OrSet<SENDS_ONCE>>(STORM, 0..20)), 1),
+            (catch_message(|| assert_seeds_pass::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(STORM, 0..20)), 2),
+            (catch_message(|| assert_seeds_pass::<OrSet<SENDS_ONCE>>(STORM, 0..20)), 1),
         ] {
             assert!(message.contains("FAIL  the replicas do not converge: in the end n"), "{message}");
             assert_eq!(message.matches(r#""type": "update""#).count(), updates, "{message}");
@@ -60,7 +60,8 @@ fn equal_states_prove_nothing_without_updates_that_show_or_without_a_second_repl
         assert!(summary.problems[0].text.starts_with(reason), "{:?}", summary.problems);
     }
 
-    let message = failure_of(|| assert_seeds_pass::<OrSet<RIGHT>>(&storm_with(Flaw::IgnoresUpdates), 0..4));
+    let message =
+        catch_message(|| assert_seeds_pass::<OrSet<RIGHT>>(&storm_with(Flaw::IgnoresUpdates), 0..4));
     assert!(message.contains("4 seeds have no verdict") && message.contains("proves nothing"), "{message}");
 }
 
@@ -143,6 +144,6 @@ fn updates_are_drawn_from_their_type() {
     {
         assert!(updates.iter().any(|update| update.contains(part)), "{part}: {updates:#?}");
     }
-    let message = failure_of(|| _ = Tagged::draw(&mut Key::new(1, "updates").stream()));
+    let message = catch_message(|| _ = Tagged::draw(&mut Key::new(1, "updates").stream()));
     assert!(message.ends_with("implement `Update::draw` for it"), "{message}");
 }

@@ -3,7 +3,7 @@
 use rumormill::run::{Summary, assert_fixed, assert_seeds_pass, of, read};
 use rumormill::workload::Verdict;
 use serde_json::{Value as Json, json};
-use support::is_quick;
+use support::{catch_message, is_quick};
 
 use super::failure_of;
 use super::map::{Map, put, run_map, to_scenario};
@@ -77,7 +77,7 @@ fn the_failure_is_shrunk_drawn_saved_and_retested() {
         [put(50, "n1", 'b', 3), put(100, "n0", 'a', 1), put(200, "n2", 'a', 2), put(300, "n1", 'c', 4)];
     let keys = json!({ "operations": operations, "order_dependence": "fail" });
     let scenario = to_scenario(json!({ "merge": "theirs_wins_tie" }), keys);
-    let message = failure_of(|| assert_seeds_pass::<Map>(&scenario, 0..1));
+    let message = catch_message(|| assert_seeds_pass::<Map>(&scenario, 0..1));
     let report = &message[..message.find("\n  events").unwrap()];
     expect_test::expect![[r#"
         FAIL  the final state depends on the order of messages: all replicas end with {"a":1} if the messages of n0 arrive first after the last update, but with {"a":2} if those of n2 do. If the nodes are no CRDT, write "order_dependence": "ignore" in the scenario.
@@ -95,7 +95,7 @@ fn the_failure_is_shrunk_drawn_saved_and_retested() {
           found   in seed 0, which was shrunk"#]].assert_eq(report);
 
     let saved = printed_scenario(&message);
-    assert!(failure_of(|| assert_fixed::<Map>(&saved)).contains("depends on the order"));
+    assert!(catch_message(|| assert_fixed::<Map>(&saved)).contains("depends on the order"));
 
     // A fix must pass up to 1,000 variations, which is slow without the optimiser.
     if !is_quick() {

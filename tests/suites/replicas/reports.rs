@@ -3,7 +3,7 @@
 use rumormill::run::assert_fixed;
 use rumormill::strategy::{Budget, storms};
 use serde_json::json;
-use support::capture_notes;
+use support::{capture_notes, catch_message};
 
 use super::failure_of;
 use super::map::{Map, put, to_scenario};
@@ -17,7 +17,7 @@ fn a_report_has_each_update_once_and_the_views_instead_of_saved_bytes() {
     let network = json!({ "latency": "20ms", "client_latency": "15ms" });
     let keys = json!({ "nodes": 2, "operations": operations, "network": network, "settle": "1s" });
     let scenario = to_scenario(json!({ "merge": { "stops_at_keys": 40 } }), keys);
-    let message = failure_of(|| assert_fixed::<Map>(&scenario));
+    let message = catch_message(|| assert_fixed::<Map>(&scenario));
 
     let report = between(&message, "FAIL", "\n  events");
     assert_eq!(report.matches("update {key").count(), 41, "{report}");
@@ -31,7 +31,7 @@ fn a_budget_of_seconds_cuts_shrinking_short_and_the_failure_is_saved() {
     capture_notes(|| {
         let settings = json!({ "reconciles_at": "update", "sleep_micros": 500 });
         let scenario = to_scenario(settings, json!({ "network": {} }));
-        let message = failure_of(|| storms::<Map>(&scenario).assert_pass_within(Budget::Seconds(1)));
+        let message = catch_message(|| storms::<Map>(&scenario).assert_pass_within(Budget::Seconds(1)));
         for part in ["answer each other without end", "shrinking was cut short", "  saved   "] {
             assert!(message.contains(part), "{message}");
         }

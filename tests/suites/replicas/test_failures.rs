@@ -8,7 +8,7 @@ use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{assert_fixed, assert_seeds_pass, of};
 use rumormill::strategy::{Storm, storms};
 use rumormill::workload::Verdict;
-use support::{fixed_command, is_quick};
+use support::{catch_message, fixed_command, is_quick};
 
 use super::*;
 
@@ -66,7 +66,7 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     assert!(message.contains("rumormill::run::assert_fixed::<OrSet<1>>(r#"), "{message}");
     let scenario = printed_scenario(&message);
     assert!(
-        failure_of(|| assert_fixed::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(&scenario)).starts_with(explanation)
+        catch_message(|| assert_fixed::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(&scenario)).starts_with(explanation)
     );
 
     // A fix must pass up to 1,000 variations, which is slow without the optimiser.
@@ -90,9 +90,9 @@ fn a_storm_that_only_the_property_fails_is_repeated_with_that_property() {
 #[test]
 fn a_missed_bound_stays_in_the_printed_test() {
     let storm = STORM.replacen('{', r#"{ "expect": { "acknowledged": "<3" },"#, 1);
-    let message = failure_of(|| assert_seeds_pass::<OrSet<RIGHT>>(&storm, 0..1));
+    let message = catch_message(|| assert_seeds_pass::<OrSet<RIGHT>>(&storm, 0..1));
     assert!(message.contains("FAIL  `acknowledged` is 3, which misses its bound"), "{message}");
-    failure_of(|| assert_fixed::<OrSet<RIGHT>>(&printed_scenario(&message)));
+    catch_message(|| assert_fixed::<OrSet<RIGHT>>(&printed_scenario(&message)));
 }
 
 /// The argument that tells a test that it has a process to itself. No test has this name.
@@ -136,7 +136,7 @@ fn a_cluster_whose_node_panics_prints_a_shrunk_run() {
     let Some(stderr) = stderr_of("a_cluster_whose_node_panics_prints_a_shrunk_run", test) else { return };
     let scenario = printed_scenario(&stderr);
     assert!(stderr.contains(" panics  ✗") && scenario.matches("\"request\"").count() == 2, "{stderr}");
-    failure_of(|| assert_fixed::<OrSet<PANICS>>(&scenario));
+    catch_message(|| assert_fixed::<OrSet<PANICS>>(&scenario));
     assert_fixed::<OrSet<RIGHT>>(&scenario);
 }
 
@@ -156,8 +156,8 @@ fn an_exploration_prints_a_test_that_fails_until_the_fix() {
     let scenario = add_and_remove::<SENDS_ONCE>().scenario();
     let bounds = Bounds::new(1, [Kind::Lose]);
     let results = explore(of::<OrSet<SENDS_ONCE>>(), &scenario, &bounds);
-    let scenario = printed_scenario(&failure_of(|| results.assert_survived()));
-    failure_of(|| assert_fixed::<OrSet<SENDS_ONCE>>(&scenario));
+    let scenario = printed_scenario(&catch_message(|| results.assert_survived()));
+    catch_message(|| assert_fixed::<OrSet<SENDS_ONCE>>(&scenario));
     assert_fixed::<OrSet<RIGHT>>(&scenario);
 }
 
@@ -165,7 +165,7 @@ fn an_exploration_prints_a_test_that_fails_until_the_fix() {
 #[test]
 fn the_saved_file_fails_until_the_fix_and_the_trace_has_a_page() {
     let storm = include_str!("../../../scenarios/lossy-without-repair.json");
-    let message = failure_of(|| assert_seeds_pass::<Gossip>(storm, 0..10));
+    let message = catch_message(|| assert_seeds_pass::<Gossip>(storm, 0..10));
     let path = between(&message, "  saved   ", "\n");
     let exit_code = |path: &std::ffi::OsStr| {
         fixed_command(support::program()).arg("regress").arg(path).output().unwrap().status.code()

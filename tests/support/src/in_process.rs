@@ -36,3 +36,8 @@ pub fn find_usage_error(parser: &clap::Command, mut words: Vec<String>) -> Optio
     words.insert(2.min(words.len()), "--system=.".to_owned());
     parse(&words).map(|_| error.to_string())
 }
+
+/// Returns the message with which a test panics.
+pub fn catch_message(test: impl FnOnce()) -> String {
+    *std::panic::catch_unwind(std::panic::AssertUnwindSafe(test)).unwrap_err().downcast().unwrap()
+}

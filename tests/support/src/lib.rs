@@ -15,6 +15,7 @@ mod in_process;
 pub mod manual;
 mod needs;
 mod notes;
+mod odd_nodes;
 mod paths;
 pub mod releases;
 mod workspace;
@@ -24,12 +25,13 @@ pub use command_output::{CommandOutput, assert_says, find_commands};
 #[cfg(unix)]
 pub use environment::send_signal;
 pub use environment::{TIMEOUT, fixed_command, search_path, with_input};
-pub use in_process::{find_usage_error, run_for, run_named, run_text};
+pub use in_process::{catch_message, find_usage_error, run_for, run_named, run_text};
 pub use needs::{
     BASIC_TRACING, DEV_FULL, DOTNET, JUNIT_PARSER, LOOP_DEVICE, NAMESPACES, NON_UTF8_NAMES, OTHER_USERS,
     TRACING, WITHOUT_NETWORK, WITHOUT_PROC, skip_without,
 };
 pub use notes::capture_notes;
+pub use odd_nodes::run_odd_nodes;
 pub use paths::{ROOT, built_program, example, program, root};
 pub use test_size::{choose_cases, choose_size, few_or_many, is_quick, is_thorough};
 pub use workspace::Workspace;

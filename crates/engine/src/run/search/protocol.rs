@@ -19,7 +19,7 @@ pub mod missing_durable;
 pub mod options;
 pub(crate) mod repeated_runs;
 pub mod role_names;
-mod snapshot_cache;
+pub mod snapshot_cache;
 mod typed;
 pub mod warm_up;
 

@@ -221,6 +221,7 @@ fn only_a_client_can_commit_an_offset() {
 
     // A poll without a result may have committed any offset of the log.
     assert_passes("c1 n0 poll k@0 info\n c2 n0 assign k = k 4");
+    assert_passes("c1 n0 poll k@0 info\n c2 n0 assign k = k 0");
     for (answer, advice) in [
         ("k 6", ""),
         ("k 0", ""),

@@ -169,7 +169,6 @@ impl Node for Spinner {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn endless_short_timers_of_any_node_stop_the_run_but_a_burst_does_not() {
     let run = |count: u64| {
         let workload = json!({ "echo": { "time_limit": "2s" } });
@@ -186,7 +185,6 @@ fn endless_short_timers_of_any_node_stop_the_run_but_a_burst_does_not() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn fast_retries_during_a_partition_of_a_long_run_are_no_storm() {
     let summary = run_text::<rumormill_protocols::flood::Flood>(
         r#"{ "name": "x", "nodes": 2, "protocol": { "flood": { "retry": "10us" } }, "network": { "latency": "1us" },

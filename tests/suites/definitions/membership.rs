@@ -375,7 +375,6 @@ fn a_request_to_leave_that_waits_for_a_killed_node_counts() {
 /// n2 has failed long before clients read the first lists.
 #[cfg(unix)]
 #[test]
-#[ignore = "slow without the optimiser"]
 fn lists_that_clients_read_too_late_give_no_times() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

@@ -60,7 +60,6 @@ fn one_value_scenario(nodes: u32, more: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_discarded_value_is_reported_as_received_but_never_read() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
@@ -235,7 +234,6 @@ const RING: &str = r#"{ "name": "ring", "nodes": 4, "protocol": { "gossip": {} }
                    { "at": "10ms", "client": 1, "node": "n0", "request": { "type": "broadcast", "message": 2 } }] }"#;
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn endless_forwarding_of_a_program_fails_but_heartbeats_do_not() {
     if skip_without(&["python3"]) {
         return;
@@ -294,7 +292,6 @@ fn built_in_protocols_stop_sending_values() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
     if skip_without(&["python3", TRACING]) {
         return;
@@ -307,7 +304,6 @@ fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn bytes_are_those_of_the_lines_that_a_program_prints() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
@@ -331,7 +327,6 @@ fn bytes_are_those_of_the_lines_that_a_program_prints() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_report_explains_a_lost_value_consistently() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
@@ -415,7 +410,6 @@ fn the_error_of_a_handler_is_shown() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn the_clocks_of_a_language_are_virtual_with_a_library() {
     if skip_without(&["python3", TRACING]) {
         return;
@@ -456,7 +450,6 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_report_says_why_maelstrom_differs() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

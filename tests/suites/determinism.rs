@@ -154,7 +154,6 @@ fn equal_digests_mean_equal_traces() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn the_fresh_process_gets_every_option_that_changes_the_run() {
     // The file is valid only if all three options replace their keys.
     let scenario = include_str!("../../scenarios/quickstart.json");

@@ -202,7 +202,6 @@ fn figures_of_random_runs_match_their_traces() {
 /// A set in Python. Its messages show the values, or hide them as most compressed formats do.
 #[cfg(unix)]
 #[test]
-#[ignore = "slow without the optimiser"]
 fn values_that_only_reads_show_have_no_time_to_all() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

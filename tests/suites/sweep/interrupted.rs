@@ -49,7 +49,6 @@ static UNDISTURBED: LazyLock<(String, String)> = LazyLock::new(|| {
 });
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_repeatedly_killed_sweep_stores_the_same_bytes() {
     let workspace = Workspace::new();
     let mut kept = 0;
@@ -75,7 +74,6 @@ fn a_repeatedly_killed_sweep_stores_the_same_bytes() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn an_interrupted_sweep_prints_how_to_continue() {
     for name in [Signal::INT, Signal::TERM] {
         let workspace = Workspace::new();

@@ -24,7 +24,6 @@ fn read_json(workspace: &Workspace, file: &str) -> Value {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
     let workspace = Workspace::new();
     let output = run_in(&workspace, &hunt_with("-p brittle --out out --junit junit.xml"));
@@ -43,7 +42,6 @@ fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn two_places_are_two_failures_although_their_messages_are_equal() {
     let workspace = Workspace::new();
     let output = run_in(&workspace, &hunt_with("-p brittle:bug=TwoPlaces --out out"));
@@ -236,7 +234,6 @@ fn faults_between_an_error_and_the_exit_do_not_change_its_place() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn stalls_do_not_make_a_survived_error_the_place() {
     if skip_without(&[TRACING]) {
         return;
@@ -313,7 +310,6 @@ fn the_root_logger_of_python_brings_no_advice_on_users() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn an_error_of_the_boot_is_the_place_of_an_exit_only_if_it_is_recent() {
     if skip_without(&[TRACING]) {
         return;
@@ -363,7 +359,6 @@ KEY = ["fig", "apple"]
 "#;
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn shrinking_keeps_the_place_of_a_crash_but_not_its_message() {
     if skip_without(&[TRACING]) {
         return;
@@ -425,7 +420,6 @@ fn a_run_that_crashes_earlier_without_the_fault_does_not_show_that_a_known_crash
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn the_crash_of_a_client_has_its_place() {
     if skip_without(&[TRACING]) {
         return;
@@ -503,7 +497,6 @@ fn a_crash_that_was_stored_without_its_place_joins_one_entry_in_any_order() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_run_that_is_shrunk_several_times_counts_once() {
     let options = "-w broadcast -p flood:retry=null --node-count 3 --nemesis-interval 1 --time-limit 6";
     let workspace = Workspace::new();
@@ -542,7 +535,6 @@ fn a_failure_that_needs_a_loss_of_the_network_names_it() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_hunt_does_not_warn_of_its_own_faults_and_a_test_gives_its_numbers_as_an_example() {
     let workspace = Workspace::new();
     let options = "-w echo --node-count 1 --nemesis crash --nemesis-interval 2 --time-limit 4 --seeds 0..12";

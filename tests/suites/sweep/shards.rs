@@ -17,7 +17,6 @@ fn sharded(options: &str) -> Workspace {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn merged_shards_equal_the_whole_sweep() {
     for options in ["", "--vary protocol.gossip.fanout=1..=3 --vary network.loss=0,0.5"] {
         let workspace = sharded(options);
@@ -57,7 +56,6 @@ fn a_truncated_merge_continues_and_a_complete_one_is_kept() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn shards_of_different_sweeps_are_refused() {
     let workspace = sharded("");
     let small = |words: &str| sweep(&workspace, words);

@@ -28,7 +28,6 @@ fn run(workspace: &Workspace, words: &str) -> CommandOutput {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn failures_are_counted_by_kind() {
     let workspace = workspace();
     let output = sweep(&workspace, "--seeds 0..100");
@@ -228,7 +227,6 @@ fn each_stored_run_equals_the_command_run() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn the_stored_bytes_do_not_depend_on_the_number_of_jobs() {
     let workspace = workspace();
     let with = |jobs: u32| {

@@ -22,7 +22,6 @@ fn an_unwritable_folder_is_reported() {
 
 #[cfg(unix)]
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_full_disk_keeps_completed_runs() {
     let workspace = workspace();
     let words = "sweep small.json --seeds 0..100 --out";

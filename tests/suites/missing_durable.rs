@@ -8,10 +8,9 @@ use rumormill::node::{Context, Durability, Node, Role, Roles};
 use rumormill::run::{assert_seeds_pass, of, read};
 use rumormill::strategy::storms;
 use rumormill::workload::echo::Echo;
-use support::{Workspace, assert_says, capture_notes};
+use support::{Workspace, assert_says, capture_notes, catch_message, run_odd_nodes};
 
 use crate::first_tries::Methodless;
-use crate::own_node::{catch_message, run_odd_nodes};
 
 const ADVICE: &str = "Methodless<u64>` has no method that returns its durable state. Add `fn durable(&self)";
 

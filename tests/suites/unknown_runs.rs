@@ -7,10 +7,9 @@ use rumormill::protocol::gossip::Gossip;
 use rumormill::run::assert_seeds_pass;
 use rumormill::strategy::{Storms, storms};
 use rumormill::workload::Verdict;
-use support::{CommandOutput, Workspace, assert_says, capture_notes};
+use support::{CommandOutput, Workspace, assert_says, capture_notes, catch_message, run_odd_nodes};
 
 use crate::first_tries::Connecting;
-use crate::own_node::{catch_message, run_odd_nodes};
 
 const NEVER_SERVES: &str = "{}";
 /// The faults of a hunt leave some runs of this node without a success.
@@ -203,7 +202,6 @@ fn one_call_is_a_whole_property_test() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_search_does_not_blame_nodes_for_wipes_that_destroy_every_copy() {
     let to_text = |anti_entropy: &str| {
         format!(

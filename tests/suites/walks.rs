@@ -13,9 +13,7 @@ use rumormill::workload::echo::{Echo, Request, Response};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use support::{Workspace, capture_notes};
-
-use crate::own_node::run_odd_nodes;
+use support::{Workspace, capture_notes, run_odd_nodes};
 
 /// What makes a [`Probe`] fail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -134,7 +132,6 @@ fn list_causes(scenario: &Value) -> Vec<&'static str> {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_failure_shrinks_to_its_one_late_message() {
     capture_notes(|| {
         assert_eq!(list_causes(&to_scenario(Weakness::LateMessage, &["partition"])), ["delay"]);
@@ -143,7 +140,6 @@ fn a_failure_shrinks_to_its_one_late_message() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_failure_shrinks_to_one_late_message_although_each_removal_moves_it() {
     capture_notes(|| {
         assert_eq!(list_causes(&to_scenario(Weakness::LateAnswer, &["partition"])), ["delay"]);
@@ -151,7 +147,6 @@ fn a_failure_shrinks_to_one_late_message_although_each_removal_moves_it() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_clock_is_often_set_back_while_its_node_is_cut_off_and_serves() {
     let mut scenario = to_scenario(Weakness::ExpiredLease, &["partition", "crash", "skew"]);
     scenario["workload"]["echo"]["rate"] = json!(20.0);
@@ -165,7 +160,6 @@ fn a_clock_is_often_set_back_while_its_node_is_cut_off_and_serves() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn messages_are_late_only_as_far_as_the_scenario_allows() {
     let mut fifo = to_scenario(Weakness::LateMessage, &["partition", "slow", "flaky"]);
     fifo["network"]["order"] = json!("fifo");
@@ -177,7 +171,6 @@ fn messages_are_late_only_as_far_as_the_scenario_allows() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn minutes_pass_if_the_scenario_lists_long_outages_whatever_its_time_limit() {
     assert_eq!(list_causes(&to_scenario(Weakness::Silence, &["pause", "long-outage"])), ["pause"]);
     assert!(find_failure(&to_scenario(Weakness::Silence, &["long-outage"])).is_some());
@@ -185,7 +178,6 @@ fn minutes_pass_if_the_scenario_lists_long_outages_whatever_its_time_limit() {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn a_counter_wraps_if_the_time_limit_is_open() {
     let mut scenario = to_scenario(Weakness::Wrap, &["pause"]);
     assert!(find_failure(&scenario).is_none());
@@ -205,7 +197,6 @@ fn list_untried(options: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow without the optimiser"]
 fn an_option_rules_out_only_what_contradicts_it() {
     for subject in ["open.json", "-p gossip"] {
         let with_setting = list_untried(&format!("{subject} --set protocol.gossip.fanout=2"));
