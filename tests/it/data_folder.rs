@@ -1,7 +1,12 @@
 //! A node that runs for real keeps its durable state: under `serve --data`, and in an event loop of one's
 //! own.
 
+use std::io;
+
 use rumormill::data_folder::DataFolder;
+use rumormill::prelude::{Call, Context, Node, NodeId, Time};
+use rumormill::stdio::{Stdio, serve_with_data};
+use rumormill::workload::echo::{Echo, Request};
 use serde_json::{Value, json};
 use support::{BASIC_TRACING, CommandOutput, TIMEOUT, Workspace, example, fixed_command, skip_without};
 
@@ -31,6 +36,43 @@ fn a_served_node_continues_from_its_file() {
     assert!(serve(&workspace, "gossip", &["n0"], broadcast(7)).contains("broadcast_ok"));
     let output = serve(&workspace, "gossip", &["n0"], json!({ "type": "read" }));
     assert!(output.contains("[42, 7]"), "{output:?}");
+}
+
+/// Asserts that its monotonic clock has reached the time in its settings.
+struct Continuing(Vec<u32>);
+
+impl Node for Continuing {
+    type Workload = Echo;
+    type Config = Time;
+    type Message = ();
+    type Timer = ();
+    type Durable = Vec<u32>;
+
+    fn start(earliest: &Time, stored: Vec<u32>, ctx: &mut Context<'_, Self>) -> Self {
+        assert!(ctx.monotonic_now() >= *earliest);
+        Continuing(stored)
+    }
+
+    fn on_request(&mut self, _: Request, _: Call, _: &mut Context<'_, Self>) {}
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+
+    fn durable(&self) -> &Vec<u32> {
+        &self.0
+    }
+}
+
+#[test]
+fn the_monotonic_clock_continues_after_a_restart() {
+    let workspace = Workspace::with("state.json", FORMAT_1);
+    let folder = DataFolder::open(workspace.path("."), "gossip").unwrap();
+    let node = Stdio::new::<Continuing>(Time::ZERO + folder.age(), 1);
+
+    let init =
+        br#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+    let mut output = Vec::new();
+    serve_with_data(node, folder, Box::new(&init[..]), &mut output, &mut io::sink()).unwrap();
+    assert!(String::from_utf8(output).unwrap().contains("init_ok"));
 }
 
 #[test]

@@ -331,6 +331,16 @@ fn a_cluster_repeats_an_aimed_crash_once() {
 }
 
 #[test]
+fn an_aimed_crash_waits_for_a_sync_of_its_own_node() {
+    let aimed = r#"{ "aimed": { "fault": "crash", "nodes": ["n0"], "during": "sync", "down": "10ms" } }"#;
+    let mut cluster = Cluster::<Store>::new(2).config(&Order::SyncFirst).sync_time(ms(5)).start();
+    cluster.begin(serde_json::from_str(aimed).unwrap());
+    cluster.call(1, add(1)).unwrap();
+    cluster.run_for(secs(1));
+    assert!(cluster.call(0, add(2)).is_err());
+}
+
+#[test]
 fn syncs_of_a_solo_node_take_no_time() {
     let mut node = Solo::<Store>::new(Order::Background, NodeId(0), 1, 0);
     node.request(add(1));

@@ -47,6 +47,21 @@ fn run(workspace: &Workspace, words: &str) -> CommandOutput {
 }
 
 #[test]
+fn a_saved_run_keeps_its_clean_environment() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let saved =
+        LINE.replace(r#""settle""#, r#""tested_program": { "bin": "sh", "clean_env": true }, "settle""#);
+    let workspace = Workspace::with("saved.json", saved);
+    workspace.write("node.sh", "test -n \"$INHERITED\" && exit 3; exit 4");
+    let output =
+        workspace.shell("INHERITED=1 \"$RUMORMILL\" run saved.json --verbose --bin sh --virtual -- node.sh");
+    assert!(output.stderr.contains("exit status: 4"), "{output:?}");
+}
+
+#[test]
 fn each_form_of_a_command_runs_the_given_program() {
     if skip_without(&["python3", TRACING]) {
         return;

@@ -116,6 +116,27 @@ fn one_broken_promise_does_not_hide_another() {
 }
 
 #[test]
+fn a_message_that_overlaps_two_others_does_not_hide_their_disorder() {
+    let test = new_test("overlap", |sim| {
+        let channel = sim.channel("jobs", ALL);
+        sim.host("app", async move || {
+            channel.record_send(2);
+            for message in [1, 3] {
+                channel.record_send(message);
+                channel.record_ack(message);
+            }
+            channel.record_ack(2);
+
+            for message in [3, 2, 1] {
+                channel.record_receipt(message);
+            }
+            Ok(())
+        });
+    });
+    assert_says(check(limit_shrinking(test, 5), 1).as_deref(), &["received message 1 after message 3"]);
+}
+
+#[test]
 fn a_gap_is_a_loss_and_no_disorder() {
     let message = check(new_test("gap", |sim| add_script(sim, &[1, 3])), 1).unwrap();
     assert!(message.contains("loses a message: message 2") && !message.contains("reorders"), "{message}");

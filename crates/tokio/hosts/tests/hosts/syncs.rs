@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
 
 use rumormill_hosts::{Fault, Files, Role, Sim, Test};
 
@@ -9,23 +10,30 @@ use crate::excuses::report;
 use crate::sabotage::{assert_finds, assert_passes};
 use crate::{SECOND, assert_says, new_test};
 
-/// When a store syncs its log. None of them syncs its folder, which ext4 does not need.
+/// When a store syncs its log. Most do not sync their folder, which ext4 does not need.
 #[derive(Clone, Copy, PartialEq)]
 enum Moment {
     AfterWrite,
     BeforeWrite,
+    /// As a part of each write, because the log is opened with `O_DSYNC`.
+    DuringWrite,
     /// Only once it has run for longer than the first runs of a test.
     Late,
 }
 
 /// Adds a register in a log, with the default faults.
 fn add_store(sim: &mut Sim, moment: Moment) -> Role<'_, (File, tokio::time::Instant)> {
-    let open = async || {
-        let log = File::options().append(true).create(true).open("log")?;
+    let flags = if moment == Moment::DuringWrite { libc::O_DSYNC } else { 0 };
+    let open = async move || {
+        let log = File::options().append(true).create(true).custom_flags(flags).open("log")?;
         // A crash can leave a part of a record, or zeros if it has interrupted a sync.
         let bytes = fs::read("log")?;
         let last_record = bytes.as_chunks().0.iter().rposition(|record| *record != [0; 8]);
         log.set_len(last_record.map_or(0, |index| 8 * (index as u64 + 1)))?;
+        // `O_DSYNC` does not protect the name of a new file.
+        if moment == Moment::DuringWrite {
+            File::open(".")?.sync_all()?;
+        }
         Ok((log, tokio::time::Instant::now()))
     };
     sim.host("db", open)
@@ -41,7 +49,7 @@ fn add_store(sim: &mut Sim, moment: Moment) -> Role<'_, (File, tokio::time::Inst
             Ok(())
         })
         .step("get", async move |(log, _), step| {
-            if moment == Moment::AfterWrite {
+            if matches!(moment, Moment::AfterWrite | Moment::DuringWrite) {
                 log.sync_all()?;
             }
             let value = fs::read("log")?.last_chunk().map(|bytes| u64::from_be_bytes(*bytes));
@@ -63,6 +71,12 @@ fn a_sync_before_the_write_fails_with_the_default_faults_until_the_test_rules_th
         add_store(sim, Moment::BeforeWrite).without_faults([Fault::Kill, Fault::Crash]);
     });
     assert_says(Some(&report(cache, 1)), &["passed"]);
+}
+
+#[test]
+fn a_log_that_is_opened_with_o_dsync_survives_crashes() {
+    let test = new_test("dsync", |sim| _ = add_store(sim, Moment::DuringWrite).with_faults([Fault::Crash]));
+    assert_says(Some(&report(test, 4)), &["passed"]);
 }
 
 #[test]
