@@ -3,7 +3,7 @@
 
 use std::process::Output;
 
-use support::{CommandOutput, Workspace, choose_cases, example, fixed_command, root, with_input};
+use support::{Workspace, choose_cases, example, fixed_command, root, with_input};
 
 fn text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()

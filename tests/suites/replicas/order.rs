@@ -5,7 +5,6 @@ use rumormill::workload::Verdict;
 use serde_json::{Value as Json, json};
 use support::{catch_message, is_quick};
 
-use super::failure_of;
 use super::map::{Map, put, run_map, to_scenario};
 use super::test_failures::printed_scenario;
 use crate::excuses::{assert_fails, assert_warns};

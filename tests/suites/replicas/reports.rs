@@ -5,7 +5,6 @@ use rumormill::strategy::{Budget, storms};
 use serde_json::json;
 use support::{capture_notes, catch_message};
 
-use super::failure_of;
 use super::map::{Map, put, to_scenario};
 use super::test_failures::between;
 
