@@ -15,7 +15,7 @@ check:
 gate *STAGES:
     .ci/run {{STAGES}}
 
-# the quick tests with those of hosts, or some of the main workspace: just test --test it lin_kv
+# the quick tests with those of hosts, or some of the main workspace: just test --test it regions
 test *ARGUMENTS:
     cargo test {{ARGUMENTS}} && if [ -z "{{ARGUMENTS}}" ]; then cd crates/tokio && CARGO_TARGET_DIR=../../target/tokio RUSTC_WRAPPER=$PWD/../../.ci/rustc-wrapper cargo test --profile long; fi
 
@@ -41,7 +41,7 @@ firefox *NAMES:
 
 # update snapshots, pinned digests and seeds, the schema and the glossary, and show what changed
 bless:
-    export UPDATE_EXPECT=1 && cargo test -p gate && cargo test --lib && cargo test --profile long --test it --test library -- --include-ignored && cargo test --profile long --test long -- --skip examples:: && git diff --stat
+    export UPDATE_EXPECT=1 && cargo test -p gate && cargo test --lib && cargo test --profile long --test it --test library --test suites -- --include-ignored && cargo test --profile long --test long -- --skip examples:: && git diff --stat
 
 # run a scenario
 run SCENARIO:
