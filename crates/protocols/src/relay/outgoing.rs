@@ -192,10 +192,10 @@ impl Relay {
         }
     }
 
-    /// In debug builds, checks that values in flight to the peer have a timeout, and that this node has all
-    /// values that it reported.
+    /// In unit tests and debug builds, checks that values in flight to the peer have a timeout, and that this
+    /// node has all values that it reported.
     pub(super) fn debug_assert_invariants(&self, node: NodeId, ctx: &Context<'_, Relay>) {
-        if cfg!(debug_assertions)
+        if cfg!(any(test, debug_assertions))
             && let Some(peer) = self.peers.get(&node)
         {
             let needs_timeout = self.expects_acks(node, ctx) && !peer.unacked_lengths().is_empty();
