@@ -41,6 +41,9 @@ jobs:
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo run --locked -- run scenarios/quickstart.json
       - run: cargo test --locked --no-fail-fast
+      # Where nothing can be traced, programs run only in real time.
+      - run: cargo test --locked --test long a_correct_program_passes_in_real_time
+      - run: cargo test --locked --test suites -- determinism released_files
 
   # Hosts, async nodes and rumormill-ambient on ARM. The job `test` runs the tests of the engine there.
   arm:

@@ -1,5 +1,5 @@
 //! Evidence in special histories, in stopped runs, and in the files of runs with programs.
-//! `liars/evidence.rs` checks that of each judge.
+//! `tests/suites/liars/evidence.rs` checks that of each judge.
 
 use rumormill::id::ClientId;
 use rumormill::node::{Call, Context, ErrorCode, Invariants, Node, Rejection};

@@ -1,5 +1,5 @@
 //! Ctrl-C and SIGTERM: long commands exit with 130 and print what they have.
-//! (Stored sweeps: `sweep/interrupted.rs`.)
+//! (Stored sweeps: `tests/suites/sweep/interrupted.rs`.)
 #![cfg(target_os = "linux")]
 
 use std::io::{BufRead as _, BufReader, Read as _};

@@ -1,8 +1,8 @@
 //! Integration tests of the simulator and the program. Each module covers one feature.
 //!
-//! These tests are quick.
-//! A suite with many types of nodes belongs to `tests/suites/`, and one that starts many traced programs or
-//! runs in real time to `tests/long/`. A test that calls code in `src/` belongs to `tests/library/`.
+//! These tests are quick. Cases that run many commands or have many types of nodes belong to `tests/suites/`,
+//! and those that start many traced programs or run in real time to `tests/long/`. A test that calls code in
+//! `src/` belongs to `tests/library/`.
 #![allow(
     clippy::unwrap_used,
     clippy::disallowed_methods,

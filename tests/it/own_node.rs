@@ -3,7 +3,9 @@
 
 use std::process::Output;
 
-use support::{Workspace, choose_cases, example, fixed_command, root, with_input};
+use support::{
+    Workspace, assert_says, choose_cases, example, fixed_command, root, run_odd_nodes, with_input,
+};
 
 fn text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
@@ -85,6 +87,12 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
     );
     let talk = String::from_utf8_lossy(&served.stderr);
     assert!(served.status.success() && talk.contains(why), "{:?}: {talk}", served.status);
+}
+
+#[test]
+fn a_node_without_a_method_for_its_durable_state_is_not_restarted() {
+    let output = run_odd_nodes(&Workspace::new(), "test -w echo -p methodless --nemesis kill", "");
+    assert_says(&output, 2, &["has no method that returns its durable state"]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::Output;
 
 use rumormill_engine::sim::ENGINE;
-use support::releases::{last_answer, list_releases};
+use support::releases::{list_releases, parse_last_answer};
 use support::{CommandOutput, TRACING, assert_says, example, fixed_command, is_quick, root, skip_without};
 
 #[path = "../released/restore.rs"]
@@ -371,7 +371,11 @@ fn served_nodes_start_with_the_data_that_a_release_has_stored() {
             let output = serve.stdin(requests).output().unwrap();
 
             let expected = std::fs::read(folder.with_extension("answers.jsonl")).unwrap();
-            assert_eq!(last_answer(&output.stdout), last_answer(&expected), "{folder:?}: {output:?}");
+            assert_eq!(
+                parse_last_answer(&output.stdout),
+                parse_last_answer(&expected),
+                "{folder:?}: {output:?}"
+            );
             count += 1;
         }
     }

@@ -2,7 +2,7 @@
 //! CONTRIBUTING.md says how to run them.
 //!
 //! The gate runs most of them, and plain `cargo test` does not.
-//! Each of their features also has a quick test in `tests/it/`.
+//! Each of their features except real time also has a quick test in `tests/it/`.
 #![cfg(unix)]
 #![allow(
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! The whole suites of the features that `tests/it/` or a unit test tries once.
+//! Further cases of the features that `tests/it/` or a unit test tries once.
 //!
 //! They run many commands, or have many types of nodes, for each of which the simulator is compiled again. So
 //! plain `cargo test` leaves them out. The gate runs them: `cargo test --profile long --test suites`.

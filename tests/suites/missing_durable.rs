@@ -79,7 +79,6 @@ fn commands_refuse_the_runs_that_may_need_the_state() {
     workspace.write("crash.json", scenario("methodless", CRASHES));
     for command in [
         "hunt calm.json --seeds 0..2",
-        "test -w echo -p methodless --nemesis kill",
         "run crash.json",
         "regress crash.json",
         "sweep crash.json --seeds 0..2",

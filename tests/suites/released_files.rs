@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use support::releases::{last_answer, list_releases};
+use support::releases::{list_releases, parse_last_answer};
 
 mod node_tests;
 mod replicas;

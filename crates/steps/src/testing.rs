@@ -1,5 +1,5 @@
 //! What a `#[test]` of a scenario calls: a cluster under manual control, assertions, and a strategy for
-//! property tests. Tests of nodes and hosts share its search and its reports. It knows no step.
+//! property tests. Tests of nodes and hosts share its search and its reports.
 
 mod assertions;
 pub mod cluster;

@@ -22,7 +22,7 @@ use rumormill_harness::failure_folder::list_saved_failures;
 use rumormill_node::stdio::{Stdio, serve_with_data};
 use serde_json::{Value as Json, json};
 
-use super::{find_new_release, last_answer, list_releases_since, read_engine, restore_folder};
+use super::{find_new_release, list_releases_since, parse_last_answer, read_engine, restore_folder};
 
 /// The data folder of the served node, within the folder of a release.
 const DATA: &str = "files/served-files";
@@ -183,7 +183,7 @@ fn add_and_read(folder: &Path, element: &str) -> Json {
     let mut output = Vec::new();
     serve_with_data(node, folder, Box::new(Cursor::new(lines.concat())), &mut output, &mut io::stderr())
         .unwrap();
-    last_answer(&output).unwrap()["value"].take()
+    parse_last_answer(&output).unwrap()["value"].take()
 }
 
 /// Runs a test that saves one failure in `folder`, and records the digest of that run.

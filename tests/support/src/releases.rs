@@ -14,7 +14,7 @@ pub fn list_releases() -> Vec<PathBuf> {
 }
 
 /// Returns the body of a node's last line, without the id that changes with each start.
-pub fn last_answer(stdout: &[u8]) -> Option<serde_json::Value> {
+pub fn parse_last_answer(stdout: &[u8]) -> Option<serde_json::Value> {
     let mut line: serde_json::Value =
         serde_json::from_str(str::from_utf8(stdout).ok()?.lines().last()?).unwrap();
     line["body"].as_object_mut().unwrap().remove("msg_id");

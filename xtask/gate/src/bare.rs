@@ -69,7 +69,8 @@ fn run_tests_in(folder: &Path) -> Outcome {
 
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
     let mut results = String::new();
-    let targets: &[&str] = if is_thorough() { &["it", "library", "long"] } else { &["it", "library"] };
+    let targets: &[&str] =
+        if is_thorough() { &["it", "library", "long", "suites"] } else { &["it", "library"] };
     for target in targets {
         let tests = find_test_program(target)?;
         let chosen = list_tests(&tests)?.into_iter().filter(|name| is_chosen(target, name));

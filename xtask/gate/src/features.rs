@@ -13,7 +13,7 @@ const BUILDS: [&str; 4] = [
     "--package rumormill --no-default-features",
     // The test of a CRDT.
     "--package rumormill --no-default-features --features replicas",
-    // The engine without `proptest`, as hosts build it.
+    // The package of steps without `proptest`, as hosts build it.
     "--package rumormill --no-default-features --features simulator",
 ];
 

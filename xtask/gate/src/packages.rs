@@ -34,7 +34,8 @@ const TRIALS: &str = "benches/trials";
 /// The only workspace that needs another flag. It shares no build with the others.
 const MADSIM: &str = "benches/trials/three-simulators/madsim";
 
-/// The flags and the profile of `crates/tokio/`, so that the stage `tokio` shares its check with this one.
+/// The flags and the profile of `crates/tokio/`, so that a thorough stage `tokio` shares its check with this
+/// one.
 const SETTINGS: [(&str, &str); 6] = [
     ("RUSTFLAGS", "--cfg tokio_unstable"),
     ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
