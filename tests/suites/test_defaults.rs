@@ -70,7 +70,7 @@ struct Mirror<D = ()> {
 
 /// The text of a file that a run of a `Mirror` has seen in the folder of its test.
 static SEEN_FILE: Mutex<Option<String>> = Mutex::new(None);
-const FOLDER: &str = "failures/it.test_defaults.Mirror/mirror";
+const FOLDER: &str = "failures/suites.test_defaults.Mirror/mirror";
 const TICK: Span = Span::from_millis(500);
 
 impl<D: Data + Default> Node for Mirror<D> {
@@ -203,7 +203,7 @@ fn a_failure_is_saved_before_it_is_shrunk_and_replaced_afterwards() {
         ];
 
         for test in tests {
-            assert_fails(|| test(&scenario), &["a request", "(\"failures/it.test_defaults.Mirror\")"]);
+            assert_fails(|| test(&scenario), &["a request", "(\"failures/suites.test_defaults.Mirror\")"]);
             let [file] = &list_files(FOLDER)[..] else { panic!("{:?}", list_files(FOLDER)) };
             assert!(file.file_name().unwrap().to_string_lossy().starts_with("panic-"), "{file:?}");
             std::fs::remove_file(file).unwrap();
@@ -219,10 +219,10 @@ fn a_failure_is_saved_before_it_is_shrunk_and_replaced_afterwards() {
 fn each_type_of_node_has_a_folder_and_failures_has_them_all() {
     run_alone(|| {
         let scenario = to_scenario(Flaw::FearsRequests, &json!({}));
-        assert_fails(|| search::<Mirror<u8>>(&scenario), &["(\"failures/it.test_defaults.Mirror-u8\")"]);
+        assert_fails(|| search::<Mirror<u8>>(&scenario), &["(\"failures/suites.test_defaults.Mirror-u8\")"]);
 
-        assert_all_fixed::<Mirror>("failures/it.test_defaults.Mirror");
-        for folder in ["failures", "failures/it.test_defaults.Mirror-u8"] {
+        assert_all_fixed::<Mirror>("failures/suites.test_defaults.Mirror");
+        for folder in ["failures", "failures/suites.test_defaults.Mirror-u8"] {
             assert_fails(|| assert_all_fixed::<Mirror<u8>>(folder), &["FAIL", "a request"]);
         }
     });

@@ -180,7 +180,7 @@ fn one_call_is_a_whole_property_test() {
 
     // proptest keeps its seeds beside the source file of the call.
     let workspace = Workspace::new();
-    std::fs::create_dir_all(workspace.path("tests/it")).unwrap();
+    std::fs::create_dir_all(workspace.path("tests/suites")).unwrap();
     workspace.write(file!(), "");
 
     let run = |settings: &str, cases: &str| {
@@ -195,7 +195,7 @@ fn one_call_is_a_whole_property_test() {
     // With no cases, only the saved seed is run.
     assert_says(&run(LIES, "0"), 0, &["1 passed"]);
     assert_says(&run(LIES, "20"), 101, &["FAIL", "assert_fixed"]);
-    assert!(workspace.path("tests/it/unknown_runs.proptest-regressions").exists());
+    assert!(workspace.path("tests/suites/unknown_runs.proptest-regressions").exists());
     assert_says(&run(LIES, "0"), 101, &["FAIL"]);
 
     assert_says(&run(NEVER_SERVES, "1"), 101, &["This test proves nothing", "certificate"]);
