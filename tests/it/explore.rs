@@ -44,16 +44,18 @@ impl RepeatedRuns for RecordedRuns<'_> {
 }
 
 impl Protocol for Recorder {
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        self.inner.run_with(scenario, options)
+    }
+}
+
+impl rumormill_engine::run::search::protocol::Subject for Recorder {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         self.inner.in_full(scenario, document)
     }
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         self.inner.drawn(scenario)
     }
-    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-        self.inner.run_with(scenario, options)
-    }
-
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
         Box::new(RecordedRuns(self.inner.trials(scenario), self))
     }

@@ -294,6 +294,6 @@ fn a_forced_rare_path_does_not_keep_nodes_resending_forever() {
 #[test]
 fn clients_use_all_nodes_of_a_program() {
     let mut scenario = read(of::<Tiers>(), "x", &to_scenario(4, "", "")).unwrap();
-    scenario.program = Some("node".into());
+    scenario.traits = rumormill_engine::scenario::traits::Traits::OF_PROGRAMS;
     assert!(scenario.setup::<Tiers>().operations.iter().any(|operation| operation.node.0 >= 2));
 }

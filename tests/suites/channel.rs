@@ -8,6 +8,7 @@ use rumormill::workload::Verdict;
 use rumormill::workload::channel::{Channel, Inbox, Request, Response};
 use rumormill_engine::run::search::plan::Plan;
 use rumormill_engine::run::search::plan::loads::find_open_settings;
+use rumormill_engine::scenario::document::Document;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::{capture_notes, choose_size};
@@ -156,7 +157,11 @@ fn a_search_has_long_messages_unless_the_scenario_sets_a_size() {
 
     for (text, is_open) in [(open.to_string(), true), (chosen.to_string(), false)] {
         let given = read(of::<Stream>(), "channel", &text).unwrap();
-        let plan = Plan::new(of::<Stream>(), &given, find_open_settings(&text, &given));
+        let plan = Plan::new(
+            of::<Stream>(),
+            &given,
+            find_open_settings(&Document::parse("", &text).unwrap(), &given),
+        );
         let mut drawn = (0..choose_size(3, 20, 20)).map(|seed| json!(plan.draw(seed).scenario.workload));
         assert_eq!(drawn.any(|workload| workload["channel"]["max_size"] != 4_000), is_open);
     }

@@ -10,6 +10,7 @@ use rumormill_engine::run::search::plan::loads::find_open_settings;
 use rumormill_engine::run::search::plan::mix::Strategy;
 use rumormill_engine::run::search::plan::omissions::Omission;
 use rumormill_engine::run::search::plan::{Case, Plan};
+use rumormill_engine::scenario::document::Document;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::choose_size;
@@ -82,11 +83,11 @@ impl<U: Update> Node for Counter<U> {
 }
 
 /// Returns the plan of a search whose scenario has these ranges.
-fn plan_search<U: Update>(load_ranges: &Json) -> Plan {
+fn plan_search<U: Update>(load_ranges: &Json) -> Plan<'static> {
     plan_with_nemesis::<U>(load_ranges, &json!({ "kinds": ["pause"], "interval": "1s" }))
 }
 
-fn plan_with_nemesis<U: Update>(load_ranges: &Json, nemesis: &Json) -> Plan {
+fn plan_with_nemesis<U: Update>(load_ranges: &Json, nemesis: &Json) -> Plan<'static> {
     let text = json!({
         "name": "keys", "nodes": 1, "protocol": { "counter": {} }, "load_ranges": load_ranges,
         "workload": { "convergence": { "rate": 100, "time_limit": "2s" } },
@@ -94,7 +95,7 @@ fn plan_with_nemesis<U: Update>(load_ranges: &Json, nemesis: &Json) -> Plan {
     })
     .to_string();
     let given = read(of::<Counter<U>>(), "keys", &text).unwrap();
-    Plan::new(of::<Counter<U>>(), &given, find_open_settings(&text, &given))
+    Plan::new(of::<Counter<U>>(), &given, find_open_settings(&Document::parse("", &text).unwrap(), &given))
 }
 
 fn list_edits(case: &Case) -> Vec<Edit> {

@@ -12,6 +12,7 @@ use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, ValueSet};
 use rumormill_engine::run::search::plan::loads::find_open_settings;
 use rumormill_engine::run::search::plan::{Plan, run_scripts};
+use rumormill_engine::scenario::document::Document;
 use serde_json::{Value, json};
 use support::{CommandOutput, Workspace, assert_says, choose_cases, fixed_command};
 
@@ -38,7 +39,11 @@ fn a_seed_has_the_same_case_in_a_test_and_in_a_hunt() {
     for storm in choose_cases(1, [to_storm(json!("1s")), broken, fixed]) {
         let text = storm.to_string();
         let scenario = read(of::<Gossip>(), "x", &text).unwrap();
-        let plan = Plan::new(of::<Gossip>(), &scenario, find_open_settings(&text, &scenario));
+        let plan = Plan::new(
+            of::<Gossip>(),
+            &scenario,
+            find_open_settings(&Document::parse("", &text).unwrap(), &scenario),
+        );
 
         let mut strategies = BTreeMap::<_, u64>::new();
         let mut walk_count = 0;

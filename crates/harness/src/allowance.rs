@@ -16,6 +16,13 @@ const GRACE: Duration = Duration::from_secs(1);
 /// Maximum time by which shrinking may exceed a budget of seconds.
 const MAX_SHRINK_OVERTIME: Duration = Duration::from_secs(15);
 
+/// The runs with other timing that the saved failures of a test share, for each case of its budget.
+const RETEST_RUNS_PER_CASE: u64 = 20;
+
+/// Minimum number of such runs for each file: with a budget of cases, and with one of seconds.
+const MIN_RETEST_RUNS: u64 = 20;
+const MIN_TIMED_RETEST_RUNS: u64 = 3;
+
 /// The events that work with a reserve may have although the time is over. They are counted, and not timed,
 /// so that the first runs of ordinary hosts also end on a busy machine.
 const RESERVED_EVENTS: u64 = 50_000;
@@ -33,14 +40,11 @@ pub enum Budget {
     Seconds(u32),
 }
 
-impl Budget {
-    /// Panics if the budget is 0.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn assert_positive(self) {
-        let (Budget::Cases(size) | Budget::Seconds(size)) = self;
-        assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
-    }
+/// Panics if a budget is 0.
+#[track_caller]
+pub fn assert_positive(budget: Budget) {
+    let (Budget::Cases(size) | Budget::Seconds(size)) = budget;
+    assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
 }
 
 /// A budget, and the time at which its test has begun.
@@ -84,6 +88,10 @@ impl Allowance {
     pub fn without_cases(self, case_count: u64) -> Allowance {
         let Budget::Cases(count) = self.budget else { return self };
         Allowance { budget: Budget::Cases(u64::from(count).saturating_sub(case_count) as u32), ..self }
+    }
+
+    pub fn budget(self) -> Budget {
+        self.budget
     }
 
     /// Returns whether the result of the test may depend on the speed of the machine.
@@ -151,6 +159,21 @@ impl Allowance {
             }
         };
         move || self.elapsed() < deadline
+    }
+
+    /// Returns whether the retest of a saved failure may go on after so many runs. It has this `index` among
+    /// `file_count` files, which share half of a budget of seconds.
+    pub fn allows_retest_run(self, run_count: u64, index: u32, file_count: u32) -> bool {
+        match self.budget {
+            Budget::Cases(count) => {
+                let share = RETEST_RUNS_PER_CASE * u64::from(count) / u64::from(file_count);
+                run_count < share.max(MIN_RETEST_RUNS)
+            }
+            Budget::Seconds(seconds) => {
+                let end = Duration::from_secs(seconds.into()) / 2 / file_count * (index + 1);
+                run_count < MIN_TIMED_RETEST_RUNS || self.elapsed() < end
+            }
+        }
     }
 
     /// Calls `work`. Returns `None` if the time was over before its runs had ended.

@@ -7,6 +7,10 @@ use std::path::{Path, PathBuf};
 
 use crate::failure_file::format_path;
 
+mod taker;
+
+pub use taker::{demand_taker, take_file};
+
 /// The name of the variable. Its value is `FILE` or `FILE:EVENT`.
 pub const REPLAY_VARIABLE: &str = "RUMORMILL_REPLAY";
 
@@ -84,5 +88,5 @@ pub fn format_replay_row(path: &Path) -> String {
     if !path.is_file() {
         return String::new();
     }
-    format!("  debug   {REPLAY_VARIABLE}={} cargo test\n", format_path(path))
+    format!("  debug   {REPLAY_VARIABLE}={} cargo test --no-fail-fast\n", format_path(path))
 }

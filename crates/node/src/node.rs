@@ -90,6 +90,10 @@ pub trait Interface: 'static {
     type Response: Data;
     /// An event that a node reports to observers of the run.
     type Event: Data;
+
+    /// Whether it is an [`Api`], which has no clients or judge of its own.
+    #[doc(hidden)]
+    const IS_API: bool = false;
 }
 
 /// The requests and responses of a node that has no built-in workload:
@@ -103,6 +107,8 @@ impl<Request: Data, Response: Data> Interface for Api<Request, Response> {
     type Request = Request;
     type Response = Response;
     type Event = ();
+
+    const IS_API: bool = true;
 }
 
 /// A member of a cluster: a state machine that handles inputs and does no I/O.

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rumormill_harness::abandonment::has_abandoned_run;
-use rumormill_harness::allowance::Allowance;
+use rumormill_harness::allowance::{Allowance, assert_positive};
 use rumormill_harness::batch::Batch;
 use rumormill_harness::further_failures::FURTHER_SEARCH_DIVISOR;
 use rumormill_harness::output::print_note;
@@ -34,7 +34,7 @@ const CASES_WITHOUT_EFFECT: u32 = 10;
 
 #[track_caller]
 pub(super) fn assert_pass(subject: Subject, budget: Budget) {
-    budget.assert_positive();
+    assert_positive(budget);
     assert!(
         subject.updates.is_some() || !subject.syncs.is_empty(),
         "UNKNOWN  `{}` proves nothing, because no replica ever learns the edits of another. Add `.updates`, \

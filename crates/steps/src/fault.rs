@@ -1,12 +1,14 @@
 //! The faults that a test can allow. The search decides when they happen.
 
+use rumormill_engine::sim::fault::NemesisKind;
+
 /// A set of faults. It is a trait, because users could call any public method.
 pub trait FaultSet<const COUNT: usize>: Copy {
     /// All faults of the set.
     const ALL: [Self; COUNT];
 
-    /// Returns the name of a fault among the kinds of a nemesis, and in saved failures.
-    fn as_kind(self) -> &'static str;
+    /// Returns the kind with which a nemesis draws a fault, unless it only follows from other faults.
+    fn to_kind(self) -> Option<NemesisKind>;
 }
 
 /// A fault of one host or node, which `with_faults` allows and `without_faults` rules out.
@@ -41,17 +43,17 @@ impl FaultSet<8> for Fault {
         [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe]
     };
 
-    fn as_kind(self) -> &'static str {
-        match self {
-            Fault::Pause => "pause",
-            Fault::Kill => "kill",
-            Fault::Crash => "crash",
-            Fault::ClockSkew => "skew",
-            Fault::ClockStep => "clock-step",
-            Fault::FailingDisk => "disk",
-            Fault::FullDisk => "full-disk",
-            Fault::Wipe => "wipe",
-        }
+    fn to_kind(self) -> Option<NemesisKind> {
+        Some(match self {
+            Fault::Pause => NemesisKind::Pause,
+            Fault::Kill => NemesisKind::Kill,
+            Fault::Crash => NemesisKind::Crash,
+            Fault::ClockSkew => NemesisKind::Skew,
+            Fault::ClockStep => NemesisKind::ClockStep,
+            Fault::FailingDisk => NemesisKind::Disk,
+            Fault::FullDisk => NemesisKind::FullDisk,
+            Fault::Wipe => NemesisKind::Wipe,
+        })
     }
 }
 
@@ -85,17 +87,16 @@ impl FaultSet<8> for NetworkFault {
         [Partition, LongOutage, Flaky, Slow, Reset, Split, SilentDrop, LostReset]
     };
 
-    /// No nemesis draws `LostReset`.
-    fn as_kind(self) -> &'static str {
-        match self {
-            NetworkFault::Partition => "partition",
-            NetworkFault::LongOutage => "long-outage",
-            NetworkFault::Flaky => "flaky",
-            NetworkFault::Slow => "slow",
-            NetworkFault::Reset => "reset",
-            NetworkFault::Split => "split",
-            NetworkFault::SilentDrop => "silent-drop",
-            NetworkFault::LostReset => "lost-reset",
-        }
+    fn to_kind(self) -> Option<NemesisKind> {
+        Some(match self {
+            NetworkFault::Partition => NemesisKind::Partition,
+            NetworkFault::LongOutage => NemesisKind::LongOutage,
+            NetworkFault::Flaky => NemesisKind::Flaky,
+            NetworkFault::Slow => NemesisKind::Slow,
+            NetworkFault::Reset => NemesisKind::Reset,
+            NetworkFault::Split => NemesisKind::Split,
+            NetworkFault::SilentDrop => NemesisKind::SilentDrop,
+            NetworkFault::LostReset => return None,
+        })
     }
 }

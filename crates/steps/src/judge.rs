@@ -15,7 +15,7 @@ use rumormill_node::time::Time;
 
 use crate::error::Details;
 use crate::plan::{DEFAULT_RECOVERY_TIME, END_OF_RUN};
-use crate::session::{Session, find_session};
+use crate::session::Session;
 
 pub mod causes;
 mod crowds;
@@ -42,7 +42,7 @@ const USUAL_STEP_SECONDS: u64 = 60;
 /// Returns the verdict on a run. A failed closure and a register that is not linearizable are both reported.
 /// Each later rule is checked only if nothing has failed so far, because it may be broken as a consequence.
 fn judge(settings: &Settings, history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
-    let session = &*find_session(&settings.test);
+    let session = &*settings.session;
     let registers = judge_registers(history, events, context);
     let mut problems = Vec::from_iter(find_failure(session, history, events, context));
     if registers.strict == Verdict::Fail && !has_abandoned_run() {

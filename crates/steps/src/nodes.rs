@@ -1,35 +1,34 @@
 //! The test of sans-IO nodes. Its clients are further nodes of the cluster, which run steps on a small
 //! executor.
 //!
-//! `sim` describes a run, `machine` and `observed` are the nodes that the simulator sees, and `search` takes
-//! a test through its stages. The search, the shrinker, the diagram and the retest are those of the engine.
+//! `sim` describes a run, `subject` gives it to the simulator, and `kind` is the test as the driver sees it.
+//! With a workload the simulator runs the user's node itself, and with clients a `machine`.
 
 use std::fmt;
 use std::sync::Arc;
 
 use rumormill_harness::allowance::Budget;
-use rumormill_harness::output::print_note;
 use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::Node;
 
 use crate::names::assert_plain;
+use crate::session::ChannelPromise;
 
 mod client;
 mod convergence;
 pub(crate) mod executor;
+mod kind;
 mod machine;
-mod observed;
 mod packet;
 mod remedies;
-mod saved;
+mod scenario_file;
 mod scenarios;
-mod search;
 mod session;
 mod sim;
+mod subject;
 
 pub use client::Client;
 pub use executor::sleep;
-use session::NodeSession;
 pub use sim::{Clients, Nodes, Sim};
 
 /// The closure of a test.
@@ -65,7 +64,7 @@ impl<N: Node> Test<N> {
         Test { seed: Some(seed), ..self }
     }
 
-    /// Retests the saved failures, and then searches on all cores until the budget is used up.
+    /// Retests the saved failures with up to half of the budget, and then searches on all cores.
     /// A pass prints what was tried and left out, and the warnings of its runs.
     ///
     /// # Panics
@@ -77,14 +76,14 @@ impl<N: Node> Test<N> {
     /// - If two runs with one seed differ.
     #[track_caller]
     pub fn assert_pass_within(self, budget: Budget) {
-        budget.assert_positive();
-        let seed = self.seed.unwrap_or_else(choose_test_seed);
-        let session = NodeSession::open(&self.name, self.describe);
-
-        match search::check(&session, budget, seed) {
-            Ok(note) => print_note(&note),
-            Err(report) => panic!("{report}"),
-        }
+        let Test { name, describe, seed } = self;
+        let open = |waived: &[ChannelPromise]| subject::open(&name, &describe, waived);
+        kind::assert_pass(
+            subject::open(&name, &describe, &[]),
+            &open,
+            budget,
+            seed.unwrap_or_else(choose_test_seed),
+        );
     }
 }
 

@@ -5,9 +5,11 @@ use std::ops::RangeInclusive;
 use std::panic::Location;
 use std::time::Duration;
 
+use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_node::NodeId;
 use rumormill_node::ratio::Rate;
 
+use crate::fault::FaultSet as _;
 use crate::plan::{HostPlan, Plan, RoleKind};
 use crate::{Fault, NetworkFault, Promise};
 
@@ -80,6 +82,16 @@ impl Outline {
             step_timeout: plan.roles.iter().filter_map(|role| role.timeout).max().unwrap_or_default(),
             has_script: plan.has_script,
         }
+    }
+
+    /// Returns the kinds of its faults of the network.
+    pub fn list_network_kinds(&self) -> Vec<NemesisKind> {
+        self.faults.iter().filter_map(|fault| fault.to_kind()).collect()
+    }
+
+    /// Returns their names, as saved failures list them.
+    pub fn name_network_faults(&self) -> Vec<String> {
+        self.list_network_kinds().into_iter().map(|kind| kind.name().to_owned()).collect()
     }
 
     pub fn has_steps(&self) -> bool {

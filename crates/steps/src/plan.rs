@@ -10,13 +10,16 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_engine::run::judging::lost_requests;
-pub use rumormill_engine::scenario::hosts::END_OF_RUN;
 use rumormill_node::NodeId;
 use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
 use rumormill_node::ratio::Rate;
 
 use crate::names::{assert_plain, intern};
+use crate::session::ChannelPromise;
 use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
+
+/// The name of the final request.
+pub const END_OF_RUN: &str = "end-of-run";
 
 /// The name of the checks.
 pub const EVENTUALLY: &str = "eventually";
@@ -92,6 +95,13 @@ impl Plan {
         let earlier = self.channels.insert(name, promises);
         assert!(earlier.is_none(), "two channels have the name `{name}`; rename one");
         Channel { name }
+    }
+
+    /// Stops checking these promises, because the report has their failures.
+    pub fn waive(&mut self, promises: &[ChannelPromise]) {
+        for (channel, promise) in promises {
+            self.channels.entry(channel).or_default().remove(promise);
+        }
     }
 
     /// Returns the longest time to recover of any role.

@@ -3,11 +3,13 @@
 
 mod assertions;
 pub mod cluster;
-mod durable;
+pub mod driver;
+pub(crate) mod durable;
 pub mod examination;
 mod notes;
 pub mod replay;
 mod saved_failures;
+pub mod search;
 pub mod strategy;
 pub mod test_failure;
 mod totals;
@@ -15,4 +17,5 @@ mod unshrunk_file;
 mod whole_run;
 
 pub use assertions::assert_seeds_pass;
+pub use cluster::builder::to_cluster_builder;
 pub use saved_failures::{assert_all_fixed, assert_fixed};

@@ -287,14 +287,11 @@ impl<A: AsyncNode> Node for Async<A> {
     const DURABILITY: Durability = A::DURABILITY;
     const FILES: Files = A::FILES;
     const AMBIENT: Ambient = A::AMBIENT;
-    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|node| {
-        Some(StreamKernel {
-            stack: node.host.streams().stack.clone(),
-            timer: Timer::Streams,
-            as_segment: Envelope::as_segment,
-            to_message: Envelope::of_segment,
-        })
-    }));
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(
+        |node| Some(StreamKernel { stack: node.host.streams().stack.clone(), timer: Timer::Streams }),
+        Envelope::as_segment,
+        Envelope::of_segment,
+    ));
 
     type Workload = A::Workload;
     type Config = A::Config;

@@ -12,6 +12,7 @@ use rumormill::sim::Digest;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
 use rumormill_engine::run::search::explicit::ExplicitRecorder;
+use rumormill_engine::run::search::protocol::wrapped::{Wrapped, wrap};
 use rumormill_engine::run::search::shrink::search::{Search, Shrunk};
 use rumormill_engine::run::shrink::{Reference, without_faults};
 use rumormill_engine::run::{DrawnSchedule, RepeatedRuns};
@@ -26,40 +27,16 @@ use crate::liars::Liar;
 use crate::liars::lin_kv::FaultyKv;
 use crate::liars::membership::FaultyDetector;
 
-/// A protocol that keeps the scenarios of its runs without a digest, which are those of candidates and
-/// controls.
-struct Watched {
-    protocol: &'static dyn Protocol,
-    runs: Mutex<Vec<Scenario>>,
-}
-
-impl Watched {
-    fn new(protocol: &'static dyn Protocol) -> Watched {
-        Watched { protocol, runs: Mutex::default() }
-    }
-}
-
-impl Protocol for Watched {
-    fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
-        self.protocol.in_full(scenario, document)
-    }
-    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
-        self.protocol.drawn(scenario)
-    }
-    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
-        self.protocol.keys_of(operation)
-    }
-    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-        let summary = self.protocol.run_with(scenario, options);
+/// Returns a protocol that keeps the scenarios of its runs without a digest, which are those of candidates
+/// and controls.
+fn watch<'a>(protocol: &'a dyn Protocol, runs: &'a Mutex<Vec<Scenario>>) -> Wrapped<'a> {
+    wrap(protocol, |scenario, options| {
+        let summary = protocol.run_with(scenario, options);
         if summary.digest == Digest::NONE {
-            self.runs.lock().unwrap().push(scenario.clone());
+            runs.lock().unwrap().push(scenario.clone());
         }
         summary
-    }
-
-    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-        self.protocol.trials(scenario)
-    }
+    })
 }
 
 /// Shrinks a scenario, with at most this number of batches of runs.
@@ -83,20 +60,21 @@ fn request_count(scenario: &Scenario) -> usize {
 /// Returns the first storm in which flooding without retries loses a value.
 fn lossy_flood() -> Scenario {
     let mut storms = (0..100).map(|seed| storm(of::<Flood>(), r#""flood": { "retry": null }"#, 5, seed));
-    storms.find(|storm| of::<Flood>().run_without_digest(storm).verdict == Verdict::Fail).unwrap()
+    storms.find(|storm| protocol.run_without_digest(storm).verdict == Verdict::Fail).unwrap()
 }
 
 #[test]
 fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
     const INVENTS: u8 = 4;
-    let protocol = Watched::new(of::<FaultyKv>());
+    let watched = Mutex::default();
+    let protocol = watch(of::<FaultyKv>(), &watched);
     let failing = first_failure::<FaultyKv>(INVENTS);
-    let summary = protocol.protocol.run(&failing, None, None);
+    let summary = of::<FaultyKv>().run(&failing, None, None);
     let evidence = summary.evidence().unwrap();
     let shrunk = shrink(Search::new(&protocol), &failing, 1);
-    let first = protocol.runs.lock().unwrap()[0].clone();
+    let first = watched.lock().unwrap()[0].clone();
     assert_eq!(request_count(&first), evidence.operations.len());
-    assert!(protocol.protocol.run(&first, None, None).settled <= evidence.certain_at + Span::from_millis(1));
+    assert!(of::<FaultyKv>().run(&first, None, None).settled <= evidence.certain_at + Span::from_millis(1));
 
     // Only candidates end early.
     assert_eq!((shrunk.end, shrunk.scenario.settle), (End::Stopped, failing.settle));
@@ -111,15 +89,16 @@ fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_
         [(&usual, 1, 5_000_000), (&chosen, 1, chosen.max_events), (&usual, 600, usual.max_events)],
     ) {
         // A real flood would take too long, so a short run pretends to be one.
-        let protocol = Watched::new(of::<Flood>());
-        let mut summary = protocol.protocol.run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
+        let watched = Mutex::default();
+        let protocol = watch(of::<Flood>(), &watched);
+        let mut summary = of::<Flood>().run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
         summary.counters.events = scenario.max_events;
         let evidence = Evidence::at(Time::ZERO + Span::from_secs(seconds), Vec::new());
         summary.set_evidence(summary.problems[0].clone(), evidence);
 
         let explicit = ExplicitRecorder::new(&protocol, scenario).finish(scenario, None);
         _ = Search { max_candidates: 1, ..Search::new(&protocol) }.run(&explicit, &summary, &mut |_| true);
-        assert_eq!(protocol.runs.lock().unwrap()[0].max_events, limit);
+        assert_eq!(watched.lock().unwrap()[0].max_events, limit);
     }
 }
 
@@ -127,10 +106,10 @@ fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_
 fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
     let failing = lossy_flood();
     let results = [1, 2, 7].map(|jobs| {
-        let protocol = Watched::new(of::<Flood>());
+        let watched = Mutex::default();
+        let protocol = watch(of::<Flood>(), &watched);
         let shrunk = shrink(Search { jobs, ..Search::new(&protocol) }, &failing, usize::MAX);
-        let mut runs: Vec<String> =
-            protocol.runs.lock().unwrap().iter().map(Scenario::to_concise_json).collect();
+        let mut runs: Vec<String> = watched.lock().unwrap().iter().map(Scenario::to_concise_json).collect();
         runs.sort();
         assert_eq!(runs.windows(2).find(|pair| pair[0] == pair[1]), None, "{jobs} threads");
         assert_eq!((shrunk.end, request_count(&shrunk.scenario)), (End::FixedPoint, 1));

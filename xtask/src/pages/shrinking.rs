@@ -2,6 +2,7 @@
 //! xtask/results/shrinking.md.
 
 use std::fmt::Write as _;
+use std::sync::atomic::Ordering::Relaxed;
 
 use rumormill::protocol::all;
 use rumormill::run::Protocol;
@@ -14,7 +15,7 @@ use rumormill_node::base::text::format_thousands;
 mod counted;
 mod failures;
 
-use counted::{Counted, Work};
+use counted::Work;
 use failures::Failure;
 
 use super::{Generated, Scale};
@@ -64,7 +65,7 @@ fn shrink(failure: &Failure) -> Row {
     let scenario = failure.scenario();
     let work = Work::default();
     let built_in = all();
-    let protocol: &dyn Protocol = &Counted { protocol: failure.protocol, work: &work };
+    let protocol: &dyn Protocol = &work.count(failure.protocol);
     let mut recorder = ExplicitRecorder::new(protocol, &scenario);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));
     let failing = recorder.finish(&scenario, None);
@@ -72,7 +73,7 @@ fn shrink(failure: &Failure) -> Row {
         scenario.program.is_none() || protocol.run(&scenario, None, None).digest == summary.digest;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == scenario.workload.name);
     let default = default.expect("each workload has a built-in protocol");
-    let reference = &Counted { protocol: default.protocol, work: &work };
+    let reference = &work.count(default.protocol);
     let search =
         Search { reference: Some((reference, default.name)), is_repeatable, ..Search::new(protocol) };
     let shrunk = search.run(&failing, &summary, &mut |_| true);
@@ -80,8 +81,8 @@ fn shrink(failure: &Failure) -> Row {
     Row {
         before: size(&failing.scenario, summary.counters.events),
         after: size(&shrunk.scenario, shrunk.summary.counters.events),
-        runs: work.runs.into_inner(),
-        events: work.events.into_inner(),
+        runs: work.runs.load(Relaxed),
+        events: work.events.load(Relaxed),
     }
 }
 

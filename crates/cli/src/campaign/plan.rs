@@ -43,7 +43,7 @@ pub(super) struct Plan {
 /// What turns a seed into a run.
 enum Runs {
     /// The plan that nodes in Rust also have in a property test.
-    WithWalks(Box<shared::Plan>),
+    WithWalks(Box<shared::Plan<'static>>),
     /// The strategies for programs, and for nodes in Rust whose options rule out walks.
     Dealt(Vec<Box<dyn Strategy>>, Deal),
 }
@@ -67,7 +67,7 @@ impl StrategyChoice {
     }
 
     /// Takes the strategies of the shared plan.
-    fn adopt(&mut self, planner: &Planner<'_>, plan: shared::Plan) -> Runs {
+    fn adopt(&mut self, planner: &Planner<'_>, plan: shared::Plan<'static>) -> Runs {
         for (name, _) in strategies::ALL {
             self.inapplicable.insert(name.to_owned(), "walks take its place".to_owned());
         }

@@ -12,14 +12,15 @@ use rumormill_engine::run::search::protocol::role_names::{show_role_names, with_
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, ScenarioError, nearest};
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
-use rumormill_engine::scenario::hosts::HOST_PROTOCOL;
 use rumormill_engine::scenario::saved_program::SavedProgram;
 use rumormill_engine::scenario::system::SystemChoices;
+use rumormill_engine::scenario::traits::{HOST_PROTOCOL, NODE_TEST_PROTOCOL};
 use rumormill_engine::sim::script::AnchoredFault;
 use rumormill_engine::watch::trace_reader::is_trace;
 use rumormill_engine::workload::Workload as _;
 use rumormill_engine::workload::channel::Channel;
 use rumormill_engine::workload::replicated_log::ReplicatedLog;
+use rumormill_harness::replay_request::REPLAY_VARIABLE;
 use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::base::id::labels::NodeLabels;
 use rumormill_node::base::text::file_names::{from_os, to_path};
@@ -596,12 +597,12 @@ fn explain_foreign_option(protocols: &Protocols, workload: &str, error: &Scenari
 /// Returns the error for an unknown protocol.
 /// If no known name is similar, it explains how to run a node from the user's own crate.
 pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioError {
-    if name == HOST_PROTOCOL {
-        return ScenarioError::at(
-            "",
-            "only its own test can run a failure of hosts, and `cargo test` repeats this file. To see the \
-             run, give `rumormill view` the trace (*.jsonl) that the test then writes to target/rumormill",
+    if [HOST_PROTOCOL, NODE_TEST_PROTOCOL].contains(&name) {
+        let text = format!(
+            "only its own test can run this saved failure: `{REPLAY_VARIABLE}=FILE cargo test` repeats it. To \
+             see the run, give `rumormill view` the trace (*.jsonl) that the test then writes to target/rumormill"
         );
+        return ScenarioError::at("", text);
     }
 
     let names: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();

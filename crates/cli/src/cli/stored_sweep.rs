@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::traits::Traits;
 
 use super::Failure;
 use super::load::{LoadedScenario, Overrides, apply_assignment, find_builtin_text, load_document};
@@ -34,8 +35,11 @@ pub(super) fn load_stored_scenario<'a>(
     let document = Document::parse(name, &manifest.scenario.0).map_err(Failure::bad_scenario)?;
     Ok(load_document(protocols, name, document, &Overrides::default()).map(|mut loaded| {
         let scenario = &mut loaded.scenario;
-        if scenario.program.is_none() {
-            scenario.program = manifest.protocol.clone().filter(|name| *name != scenario.protocol.name);
+        let program = manifest.protocol.clone().filter(|name| *name != scenario.protocol.name);
+        if scenario.program.is_none() && program.is_some() {
+            scenario.program = program;
+            scenario.traits =
+                if scenario.system.is_some() { Traits::OF_SYSTEMS } else { Traits::OF_PROGRAMS };
         }
         loaded
     }))

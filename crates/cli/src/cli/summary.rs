@@ -331,8 +331,10 @@ fn save_first_failure(
 
     // The program is not part of the scenario document.
     // `merge` has no `--bin` to supply it, so fall back to the base scenario.
-    let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
-    let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
+    let with_program =
+        if loaded.scenario.program.is_some() { &loaded.scenario } else { &sweep.base.scenario };
+    let (program, traits) = (with_program.program.clone(), with_program.traits);
+    let mut scenario = Scenario { seed: first.seed, program, traits, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(sweep.base, protocol, &scenario)?;
     if let Some(system) = &mut scenario.system {
         system.failure = Some(first.fingerprint.clone());

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{BufWriter, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::scenario::hosts::HOST_PROTOCOL;
+use rumormill_engine::scenario::traits::HOST_PROTOCOL;
 use rumormill_engine::watch::capture::{Capture, CaptureFile};
 use rumormill_engine::watch::trace_reader::{TraceReader, header, replay_trace};
 use rumormill_engine::watch::transcript::Window;
@@ -415,7 +415,6 @@ fn export_failure(args: &Args, error: &ExportError) -> Failure {
     }
 }
 
-/// Shows a trace without running anything. The result of the run is the last line of the trace.
 /// Returns the names of the hosts, if a test of hosts has written this trace.
 /// Their messages and logs have these names, and never their ids.
 pub(super) fn read_host_names(trace: &Path) -> Result<Option<Vec<String>>, Failure> {
@@ -423,6 +422,7 @@ pub(super) fn read_host_names(trace: &Path) -> Result<Option<Vec<String>>, Failu
     Ok(of_hosts.map(|header| header.list_names()))
 }
 
+/// Shows a trace without running anything. The result of the run is the last line of the trace.
 fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
     if args.overrides.seed.is_some() || !args.overrides.set.is_empty() {

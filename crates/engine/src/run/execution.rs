@@ -1,7 +1,7 @@
 //! Builds a simulator and runs it to its end, whatever its nodes do: break an invariant, panic or loop.
 //! It knows nothing of verdicts.
 
-pub(crate) mod build;
+pub mod build;
 pub(crate) mod panics;
 pub mod run_to_end;
 pub mod supervision;

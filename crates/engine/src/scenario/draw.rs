@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::document::{Document, Raw};
+use super::source::{FromScenario, NodeSource};
 use super::{Choice, ExplicitOperation, Scenario, groups};
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, NodeSet};
@@ -78,23 +79,19 @@ impl Scenario {
         self.nemesis.as_ref().is_some_and(|nemesis| nemesis.reacts_with(self.seed))
     }
 
-    /// Returns the complete input of the simulator.
+    /// Returns the complete input of the simulator, for nodes whose settings are in the scenario.
     /// Everything that the file leaves open is drawn from the seed.
     ///
     /// # Panics
-    /// If the scenario was not checked with
-    /// [`validate_and_fill_defaults`](Scenario::validate_and_fill_defaults).
+    /// If the scenario was not checked for these nodes.
     #[doc(hidden)]
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
-        let config = self.protocol_config::<N>();
-        let schedule = self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>());
-        // `setup_for` does not know the workload, so `memory`, which creates the clients' state, is set here.
-        Setup { memory: N::Workload::memory, ..self.setup_for(config, schedule) }
+        draw_setup(self, &FromScenario)
     }
 
-    /// Returns the settings that the nodes see.
+    /// Returns the settings of the protocol, with the values that the seed draws.
     #[doc(hidden)]
-    pub fn protocol_config<N: Node>(&self) -> N::Config {
+    pub fn protocol_config<T: DeserializeOwned>(&self) -> T {
         self.protocol.draw_settings(self.seed).expect(ALREADY_VALIDATED).read().expect(ALREADY_VALIDATED)
     }
 
@@ -104,27 +101,30 @@ impl Scenario {
     }
 
     /// Returns what protocol `N` says about its settings.
-    pub(crate) fn review_settings<N: Node>(&self) -> SettingsReview {
-        SettingsReview::of::<N>(&self.protocol_config::<N>(), Some(self.members().present_count()))
+    pub(crate) fn review_settings<N: Node>(&self, config: &N::Config) -> SettingsReview {
+        SettingsReview::of::<N>(config, Some(self.members().present_count()))
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
     #[doc(hidden)]
     pub fn client_schedule<W: Workload>(&self) -> ClientSchedule<W::Request> {
-        self.client_schedule_without::<W>(&NodeSet::default())
+        self.client_schedule_without::<W>(&self.workload_config::<W>(), &NodeSet::default())
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
     /// `inner` has the nodes that clients never use. They get no drawn operations and no final reads, but
     /// they do get the operations that the file lists.
-    fn client_schedule_without<W: Workload>(&self, inner: &NodeSet) -> ClientSchedule<W::Request> {
-        let load = self.workload_config::<W>();
+    fn client_schedule_without<W: Workload>(
+        &self,
+        load: &W::Config,
+        inner: &NodeSet,
+    ) -> ClientSchedule<W::Request> {
         let members = self.members();
-        let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
+        let storm_end = Time::ZERO + self.warmup + W::time_limit(load);
 
         let (mut operations, assignment) = match &self.operations {
             Some(explicit) => (explicit.iter().map(ExplicitOperation::to_operation::<W>).collect(), None),
-            None => self.draw_operations::<W>(&load, inner),
+            None => self.draw_operations::<W>(load, inner),
         };
         operations.retain(|operation| members.contains(operation.node));
 
@@ -238,6 +238,17 @@ impl Scenario {
         }
         reads
     }
+}
+
+/// Returns the complete input of the simulator for the nodes of a source.
+///
+/// # Panics
+/// If the scenario was not checked for these nodes.
+pub fn draw_setup<N: Node<Workload: Workload>>(scenario: &Scenario, source: &dyn NodeSource<N>) -> Setup<N> {
+    let inner = scenario.nodes_of_inner_roles(source.layout_of(&scenario.protocol).as_ref());
+    let schedule = scenario.client_schedule_without::<N::Workload>(&source.to_load(scenario), &inner);
+    // `setup_for` does not know the workload, so `memory`, which creates the clients' state, is set here.
+    Setup { memory: N::Workload::memory, ..scenario.setup_for(source.to_config(scenario), schedule) }
 }
 
 /// Parses the settings of a protocol or a workload.

@@ -113,7 +113,7 @@ impl FaultLog for JudgedFaults<'_> {
 
         // A system file says itself which of its nodes the others can do without.
         if let Some(at) = self.history.sent_to_absent_at
-            && self.scenario.system.is_none()
+            && !self.scenario.traits.knows_spare_nodes
         {
             periods.push(at..Time::MAX);
         }

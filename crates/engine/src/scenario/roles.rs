@@ -2,23 +2,11 @@
 //! `names`: gateway0, replica0, replica1 and so on. Other scenarios may have such names, too, so only the
 //! protocol tells whether there are roles.
 
-use rumormill_node::base::id::labels::NodeLabels;
-use rumormill_node::node::roles::layout::{RoleLayout, show_to_handlers};
+use rumormill_node::node::roles::layout::RoleLayout;
 
+use super::Scenario;
 use super::document::ScenarioError;
-use super::{Choice, Scenario};
 use crate::base::id::{NodeId, NodeSet};
-use crate::node::Node;
-
-/// Returns the roles of a protocol with these settings. `None` if it has none, or if the settings are
-/// invalid. Any seed will do, because all listed values of a setting give the same roles.
-pub(crate) fn layout_of<N: Node>(protocol: &Choice) -> Option<RoleLayout> {
-    if const { N::LIST_ROLES.is_none() } {
-        return None;
-    }
-
-    RoleLayout::of::<N>(&protocol.draw_settings(0).ok()?.read().ok()?)
-}
 
 /// Derives the roles from the names of the nodes, and returns each role with its nodes.
 /// For example, gateway0, replica0, replica1 gives the roles "gateway" and "replica". The result is empty
@@ -77,24 +65,14 @@ impl Scenario {
         layout.is_none_or(|layout| layout.find_problem(&self.members()).is_none())
     }
 
-    /// Returns the members of each role of `N`.
-    pub(crate) fn members_by_role<N: Node>(&self) -> RoleMembers {
-        layout_of::<N>(&self.protocol).map(|layout| RoleMembers::new(&layout, self)).unwrap_or_default()
+    /// Returns the members of each role.
+    pub(crate) fn members_by_role(&self, layout: Option<&RoleLayout>) -> RoleMembers {
+        layout.map_or_default(|layout| RoleMembers::new(layout, self))
     }
 
-    /// Returns the nodes of those roles of `N` that clients never use. Clients use all nodes of a program.
-    pub(crate) fn nodes_of_inner_roles<N: Node>(&self) -> NodeSet {
-        match layout_of::<N>(&self.protocol) {
-            Some(layout) if self.program.is_none() => layout.nodes_without_clients(self.nodes),
-            Some(_) | None => NodeSet::default(),
-        }
-    }
-
-    /// Returns a guard that makes node ids print as names of roles, such as "replica0", until it is dropped.
-    /// Returns `None` if the protocol has no roles. Every run needs the guard, because a node can print an
-    /// id.
-    #[doc(hidden)]
-    pub fn show_roles<N: Node>(&self) -> Option<NodeLabels> {
-        layout_of::<N>(&self.protocol).map(|layout| show_to_handlers(&layout, self.nodes))
+    /// Returns the nodes of the roles that clients never use. Clients use all nodes of a program.
+    pub(crate) fn nodes_of_inner_roles(&self, layout: Option<&RoleLayout>) -> NodeSet {
+        let known = layout.filter(|_| self.traits.is_transparent);
+        known.map_or_default(|layout| layout.nodes_without_clients(self.nodes))
     }
 }

@@ -6,8 +6,10 @@
 use std::collections::BTreeMap;
 
 use rumormill_node::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse};
+use serde::Serialize;
 
 use super::document::{Document, Item, Raw, ScenarioError};
+use super::traits::RarePathOwner;
 use super::types::SettingsReader;
 use super::{Choice, Scenario};
 use crate::base::hash::stable_hash;
@@ -20,7 +22,7 @@ const VARY: &str = "@vary";
 /// The key that fixes the value of such an object.
 const DRAWN: &str = "@drawn";
 /// The key for the probabilities of rare paths.
-const RARE_PATHS: &str = "@rare_paths";
+pub const RARE_PATHS: &str = "@rare_paths";
 /// The JSON of that key if the seed draws them.
 const RANDOM: &str = "\"random\"";
 
@@ -275,13 +277,19 @@ pub fn to_rare_path_switch(scenario: &Scenario, until: Time) -> RarePathSwitch {
     RarePathSwitch::new(chances, scenario.seed, until)
 }
 
+/// Changes one setting of a protocol or a workload, and keeps the others as they are written.
+pub fn set_setting(choice: &mut Choice, key: &str, value: impl Serialize) {
+    let mut settings = parse(&choice.config);
+    settings.put_field(key, &serde_json::to_string(&value).expect("settings can be written as JSON"));
+    choice.config = Raw(settings.json());
+}
+
 /// Sets `@rare_paths` to "random", so that the seed draws the rare paths.
 /// A scenario that already has the key, or that runs an external program, is returned unchanged.
 pub fn with_random_rare_paths(mut scenario: Scenario) -> Scenario {
-    if scenario.program.is_none() && scenario.protocol.rare_path_chances().is_none() {
-        let mut settings = parse(&scenario.protocol.config);
-        settings.put_field(RARE_PATHS, RANDOM);
-        scenario.protocol.config = Raw(settings.json());
+    if scenario.traits.rare_paths != RarePathOwner::Nobody && scenario.protocol.rare_path_chances().is_none()
+    {
+        set_setting(&mut scenario.protocol, RARE_PATHS, "random");
     }
     scenario
 }

@@ -264,7 +264,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Records the start of the fault with this index, and applies it to the network, clocks, disks or hosts.
     /// A `Join` is not recorded: it only keeps its nodes down until they join.
     pub(super) fn begin_fault(&mut self, index: usize) {
-        let roles = RoleLayout::of::<N>(&self.config);
+        let roles = self.roles.clone();
         if let Some(roles) = &roles {
             bound_rate(&mut self.faults.all[index].fault, roles);
             if is_ruled_out(&self.faults.all[index], roles) {
@@ -346,7 +346,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns what a node loses in the crash with this index.
     fn choose_loss(&self, index: usize, id: NodeId) -> DataLoss {
-        let of_host = || find_host_faults(&RoleLayout::of::<N>(&self.config)?, id)?.crash;
+        let of_host = || find_host_faults(self.roles.as_ref()?, id)?.crash;
         self.faults.find_chosen_loss(index).or_else(of_host).unwrap_or(DataLoss::SomeUnsynced)
     }
 
@@ -356,7 +356,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
         let fault = self.faults.all[fault_index].clone();
-        let roles = RoleLayout::of::<N>(&self.config);
+        let roles = self.roles.clone();
         for id in fault.hosts_among(&self.env.members) {
             if !self.is_stopped() && roles.as_ref().is_none_or(|roles| self.hits(&fault.fault, roles, id)) {
                 action(self, id, &fault.fault);

@@ -86,6 +86,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Returns whether it checks any invariant that can fail.
+    pub(crate) fn can_break_invariant(&self) -> bool {
+        self.invariant_checks.as_ref().is_some_and(|checks| checks.invariants.borrow().can_fail())
+    }
+
     /// Continues the checks of another simulation, whose handlers this one has repeated.
     pub fn take_invariants_from(&mut self, other: &mut Sim<'_, N, W>) {
         self.invariant_checks = other.invariant_checks.take();

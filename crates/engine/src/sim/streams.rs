@@ -4,7 +4,8 @@
 //! This module runs no code of a node, and is compiled only for nodes that can have streams.
 
 use rumormill_node::node::streams::{
-    KernelOf, Output, Segment, SharedStack, Stack, StreamKernel, find_kernel, note_release,
+    KernelOf, Output, Segment, SharedStack, Stack, StreamKernel, as_segment, find_kernel, note_release,
+    to_message,
 };
 use rumormill_node::node::tcp::Peer;
 
@@ -31,7 +32,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Lets the kernel of a node that does not run handle a message. Returns whether it has done so.
     pub(super) fn offer_segment(&mut self, envelope: Envelope, message: &mut N::Message) -> bool {
         let Some(kernel) = self.find_stream_kernel(envelope.dst) else { return false };
-        let Some(segment) = (kernel.as_segment)(message) else { return false };
+        let Some(segment) = as_segment::<N>(message) else { return false };
         self.step_kernel(envelope.dst, &kernel, &mut |stack, now| {
             stack.receive_early(envelope.src, segment, now)
         });
@@ -100,7 +101,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if let NodeState::Up(node) = &self.hosts[id.index()].state {
                 note_release(node, id, to, &segment, self.now);
             }
-            let message = (kernel.to_message)(segment);
+            let message = to_message::<N>(segment);
             if to == id { self.send_to_itself(id, message) } else { self.send_owned(id, to, message) }
         }
         // The flush has replaced any timer that was meant to wake the tasks.
@@ -132,7 +133,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.network.begin_sends(self.now, may_repeat);
         }
         for (to, segment) in segments {
-            let message = (kernel.to_message)(segment);
+            let message = to_message::<N>(segment);
             if to == id {
                 self.send_to_itself(id, message);
             } else {
@@ -197,7 +198,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             attached.report_logs();
             attached
                 .observer
-                .see(self.now, &TraceEvent::Drop(envelope, Cause::Loss, &(kernel.to_message)(segment)));
+                .see(self.now, &TraceEvent::Drop(envelope, Cause::Loss, &to_message::<N>(segment)));
         }
     }
 

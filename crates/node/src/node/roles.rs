@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::hosted::{Hosted, Surroundings};
 use super::service::Answer;
-use super::streams::{KernelFinder, find_kernel, to_kernel_finder};
+use super::streams::{KernelFinder, StreamKernel, as_segment, find_kernel, to_kernel_finder, to_message};
 use super::{Ambient, Call, Context, Durability, Files, Invariants, Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
 
@@ -72,6 +72,13 @@ impl<A: Node + fmt::Debug, B: Node + fmt::Debug> fmt::Debug for Roles<A, B> {
 }
 
 impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = A::Message>> Roles<A, B> {
+    fn find_kernel(&self) -> Option<StreamKernel<<Self as Node>::Timer>> {
+        match &self.0 {
+            Either::First(first) => Some(find_kernel(&first.node)?.map_timer(Either::First)),
+            Either::Rest(rest) => Some(find_kernel(&rest.node)?.map_timer(Either::Rest)),
+        }
+    }
+
     /// Returns the members with the role `R` in ascending order, including those that are down. There is at
     /// least one.
     ///
@@ -121,13 +128,12 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     const FILES: Files = A::FILES.or(B::FILES);
     const AMBIENT: Ambient = A::AMBIENT.or(B::AMBIENT);
     const LIST_ROLES: Option<ListRoles<A::Config>> = Some(|config| Self::to_layout(config, 0));
+    // All roles have the same messages, so any with streams can convert them.
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
         match (A::FIND_STREAM_KERNEL, B::FIND_STREAM_KERNEL) {
+            (Some(_), _) => Some(to_kernel_finder(Self::find_kernel, as_segment::<A>, to_message::<A>)),
+            (None, Some(_)) => Some(to_kernel_finder(Self::find_kernel, as_segment::<B>, to_message::<B>)),
             (None, None) => None,
-            _ => Some(to_kernel_finder::<Self>(|roles| match &roles.0 {
-                Either::First(first) => Some(find_kernel(&first.node)?.map_timer(Either::First)),
-                Either::Rest(rest) => Some(find_kernel(&rest.node)?.map_timer(Either::Rest)),
-            })),
         };
 
     type Workload = A::Workload;

@@ -45,31 +45,37 @@ impl SharedStack {
     }
 }
 
-/// What the simulator needs to act for a node whose messages have the type `M`, and whose timers have `T`.
+/// What the simulator needs to act for a node whose timers have the type `T`.
 #[derive(Clone, Debug)]
-pub struct StreamKernel<M, T> {
+pub struct StreamKernel<T> {
     pub stack: SharedStack,
     /// The timer whose handler drives the stack, and wakes the tasks.
     pub timer: T,
-    pub as_segment: fn(&mut M) -> Option<&mut Segment>,
-    pub to_message: fn(Segment) -> M,
 }
 
-pub type KernelOf<N> = StreamKernel<<N as Node>::Message, <N as Node>::Timer>;
+pub type KernelOf<N> = StreamKernel<<N as Node>::Timer>;
 
 /// A function that returns the kernel of a node, unless its role has no streams.
 /// It is opaque, so that `Node` leads users to no other type of this module.
 pub struct KernelFinder<N: Node> {
     find: fn(&N) -> Option<KernelOf<N>>,
+    as_segment: AsSegment<N>,
+    to_message: fn(Segment) -> N::Message,
     on_release: ReleaseObserver<N>,
 }
+
+type AsSegment<N> = fn(&mut <N as Node>::Message) -> Option<&mut Segment>;
 
 /// A function that gets a node, and the sender, the receiver and the time of a segment that had to wait for
 /// the node's disk. The simulator sends such a segment outside any handler.
 type ReleaseObserver<N> = fn(&N, NodeId, NodeId, &Segment, Time);
 
-pub const fn to_kernel_finder<N: Node>(find: fn(&N) -> Option<KernelOf<N>>) -> KernelFinder<N> {
-    KernelFinder { find, on_release: |_, _, _, _, _| {} }
+pub const fn to_kernel_finder<N: Node>(
+    find: fn(&N) -> Option<KernelOf<N>>,
+    as_segment: AsSegment<N>,
+    to_message: fn(Segment) -> N::Message,
+) -> KernelFinder<N> {
+    KernelFinder { find, as_segment, to_message, on_release: |_, _, _, _, _| {} }
 }
 
 pub const fn with_release_observer<N: Node>(
@@ -89,9 +95,18 @@ pub fn find_kernel<N: Node>(node: &N) -> Option<KernelOf<N>> {
     (N::FIND_STREAM_KERNEL?.find)(node)
 }
 
-impl<M, T> StreamKernel<M, T> {
-    pub(crate) fn map_timer<U>(self, convert: fn(T) -> U) -> StreamKernel<M, U> {
-        let StreamKernel { stack, timer, as_segment, to_message } = self;
-        StreamKernel { stack, timer: convert(timer), as_segment, to_message }
+pub fn as_segment<N: Node>(message: &mut N::Message) -> Option<&mut Segment> {
+    (N::FIND_STREAM_KERNEL?.as_segment)(message)
+}
+
+/// # Panics
+/// If the node has no streams.
+pub fn to_message<N: Node>(segment: Segment) -> N::Message {
+    (N::FIND_STREAM_KERNEL.expect("only a node with streams sends segments").to_message)(segment)
+}
+
+impl<T> StreamKernel<T> {
+    pub fn map_timer<U>(self, convert: fn(T) -> U) -> StreamKernel<U> {
+        StreamKernel { stack: self.stack, timer: convert(self.timer) }
     }
 }

@@ -6,7 +6,9 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::panic::Location;
 
-use rumormill_engine::scenario::hosts::HOST_WORKLOAD;
+use std::sync::Arc;
+
+use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::HistoryIndex;
 use rumormill_engine::workload::load::Load;
 use rumormill_engine::workload::recovery::RecoveryPlan;
@@ -26,7 +28,8 @@ use crate::error::{Details, Error, Refusal};
 use crate::names::intern;
 use crate::outline::Outline;
 use crate::plan::END_OF_RUN;
-use crate::session::find_session;
+use crate::session::Session;
+use crate::session::link::Link;
 use crate::session::remedy::Remedy;
 
 /// Number of ids that are shuffled together. Values that grow with time would hide the bugs of code that
@@ -338,17 +341,30 @@ impl Failure {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Settings {
     #[serde(flatten)]
-    load: Load,
-    pub test: String,
+    pub load: Load,
+    #[serde(skip)]
+    pub session: Link<dyn Session>,
     /// Whether an error that only a wrong clock explains fails this run, so that its warning has a diagram.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub forbids_clock_errors: bool,
     /// Whether steps come in groups that begin at one instant.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    has_bursts: bool,
+    pub has_bursts: bool,
     /// The number of further steps that begin at one instant, on a host whose steps overlap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crowd: Option<usize>,
+}
+
+impl Settings {
+    /// Returns the settings of a load with so many steps per second.
+    pub fn with_load(rate: f64, time_limit: Span) -> Settings {
+        Settings { load: Load { rate, time_limit, ..Load::default() }, ..Settings::default() }
+    }
+
+    /// Returns those of a checked scenario, for a run of this session.
+    pub fn of_run(scenario: &Scenario, session: Arc<dyn Session>) -> Settings {
+        Settings { session: Link(Some(session)), ..scenario.workload_config::<Steps>() }
+    }
 }
 
 impl AsRef<Load> for Settings {
@@ -420,7 +436,7 @@ impl Interface for Steps {
 }
 
 impl Workload for Steps {
-    const NAME: &'static str = HOST_WORKLOAD;
+    const NAME: &'static str = "host-steps";
     const ABOUT: &'static str = "hosts take the steps of a test";
 
     type Config = Settings;
@@ -430,8 +446,7 @@ impl Workload for Steps {
     /// Draws the times of the load, and gives each operation a random step of a random host.
     /// The settings may then group the operations into bursts, and add a crowd.
     fn draw(settings: &Settings, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-        let session = find_session(&settings.test);
-        let outline = session.outline();
+        let outline = settings.session.outline();
         let mut choices = list_steps(outline);
         if choices.is_empty() {
             return Vec::new();

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use rumormill_node::node::wire::marks::MarkedBody;
+use rumormill_node::node::wire::marks::{MarkedBody, print_content};
 use rumormill_node::node::{Data, ErrorCode, Rejection};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -32,10 +32,10 @@ enum Refusal {
 impl<M: Data, Q: Data, A: Data> fmt::Debug for Packet<M, Q, A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Packet::Peer(message) => message.fmt(f),
-            Packet::Request(_, request) => request.fmt(f),
-            Packet::Response(_, response) => response.fmt(f),
-            Packet::Rejection(_, rejection) => rejection.fmt(f),
+            Packet::Peer(message) => print_content(message, f),
+            Packet::Request(_, request) => print_content(request, f),
+            Packet::Response(_, response) => print_content(response, f),
+            Packet::Rejection(_, rejection) => print_content(rejection, f),
         }
     }
 }

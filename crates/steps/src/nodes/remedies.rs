@@ -1,7 +1,7 @@
 //! Finds the calls that would excuse the failure of a test of nodes. The engine adds those that concern
 //! clocks, power losses and slow repairs.
 
-use crate::testing::strategy::test_search::TestSearch;
+use rumormill_engine::run::Protocol;
 use rumormill_engine::run::search::cures::{is_clean, with_longer_warmup};
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::thread_pool::lock;
@@ -10,14 +10,16 @@ use super::session::NodeSession;
 use crate::Promise;
 use crate::judge::workload::{Failure, FailureKind};
 use crate::session::remedy::{Remedy, find_failure};
+use crate::testing::search::Search;
+use crate::testing::test_failure::format_row;
 
 /// Returns a row for each remedy of a shrunk run.
-pub(super) fn describe_remedies(session: &NodeSession, search: &TestSearch, scenario: &Scenario) -> String {
-    let remedies = match find_failure(session, session.protocol, scenario) {
+pub(super) fn describe_remedies(session: &NodeSession, search: &Search<'_>, scenario: &Scenario) -> String {
+    let remedies = match find_failure(session, search.protocol, scenario) {
         Some(failure) => list_remedies(session, search, scenario, &failure),
         None => Vec::from_iter(has_lost_message(session).then_some(Remedy::PollInCheck)),
     };
-    remedies.iter().map(|remedy| format!("  note    {}\n", remedy.describe())).collect()
+    remedies.iter().map(|remedy| format_row("note", remedy.describe())).collect()
 }
 
 /// Returns whether the latest run has lost a message, and no client has a check in which it could poll.
@@ -29,7 +31,7 @@ fn has_lost_message(session: &NodeSession) -> bool {
 
 fn list_remedies(
     session: &NodeSession,
-    search: &TestSearch,
+    search: &Search<'_>,
     scenario: &Scenario,
     failure: &Failure,
 ) -> Vec<Remedy> {
@@ -38,14 +40,14 @@ fn list_remedies(
     }
 
     // Other timing cures many a shrunk run by chance. So if a whole run fails without faults, that is tried.
-    let protocol = session.protocol;
+    let protocol = search.protocol;
     let is_unknown = |failure: &Failure| failure.kind != FailureKind::Error;
-    if let Some(calm) = search.draw_calm(scenario.seed)
+    if let Some(calm) = search.plan().draw_calm(scenario.seed)
         && let Some(calm_failure) = find_failure(session, protocol, &calm)
         && (calm_failure.place == failure.place || (is_unknown(failure) && is_unknown(&calm_failure)))
     {
         let own = find_own_remedy(&calm_failure).filter(|remedy| remedy.cures(protocol, &calm));
-        return Vec::from_iter(find_remedy_without_faults(session, &calm).or(own));
+        return Vec::from_iter(find_remedy_without_faults(session, protocol, &calm).or(own));
     }
 
     let longer_wait = is_unknown(failure).then_some(Remedy::WithTimeout);
@@ -59,11 +61,15 @@ fn find_own_remedy(failure: &Failure) -> Option<Remedy> {
 }
 
 /// Returns a remedy for a run without faults that fails.
-fn find_remedy_without_faults(session: &NodeSession, calm: &Scenario) -> Option<Remedy> {
-    if is_clean(&session.protocol.run_for(&with_longer_warmup(calm), &[])) {
+fn find_remedy_without_faults(
+    session: &NodeSession,
+    protocol: &dyn Protocol,
+    calm: &Scenario,
+) -> Option<Remedy> {
+    if is_clean(&protocol.run_for(&with_longer_warmup(calm), &[])) {
         return Some(Remedy::Warmup);
     }
 
     let at_one_node = (0..session.node_count()).map(Remedy::At);
-    [Remedy::WithTimeout].into_iter().chain(at_one_node).find(|remedy| remedy.cures(session.protocol, calm))
+    [Remedy::WithTimeout].into_iter().chain(at_one_node).find(|remedy| remedy.cures(protocol, calm))
 }

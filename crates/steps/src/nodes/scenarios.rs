@@ -1,24 +1,33 @@
-//! The scenarios of a test of nodes. Their keys are no part of its interface.
+//! The scenarios of a test of nodes: what its file says, and the defaults for all that it leaves open.
 //!
 //! A step may ask any node, so its outcomes do not show how long a failover takes. As for hosts, the seeds
 //! have several paces instead. A built-in workload lets the engine measure the nodes.
 
-use rumormill_engine::run::read;
+use rumormill_engine::run::Protocol;
 use rumormill_engine::run::search::plan::Scenarios;
 use rumormill_engine::run::search::plan::focused_runs::FocusedRuns;
+use rumormill_engine::run::search::plan::loads::find_open_settings;
+use rumormill_engine::run::search::protocol::role_names::with_role_names;
 use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::document::Document;
-use rumormill_engine::scenario::hosts::{HOST_WORKLOAD, NODE_TEST_PROTOCOL};
+use rumormill_engine::scenario::document::{Document, Item, Raw, ScenarioError};
+use rumormill_engine::scenario::expect::Expect;
+use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_engine::scenario::traits::NODE_TEST_PROTOCOL;
+use rumormill_engine::scenario::variation::set_setting;
+use rumormill_engine::sim::active_faults::is_ruled_out;
+use rumormill_engine::sim::fault::{FaultKind, Group, Nemesis, NemesisKind, Partition};
+use rumormill_engine::sim::network::{Latency, NetworkConfig};
+use rumormill_engine::workload::Workload as _;
 use rumormill_engine::workload::load::Load;
-use rumormill_node::time::Span;
-use serde_json::{Map, Value, json};
+use rumormill_node::base::id::NodeSet;
+use rumormill_node::base::topology::Topology;
+use rumormill_node::time::{Span, Time};
 
-use super::session::NodeSession;
+use super::session::{NodeSession, RunSettings};
+use crate::Fault;
 use crate::fault::FaultSet as _;
-use crate::judge::workload::REQUEST_TIMEOUT;
-use crate::plan::DEFAULT_RECOVERY_TIME;
-use crate::{Fault, NetworkFault};
+use crate::judge::workload::{REQUEST_TIMEOUT, Steps};
 
 /// The times between two faults in milliseconds, each as often as it should be drawn. The first is the usual
 /// one.
@@ -30,208 +39,194 @@ const STEPS_PER_INTERVAL: f64 = 10.0;
 /// The time that the run which counts the copies of keys gets to spread them, besides the time to recover.
 const COUNTING_SETTLE: Span = Span::from_secs(60);
 
-/// The keys that a test takes from a scenario file: always, and with a built-in workload.
-const TAKEN_KEYS: [&str; 5] = ["network", "disk", "faults", "nemesis", "tolerates"];
-const WORKLOAD_KEYS: [&str; 5] = ["workload", "topology", "timeout", "may_retire", "must_answer"];
-/// The keys that say nothing about a run.
-const LABEL_KEYS: [&str; 4] = ["$schema", "format", "name", "about"];
+/// It is bounded, so that only a fault makes a message slow.
+const LATENCY: Latency = Latency::Uniform { min: Span::from_millis(1), max: Span::from_millis(20) };
+/// The latency that replaces a written network in a run without faults.
+const CALM_LATENCY: Latency = Latency::Constant(Span::from_millis(1));
+const SYNC_TIME: Latency = Latency::Constant(Span::from_millis(5));
 
-/// What a test takes from a scenario file.
-#[derive(Default)]
-pub(super) struct ScenarioKeys {
-    taken: Map<String, Value>,
-    pub(super) ignored: Vec<String>,
-    /// The length of the load, if the file lists faults, whose times need it.
-    time_limit: Option<Span>,
+/// Returns the scenario from which the search begins, and its open settings. `seed` is that of the test.
+///
+/// # Errors
+/// The first invalid value of the test's file, with its line.
+pub(super) fn draft(
+    session: &NodeSession,
+    protocol: &dyn Protocol,
+    seed: u64,
+) -> Result<(Scenario, OpenSettings), ScenarioError> {
+    // The file is read for the nodes alone, so that it can name no client.
+    let mut document = with_required_keys(session);
+    let mut scenario = ScenarioFile::read(&with_role_names(protocol, &document))?.scenario;
+    let open = find_open_settings(&document, &scenario);
+    fill_defaults(session, &mut scenario, open);
+
+    let ruled_out = scenario.faults.iter().position(|fault| is_ruled_out(fault, &session.layout));
+    if let Some(index) = ruled_out {
+        let text = "the test rules this fault out; remove it here, or from `without_faults`";
+        return Err(document.locate_error(ScenarioError::at(format!("faults.{index}"), text)));
+    }
+    if let Some(error) = scenario.find_error() {
+        return Err(document.locate_error(error));
+    }
+
+    if session.workload.is_none() {
+        add_clients(session, &mut scenario, seed);
+        scenario = to_paced(session, &scenario, open, PACES[0]);
+        document =
+            document.with_value(&format!("workload.{}", Steps::NAME), scenario.workload.config.0.clone());
+    }
+    Ok((protocol.in_full(&scenario, &document)?, open))
 }
 
-impl ScenarioKeys {
-    /// Reads a file for a test with this built-in workload, if it has one.
-    #[track_caller]
-    pub(super) fn read(text: &str, workload: Option<&str>) -> ScenarioKeys {
-        let document = match Document::parse("the scenario", text) {
-            Ok(document) => document,
-            Err(error) => panic!("{error}"),
-        };
-        let Ok(file) = serde_json::from_str::<Map<String, Value>>(&document.root().json()) else {
-            panic!("a scenario is a JSON object; pass its text, as from `include_str!`")
-        };
+/// Returns the file with the keys that each scenario needs. A test takes them from its calls.
+fn with_required_keys(session: &NodeSession) -> Document {
+    let NodeSession { name, outline, file, .. } = session;
+    let settings = RunSettings { network_faults: outline.name_network_faults(), ..RunSettings::default() };
+    let to_choice = |name: &str, settings: &str| format!(r#"{{ "{name}": {settings} }}"#);
 
-        let mut keys = ScenarioKeys { time_limit: find_time_limit(&file), ..ScenarioKeys::default() };
-        for (key, value) in file {
-            let is_for_workload = workload.is_some() && WORKLOAD_KEYS.contains(&&*key);
-            if TAKEN_KEYS.contains(&&*key) || is_for_workload {
-                keys.taken.insert(key, value);
-            } else if !LABEL_KEYS.contains(&&*key) {
-                keys.ignored.push(key);
-            }
+    let mut values = vec![
+        ("name", Raw::of_config(name).0),
+        ("nodes", session.node_count().to_string()),
+        ("protocol", to_choice(NODE_TEST_PROTOCOL, &Raw::of_config(&settings).0)),
+    ];
+    match session.workload {
+        Some(_) if file.has_key("workload") => {}
+        Some(workload) => values.push(("workload", to_choice(workload, "{}"))),
+        None => {
+            let load = file.find_load().map_or("{}".to_owned(), Item::json);
+            values.push(("workload", to_choice(Steps::NAME, &load)));
         }
-        keys
+    }
+    file.document
+        .with_values(&values.into_iter().map(|(key, json)| (key.to_owned(), json)).collect::<Vec<_>>())
+}
+
+/// Gives a scenario the test's own value for each key that its file lacks.
+fn fill_defaults(session: &NodeSession, scenario: &mut Scenario, open: OpenSettings) {
+    let file = &session.file;
+    if !file.has_key("network") {
+        scenario.network.latency = LATENCY;
+    }
+    if !file.has_key("disk") && session.syncs {
+        scenario.disk.sync = SYNC_TIME;
+    }
+    if !file.has_key("nemesis") {
+        scenario.nemesis = choose_nemesis(session, open);
     }
 
-    pub(super) fn has_key(&self, key: &str) -> bool {
-        self.taken.contains_key(key)
-    }
-
-    pub(super) fn has_faults(&self) -> bool {
-        self.has_key("faults") || self.has_key("nemesis")
-    }
-
-    /// Returns the number of nodes whose loss the file tolerates.
-    pub(super) fn find_tolerates(&self) -> Option<u32> {
-        serde_json::from_value(self.taken.get("tolerates")?.clone()).ok()
-    }
-
-    /// Returns a time that the file sets for its nemesis.
-    fn find_nemesis_time(&self, key: &str) -> Option<Span> {
-        serde_json::from_value(self.taken.get("nemesis")?[key].clone()).ok()
+    scenario.warmup = session.outline.warmup.into();
+    scenario.tolerates = scenario.tolerates.or(session.tolerates);
+    if let Some(limit) = session.recovery_limit.filter(|_| session.has_deadline()) {
+        scenario.settle = limit.into();
+        scenario.has_written_default_settle = true;
     }
 }
 
-/// Returns the length of the load of a file that lists faults: its own `time_limit`, or else the default.
-fn find_time_limit(file: &Map<String, Value>) -> Option<Span> {
-    let faults = file.get("faults")?.as_array()?;
-    if faults.is_empty() {
+/// Returns a nemesis with the faults that a test allows, if there are any.
+fn choose_nemesis(session: &NodeSession, open: OpenSettings) -> Option<Nemesis> {
+    use NemesisKind::{CrashAll, CrashInSync, KillAll, KillInSync, LongOutage, Reactive, SlowSync, Swarm};
+    let NodeSession { outline, syncs, .. } = session;
+    let allows = |fault| outline.roles.iter().any(|role| role.faults.contains(&fault));
+
+    // A long outage prolongs a run, which a fixed length rules out.
+    let mut kinds = outline.list_network_kinds();
+    kinds.retain(|kind| *kind != LongOutage || open.time_limit);
+    kinds.extend(Fault::ALL.into_iter().filter(|fault| allows(*fault)).filter_map(Fault::to_kind));
+
+    if allows(Fault::Crash) {
+        kinds.push(CrashAll);
+    }
+    if *syncs && allows(Fault::Crash) {
+        kinds.extend([CrashInSync, SlowSync]);
+    }
+    if *syncs && allows(Fault::Kill) {
+        kinds.extend([KillAll, KillInSync]);
+    }
+    if kinds.is_empty() {
         return None;
     }
 
-    let settings = file.get("workload").and_then(Value::as_object).and_then(|it| it.values().next());
-    let written = settings.and_then(|it| serde_json::from_value(it["time_limit"].clone()).ok());
-    Some(written.unwrap_or(Load::default().time_limit))
+    kinds.extend([Reactive, Swarm]);
+    Some(Nemesis { kinds, ..Nemesis::default() })
 }
 
-/// Returns the kinds of faults that a test allows, for its nemesis.
-fn list_kinds(session: &NodeSession) -> Vec<&'static str> {
-    let NodeSession { outline, syncs, file, .. } = session;
-    let allows = |fault| outline.roles.iter().any(|role| role.faults.contains(&fault));
+/// Adds the clients to a scenario of the nodes alone. Its listed faults keep to the nodes.
+fn add_clients(session: &NodeSession, scenario: &mut Scenario, seed: u64) {
+    let members = scenario.members();
+    for (ordinal, fault) in (0..).zip(&mut scenario.faults) {
+        *fault = fault.resolve(seed, &members, ordinal);
+        name_nodes(&mut fault.fault, &NodeSet::from_nodes(members.iter()));
+    }
 
-    let mut network_faults = outline.faults.clone();
-    if file.time_limit.is_some() {
-        network_faults.remove(&NetworkFault::LongOutage);
-    }
-    let mut kinds: Vec<_> = network_faults.iter().map(|fault| fault.as_kind()).collect();
-    kinds.extend(Fault::ALL.into_iter().filter(|fault| allows(*fault)).map(Fault::as_kind));
-
-    if allows(Fault::Crash) {
-        kinds.push("crash-all");
-    }
-    if *syncs && allows(Fault::Crash) {
-        kinds.extend(["crash-in-sync", "slow-sync"]);
-    }
-    if *syncs && allows(Fault::Kill) {
-        kinds.extend(["kill-all", "kill-in-sync"]);
-    }
-    if !kinds.is_empty() {
-        kinds.extend(["reactive", "swarm"]);
-    }
-    kinds
+    scenario.nodes = session.outline.hosts.len() as u32;
+    scenario.topology = Topology::Total;
+    scenario.timeout = REQUEST_TIMEOUT;
+    set_setting(&mut scenario.workload, "has_bursts", true);
 }
 
-/// Returns the scenario of a test, which leaves its load and its pace open.
-/// Its latency is bounded, so that only a fault makes a message slow.
-fn to_json(session: &NodeSession) -> Value {
-    let NodeSession { name, outline, .. } = session;
-    let kinds = list_kinds(session);
-    let network_faults: Vec<_> = outline.faults.iter().map(|fault| fault.as_kind()).collect();
-    let mut json = json!({
-        "name": name,
-        "nodes": outline.hosts.len(),
-        "protocol": { NODE_TEST_PROTOCOL: { "test": name, "network_faults": network_faults } },
-        "network": { "latency": { "uniform": { "min": "1ms", "max": "20ms" } } },
-        "warmup": Span::from(outline.warmup),
-        "nemesis": if kinds.is_empty() { Value::Null } else { json!({ "kinds": kinds }) },
-    });
-    if session.syncs {
-        json["disk"] = json!({ "sync": "5ms" });
-    }
-
-    if let Some(workload) = session.workload {
-        json["workload"] = json!({ workload: {} });
-    } else {
-        json["workload"] = json!({ HOST_WORKLOAD: { "test": name, "has_bursts": true } });
-        json["topology"] = json!("total");
-        json["timeout"] = json!(REQUEST_TIMEOUT);
-    }
-
-    for (key, value) in &session.file.taken {
-        json[key] = value.clone();
-    }
-    if let Some(count) = session.tolerates {
-        json["tolerates"] = json!(count);
-    }
-    apply_claims(session, &mut json);
-    json
-}
-
-/// Writes what a test demands and excuses today into one of its scenarios, which may be a saved one.
-pub(super) fn apply_claims(session: &NodeSession, json: &mut Value) {
-    if let Some(counts) = session.copy_counts.get() {
-        json["protocol"][NODE_TEST_PROTOCOL]["copy_counts"] = json!(counts);
-    }
-    for key in ["may_retire", "must_answer"] {
-        if let Some(value) = session.file.taken.get(key) {
-            json[key] = value.clone();
+/// Writes out which of these nodes a fault means by "rest", or by naming none.
+fn name_nodes(fault: &mut FaultKind, nodes: &NodeSet) {
+    match fault {
+        FaultKind::Partition(Partition::Groups(groups)) => {
+            let is_named =
+                |id| groups.iter().any(|group| matches!(group, Group::Nodes(set) if set.contains(id)));
+            let rest = NodeSet::from_nodes(nodes.iter().filter(|id| !is_named(*id)));
+            for group in groups.iter_mut().filter(|group| **group == Group::Rest) {
+                *group = Group::Nodes(rest.clone());
+            }
         }
+        FaultKind::Link(link) if link.between.is_none() => {
+            link.from.get_or_insert_with(|| nodes.clone());
+            link.to.get_or_insert_with(|| nodes.clone());
+        }
+        _ => {}
+    }
+}
+
+/// Returns a scenario with steps whose faults have this interval, as far as its settings are open.
+fn to_paced(session: &NodeSession, given: &Scenario, open: OpenSettings, interval_millis: u64) -> Scenario {
+    let mut scenario = given.clone();
+    let written = given.nemesis.as_ref();
+    let interval =
+        written.filter(|_| !open.interval).map_or(Span::from_millis(interval_millis), |it| it.interval);
+    let delay =
+        written.filter(|_| !open.delay).map_or(Span::from_nanos(interval.as_nanos() / 2), |it| it.delay);
+    if let Some(nemesis) = &mut scenario.nemesis {
+        nemesis.interval = interval;
+        nemesis.delay = delay;
     }
 
-    // The judge of steps knows the time to recover itself.
-    let recovery_time = session.outline.recovery_time;
-    if session.workload.is_some() && recovery_time > DEFAULT_RECOVERY_TIME {
-        json["settle"] = json!(Span::from(recovery_time));
+    if open.rate {
+        set_setting(&mut scenario.workload, "rate", STEPS_PER_INTERVAL / interval.as_secs_f64());
     }
-}
-
-fn set_load(json: &mut Value, rate: f64, time_limit: Span) {
-    let settings = &mut json["workload"][HOST_WORKLOAD];
-    settings["rate"] = json!(rate);
-    settings["time_limit"] = json!(time_limit);
-}
-
-/// Returns a scenario with steps whose faults have this interval, unless its file has one.
-fn to_paced(session: &NodeSession, interval_millis: u64) -> Value {
-    let file = &session.file;
-    let interval = file.find_nemesis_time("interval").unwrap_or(Span::from_millis(interval_millis));
-    let delay = file.find_nemesis_time("delay").unwrap_or(Span::from_nanos(interval.as_nanos() / 2));
-    let length = delay + Span::from_nanos(interval.as_nanos().saturating_mul(INTERVALS_PER_RUN));
-
-    let mut json = to_json(session);
-    set_load(&mut json, STEPS_PER_INTERVAL / interval.as_secs_f64(), file.time_limit.unwrap_or(length));
-    if let Some(nemesis) = json["nemesis"].as_object_mut() {
-        nemesis.insert("interval".to_owned(), json!(interval));
-        nemesis.insert("delay".to_owned(), json!(delay));
+    if session.file.find_load().is_none_or(|load| load.child("time_limit").is_none()) {
+        let paced = delay + Span::from_nanos(interval.as_nanos().saturating_mul(INTERVALS_PER_RUN));
+        let length = if open.time_limit { paced } else { measure_listed_faults(given).max(delay + delay) };
+        set_setting(&mut scenario.workload, "time_limit", length);
     }
-    json
+    scenario
 }
 
-fn to_scenario(session: &NodeSession, json: &Value) -> Scenario {
-    read(session.protocol, "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"))
-}
-
-/// Returns the text from which the search begins.
-pub(super) fn to_usual_text(session: &NodeSession) -> String {
-    let json = if session.workload.is_some() { to_json(session) } else { to_paced(session, PACES[0]) };
-    format!("{json:#}")
+/// Returns the length of a load that outlasts the listed faults. It is at least the default one.
+fn measure_listed_faults(scenario: &Scenario) -> Span {
+    let ends = scenario.faults.iter().map(|fault| {
+        fault.at + fault.lasts.filter(|length| *length != Span::FOREVER).unwrap_or(Span::from_secs(1))
+    });
+    let load_start = Time::ZERO + scenario.warmup;
+    ends.fold(load_start + Load::default().time_limit, Time::max).since(load_start)
 }
 
 /// Returns what the search of a test with steps draws from.
-pub(super) fn to_plan(session: &NodeSession) -> Scenarios {
-    let file = &session.file;
-    let variants = PACES.map(|pace| to_scenario(session, &to_paced(session, pace)));
-    let open = OpenSettings {
-        rate: true,
-        time_limit: file.time_limit.is_none(),
-        interval: file.find_nemesis_time("interval").is_none(),
-        delay: file.find_nemesis_time("delay").is_none(),
-        size: false,
-    };
+pub(super) fn to_plan(session: &NodeSession, given: &Scenario, open: OpenSettings) -> Scenarios {
+    let usual = Scenario { expect: Expect::default(), ..given.clone() };
     let focused = FocusedRuns {
-        calm: session.outline.has_steps().then(|| to_calm(session)),
-        stormy: variants[0].clone(),
+        calm: session.outline.has_steps().then(|| to_calm(session, &usual)),
+        stormy: usual.clone(),
         recovery_time: session.outline.recovery_time.into(),
     };
     Scenarios {
-        usual: variants[0].clone(),
-        variants: variants.into(),
+        variants: PACES.map(|pace| to_paced(session, &usual, open, pace)).into(),
+        usual,
         open,
         idle_cost: IdleCost::Low,
         clients: session.outline.list_clients(),
@@ -240,20 +235,49 @@ pub(super) fn to_plan(session: &NodeSession) -> Scenarios {
 }
 
 /// Returns a scenario without faults.
-fn to_calm(session: &NodeSession) -> Scenario {
-    let mut json = if session.workload.is_some() { to_json(session) } else { to_paced(session, PACES[0]) };
-    json["nemesis"] = Value::Null;
-    json["faults"] = json!([]);
+fn to_calm(session: &NodeSession, given: &Scenario) -> Scenario {
+    let mut calm = Scenario { nemesis: None, faults: Vec::new(), deviations: Vec::new(), ..given.clone() };
 
     // The network of a file counts as unreliable, so it would also excuse every unknown outcome.
     if session.file.has_key("network") {
-        json["network"] = json!({ "latency": "1ms" });
-        json["protocol"][NODE_TEST_PROTOCOL]["is_calm"] = json!(true);
+        calm.network = NetworkConfig { latency: CALM_LATENCY, ..NetworkConfig::default() };
+        set_setting(&mut calm.protocol, "is_calm", true);
     }
-    to_scenario(session, &json)
+    calm
 }
 
 /// Returns the run that shows how many nodes hold each key.
-pub(super) fn to_counting(session: &NodeSession) -> Scenario {
-    Scenario { settle: COUNTING_SETTLE + session.outline.recovery_time.into(), ..to_calm(session) }
+pub(super) fn to_counting(session: &NodeSession, given: &Scenario) -> Scenario {
+    Scenario { settle: COUNTING_SETTLE + session.outline.recovery_time.into(), ..to_calm(session, given) }
+}
+
+/// Writes into a scenario what that run has shown.
+pub(super) fn write_copy_counts(session: &NodeSession, scenario: &mut Scenario) {
+    if let Some(counts) = session.copy_counts.get() {
+        set_setting(&mut scenario.protocol, "copy_counts", counts);
+    }
+}
+
+/// Writes what a test demands and excuses today into a saved run, so that a cure also works for that run.
+/// `given` is the scenario of the test.
+pub(super) fn apply_claims(session: &NodeSession, given: &Scenario, saved: &mut Scenario) {
+    write_copy_counts(session, saved);
+    if session.has_deadline() {
+        saved.settle = given.settle;
+        saved.has_written_default_settle = given.has_written_default_settle;
+    }
+    if !saved.expect.bounds.is_empty() {
+        saved.expect = given.expect.clone();
+    }
+
+    saved.may_retire |= given.may_retire;
+    saved.must_answer = given.must_answer.or(saved.must_answer);
+    saved.order_dependence = given.order_dependence.or(saved.order_dependence);
+    saved.start_date = given.start_date.or(saved.start_date);
+    if session.file.has_key("timeout") {
+        saved.timeout = given.timeout;
+    }
+    if session.file.has_key("max_events") {
+        saved.max_events = given.max_events;
+    }
 }

@@ -1,75 +1,53 @@
-//! What all runs of a test of nodes share. It has no type of node, so the search is compiled once.
+//! What all runs of a test of nodes share. It has no type of node.
 
-use std::any::Any;
-use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
-use crate::testing::strategy::{Storms, storms};
-use rumormill_engine::run::{Protocol, of};
+use rumormill_engine::scenario::traits::{Patience, Traits, Wording};
 use rumormill_node::node::Files;
 use rumormill_node::node::program_disks::DataLoss;
 use rumormill_node::node::roles::layout::{HostFaults, RoleLayout, to_test_layout};
 use rumormill_node::{Members, Node};
 use serde::{Deserialize, Serialize};
 
-use super::Describe;
-use super::convergence::{Copies, SeenCopies};
-use super::machine::Machine;
-use super::scenarios::ScenarioKeys;
+use super::convergence::SeenCopies;
+use super::scenario_file::WrittenKeys;
 use super::sim::Sim;
 use crate::Fault;
 use crate::outline::{Outline, RoleOutline};
-use crate::process::progress::RunSlot;
 use crate::session::remedy::Remedy;
-use crate::session::{Findings, OpenSession, Session, find_typed_session};
+use crate::session::{Findings, Session};
 
 /// The settings of the protocol in a scenario. Those of the nodes come from the test, with their own type.
-#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Config {
-    test: String,
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct RunSettings {
     /// The faults of the network that the test allowed when this run was made.
-    #[serde(default)]
-    network_faults: Vec<String>,
+    pub(super) network_faults: Vec<String>,
     /// Whether a reliable network replaces that of the test's scenario file.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_calm: bool,
     /// For each call of `converges`, the fewest nodes that list a key in a run without faults.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    copy_counts: Vec<usize>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) copy_counts: Vec<usize>,
     /// The call that this run tries, before a report advises it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    remedy: Option<Remedy>,
-    #[serde(skip)]
-    run: RunSlot<dyn Any>,
-}
-
-impl Config {
-    /// Returns what the nodes of the run with these settings share. Its first node creates it.
-    pub(super) fn find_run<T: Any>(&self, create: impl FnOnce(Arc<NodeSession>) -> T) -> Rc<T> {
-        let run = self.run.0.get_or_init(|| Rc::new(create(find_typed_session(&self.test))));
-        Rc::clone(run).downcast().expect("all nodes of a run have one type")
-    }
-
-    pub(super) fn to_layout(&self) -> RoleLayout {
-        find_typed_session::<NodeSession>(&self.test).layout.clone()
-    }
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) remedy: Option<Remedy>,
 }
 
 pub(super) struct NodeSession {
     pub(super) name: String,
-    /// A [`Describe`] for the type of the nodes.
-    describe: Box<dyn Any + Send + Sync>,
     /// Its first role has the nodes.
     pub(super) outline: Outline,
     pub(super) findings: Findings,
     pub(super) layout: RoleLayout,
-    pub(super) protocol: &'static dyn Protocol,
-    pub(super) to_storms: fn(&str) -> Storms,
     /// The name of its built-in workload, or `None` if it has steps.
     pub(super) workload: Option<&'static str>,
     pub(super) syncs: bool,
     pub(super) tolerates: Option<u32>,
-    pub(super) file: ScenarioKeys,
+    /// The time of `recovers_within`, if the test has that call.
+    pub(super) recovery_limit: Option<Duration>,
+    pub(super) file: WrittenKeys,
     /// For each call of `converges` that has keys, how many nodes have listed them.
     pub(super) seen_copies: Vec<Option<Arc<SeenCopies>>>,
     /// What a run without faults has shown of that.
@@ -77,62 +55,48 @@ pub(super) struct NodeSession {
 }
 
 impl NodeSession {
-    /// Begins a session. If a test with the same name is running, this waits for its end.
-    ///
     /// # Panics
     /// If the test is not valid, or checks nothing.
     #[track_caller]
-    pub(super) fn open<N: Node>(name: &str, describe: Describe<N>) -> OpenSession<NodeSession> {
-        let sim = Sim::new(&describe);
+    pub(super) fn new<N: Node>(name: &str, mut sim: Sim<N>) -> NodeSession {
+        let file = WrittenKeys::read(sim.scenario.as_deref(), &sim.to_calls());
+        sim.plan.warmup = file.find_warmup().unwrap_or(sim.plan.warmup);
         let outline = Outline::of(&sim.plan);
         assert_checks_something(&sim, &outline);
 
-        let workload = sim.workload.map(|workload| workload.name);
-        let file = sim.scenario.as_deref().map(|text| ScenarioKeys::read(text, workload)).unwrap_or_default();
-        let layout = to_layout(&sim, &outline, &file);
-        if let Some(problem) = layout.find_problem(&Members::all(outline.hosts.len() as u32)) {
-            panic!("{problem}");
-        }
-
-        let session = NodeSession {
+        NodeSession {
             name: name.to_owned(),
-            describe: Box::new(describe),
+            layout: to_layout(&sim, &outline, &file),
             outline,
             findings: Findings::default(),
-            layout,
-            protocol: sim.workload.map_or(of::<Machine<N>>(), |workload| workload.protocol),
-            to_storms: sim.workload.map_or(storms::<Machine<N>>, |workload| workload.to_storms),
-            workload,
+            workload: sim.workload.map(|workload| workload.name),
             syncs: N::DURABILITY.needs_sync(),
             tolerates: sim.tolerates,
+            recovery_limit: sim.recovery_limit,
             file,
             seen_copies: sim.convergences.iter().map(|check| check.has_keys.then(Arc::default)).collect(),
             copy_counts: OnceLock::new(),
-        };
-        OpenSession::new(name, session)
+        }
     }
 
     pub(super) fn node_count(&self) -> u32 {
         self.outline.hosts.iter().filter(|host| host.role == 0).count() as u32
     }
 
-    /// Calls the closure of the test for a run with these settings.
-    pub(super) fn to_sim<N: Node>(&self, config: &Config) -> Sim<N> {
-        let mut sim = Sim::new(self.describe.downcast_ref().expect("a session has the type of its nodes"));
-        let is_same = Outline::of(&sim.plan) == self.outline;
-        assert!(is_same, "the closure of `Test::new` must add the same nodes, clients and steps in each run");
+    /// Returns whether the test limits the time between the faults and the final requests of a workload.
+    /// The judge of steps knows the time to recover itself.
+    pub(super) fn has_deadline(&self) -> bool {
+        self.workload.is_some() && (self.recovery_limit.is_some() || self.file.has_key("settle"))
+    }
 
-        for (index, (check, seen)) in sim.convergences.iter_mut().zip(&self.seen_copies).enumerate() {
-            let copy_count = config.copy_counts.get(index).copied().unwrap_or(0);
-            let node_count = self.node_count() as usize;
-            check.copies = seen.clone().map(|seen| Copies { copy_count, node_count, seen });
+    pub(super) fn to_traits(&self) -> Traits {
+        Traits {
+            has_steps: self.workload.is_none(),
+            patience: if self.has_deadline() { Patience::UntilSettled } else { Patience::Unlimited },
+            wording: Wording::NodeCalls,
+            own_folder: Some("node-failures"),
+            ..Traits::OF_NODES
         }
-
-        sim.mailbox.remedy.set(config.remedy);
-        for role in &mut sim.plan.roles {
-            role.reconnects |= config.remedy == Some(Remedy::Reconnect);
-        }
-        sim
     }
 }
 
@@ -151,7 +115,8 @@ fn assert_checks_something<N: Node>(sim: &Sim<N>, outline: &Outline) {
     );
 }
 
-fn to_layout<N: Node>(sim: &Sim<N>, outline: &Outline, file: &ScenarioKeys) -> RoleLayout {
+#[track_caller]
+fn to_layout<N: Node>(sim: &Sim<N>, outline: &Outline, file: &WrittenKeys) -> RoleLayout {
     // The faults of a scenario file need no `with_faults`.
     let nodes = &outline.roles[0];
     let allows = |fault| {
@@ -168,6 +133,10 @@ fn to_layout<N: Node>(sim: &Sim<N>, outline: &Outline, file: &ScenarioKeys) -> R
     for (plan, role) in sim.plan.roles.iter().zip(&outline.roles).skip(1) {
         let faults = to_host_faults(role, &|fault| role.faults.contains(&fault));
         layout.add_clients(role.name, plan.host_count as u32, faults);
+    }
+
+    if let Some(problem) = layout.find_problem(&Members::all(outline.hosts.len() as u32)) {
+        panic!("{problem}");
     }
     layout
 }

@@ -5,8 +5,6 @@ use std::marker::PhantomData;
 use std::rc::Rc;
 use std::time::Duration;
 
-use crate::testing::strategy::{Storms, storms};
-use rumormill_engine::run::{Protocol, of};
 use rumormill_engine::scenario::names::is_usable_name;
 use rumormill_engine::workload::{FaultClass, Workload};
 use rumormill_node::node::Files;
@@ -15,9 +13,11 @@ use rumormill_node::{Node, NodeId};
 use super::Describe;
 use super::client::{Client, Mailbox};
 use super::convergence::Convergence;
-use super::observed::Observed;
+use super::scenario_file::Calls;
+use super::subject::{ToSubject, with_clients, with_workload};
 use crate::names::assert_plain;
 use crate::plan::{Plan, RoleKind, RolePlan};
+use crate::session::ChannelPromise;
 use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
 
 /// The faults that a node has unless its test or its workload rules them out, each with its class.
@@ -45,6 +45,10 @@ pub struct Sim<N: Node> {
     pub(super) tolerates: Option<u32>,
     pub(super) scenario: Option<String>,
     pub(super) workload: Option<BuiltInWorkload>,
+    /// The times of `recovers_within` and `warmup`, if the test has these calls.
+    pub(super) recovery_limit: Option<Duration>,
+    warmup: Option<Duration>,
+    pub(super) to_subject: Option<ToSubject<N>>,
 }
 
 /// What a test needs of a workload, without its type.
@@ -52,13 +56,11 @@ pub struct Sim<N: Node> {
 pub(super) struct BuiltInWorkload {
     pub(super) name: &'static str,
     survives: &'static [FaultClass],
-    pub(super) protocol: &'static dyn Protocol,
-    pub(super) to_storms: fn(&str) -> Storms,
 }
 
 impl<N: Node> Sim<N> {
     /// Calls the closure of a test, and adds the faults that apply.
-    pub(super) fn new(describe: &Describe<N>) -> Sim<N> {
+    pub(super) fn new(describe: &Describe<N>, waived: &[ChannelPromise]) -> Sim<N> {
         let mut sim = Sim {
             plan: Plan::new(NETWORK_FAULTS.map(|(fault, _)| fault).into()),
             config: None,
@@ -67,11 +69,15 @@ impl<N: Node> Sim<N> {
             tolerates: None,
             scenario: None,
             workload: None,
+            recovery_limit: None,
+            warmup: None,
+            to_subject: None,
         };
         describe(&mut sim);
         assert!(sim.config.is_some(), "this test has no nodes; call `sim.nodes(count, settings)`");
 
         sim.add_default_faults();
+        sim.plan.waive(waived);
 
         // Clients have no time of their own in which to recover.
         let recovery_time = sim.plan.roles[0].recovery_time;
@@ -103,6 +109,23 @@ impl<N: Node> Sim<N> {
         self.config.as_ref().expect("a test has nodes")
     }
 
+    /// Returns the settings of the nodes, and the checks that they converge.
+    pub(super) fn into_nodes(self) -> (N::Config, Vec<Convergence<N>>) {
+        (self.config.expect("a test has nodes"), self.convergences)
+    }
+
+    /// Returns what a scenario file must not contradict.
+    pub(super) fn to_calls(&self) -> Calls {
+        Calls {
+            node_count: self.node_count(),
+            config: self.scenario.as_ref().and_then(|_| serde_json::to_value(self.config()).ok()),
+            has_workload: self.workload.is_some(),
+            tolerates: self.tolerates,
+            recovery_limit: self.recovery_limit,
+            warmup: self.warmup,
+        }
+    }
+
     pub(super) fn node_count(&self) -> u32 {
         self.plan.roles[0].host_count as u32
     }
@@ -113,12 +136,11 @@ impl<N: Node> Sim<N> {
     /// Shrinking removes the nodes to which nothing is sent, and `ctx.nodes()` then lacks them.
     ///
     /// # Panics
-    /// If `count` is 0, if the test has nodes already, or if they are async nodes with streams.
+    /// If `count` is 0, or if the test has nodes already.
     #[track_caller]
     pub fn nodes(&mut self, count: usize, config: N::Config) -> Nodes<'_, N> {
         assert!(self.config.is_none(), "call `nodes` only once; for several kinds of nodes, use `Roles`");
         assert!(count > 0, "a test needs a node; write a count of at least 1");
-        assert!(N::FIND_STREAM_KERNEL.is_none(), "a `Test` cannot run an async node; use `storms`");
 
         self.config = Some(config);
         for index in 0..count {
@@ -152,6 +174,7 @@ impl<N: Node> Sim<N> {
         for index in 0..count {
             self.plan.add_host(name, index);
         }
+        self.to_subject = Some(with_clients);
         let mailbox = Rc::clone(&self.mailbox);
         let start = async move |_| connect(Client::new(Rc::clone(&mailbox))).await;
         Clients {
@@ -166,12 +189,8 @@ impl<N: Node> Sim<N> {
     where
         N::Workload: Workload,
     {
-        self.workload = Some(BuiltInWorkload {
-            name: N::Workload::NAME,
-            survives: N::Workload::SURVIVES,
-            protocol: of::<Observed<N>>(),
-            to_storms: storms::<Observed<N>>,
-        });
+        self.workload = Some(BuiltInWorkload { name: N::Workload::NAME, survives: N::Workload::SURVIVES });
+        self.to_subject = Some(with_workload);
         self
     }
 
@@ -196,12 +215,14 @@ impl<N: Node> Sim<N> {
     /// Sets the time that the nodes get to start, before any step or fault. The default is 100 ms.
     pub fn warmup(&mut self, time: Duration) -> &mut Sim<N> {
         self.plan.warmup = time;
+        self.warmup = Some(time);
         self
     }
 
-    /// Takes the keys `network`, `disk`, `faults`, `nemesis` and `tolerates` from the text of a scenario
-    /// file, and with a [`workload`](Sim::workload) also `workload`, `topology`, `timeout`, `may_retire`
-    /// and `must_answer`. A pass names the keys that it has ignored.
+    /// Takes the network, the disk, the faults and other settings from the text of a scenario file, which may
+    /// leave out any key. Each key works, or the test is refused with its line. Listed faults hit only nodes.
+    ///
+    /// A test with clients takes fewer keys than one with a [`workload`](Sim::workload).
     pub fn scenario(&mut self, text: &str) -> &mut Sim<N> {
         self.scenario = Some(text.to_owned());
         self
@@ -257,9 +278,13 @@ impl<N: Node> Nodes<'_, N> {
 
     /// Says for how long after their start or the faults the nodes may still make steps fail.
     /// The default is 10 s. They also get as long as the faults have lasted. A longer time also extends the
-    /// wait for checks, convergence and a workload's last requests.
+    /// wait for checks and convergence.
+    ///
+    /// With a [`workload`](Sim::workload), this time is a deadline for its last requests and for convergence.
+    /// Without this call, these get about two minutes.
     pub fn recovers_within(self, time: Duration) -> Self {
         self.0.plan.roles[0].set_recovery_time(time);
+        self.0.recovery_limit = Some(self.0.plan.roles[0].recovery_time);
         self
     }
 

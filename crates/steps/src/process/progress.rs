@@ -1,10 +1,7 @@
-//! What the hosts of one run share about their steps, and where they find it.
+//! What the hosts of one run share about their steps.
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
-use std::fmt;
-use std::hash::{Hash, Hasher};
-use std::rc::Rc;
 
 use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::NodeId;
@@ -18,32 +15,6 @@ use crate::judge::causes::Causes;
 use crate::judge::delivery::Awaited;
 use crate::plan::Plan;
 use crate::session::step_counts::StepCounts;
-
-/// The place in the settings of a protocol at which the nodes of a run keep what they share.
-/// A clone of a slot is empty, so each run, which clones the settings, begins with an empty one.
-pub struct RunSlot<T: ?Sized>(pub OnceCell<Rc<T>>);
-
-impl<T: ?Sized> Default for RunSlot<T> {
-    fn default() -> RunSlot<T> {
-        RunSlot(OnceCell::new())
-    }
-}
-
-impl<T: ?Sized> Clone for RunSlot<T> {
-    fn clone(&self) -> RunSlot<T> {
-        RunSlot::default()
-    }
-}
-
-impl<T: ?Sized> Hash for RunSlot<T> {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
-}
-
-impl<T: ?Sized> fmt::Debug for RunSlot<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("RunSlot")
-    }
-}
 
 /// What a host still has to do at the [end](super::ending) of its run.
 #[derive(Clone, Copy, PartialEq)]

@@ -1,12 +1,12 @@
 //! The calls with which a test says that an error is expected, and the trial that shows whether one works.
 
+use rumormill_engine::run::Protocol;
 use rumormill_engine::run::search::cures::is_clean;
-use rumormill_engine::run::{Protocol, read};
 use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::variation::set_setting;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use super::Session;
 use crate::judge::workload::Failure;
@@ -45,14 +45,11 @@ impl Remedy {
             return true;
         }
 
-        let mut json: Value = serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON");
-        let settings = &mut json["protocol"][&scenario.protocol.name];
-        settings["remedy"] = json!(self);
+        let mut cured = scenario.clone();
+        set_setting(&mut cured.protocol, "remedy", self);
         if self == Remedy::WithoutCrashes {
-            settings["syncing_roles"] = json!([]);
+            set_setting(&mut cured.protocol, "syncing_roles", [(); 0]);
         }
-
-        let cured = read(protocol, "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"));
         is_clean(&protocol.run_for(&cured, &[]))
     }
 

@@ -138,7 +138,7 @@ fn check_unknown_seeds(protocol: &dyn Protocol, first: &Scenario, tally: &Tally)
 }
 
 /// Saves and shrinks a failing run, and returns its message.
-pub(super) fn shrink_and_describe(
+fn shrink_and_describe(
     protocol: &dyn Protocol,
     node_type: &str,
     scenario: &Scenario,

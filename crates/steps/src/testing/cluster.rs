@@ -34,13 +34,14 @@ use rumormill_engine::base::text::kebab;
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::log::LogQueue;
 use rumormill_engine::node::{LogLine, Node, RequestOf, ResponseOf, View};
+use rumormill_engine::run::execution::build::NodeSubject;
 use rumormill_engine::run::execution::supervision::Supervision;
 use rumormill_engine::run::search::protocol::{MissingDurable, of, read};
 use rumormill_engine::scenario::{MAX_NODES, Scenario};
 use rumormill_engine::sim::{Digest, Setup, Sim};
 use rumormill_engine::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, Workload};
 
-mod builder;
+pub(super) mod builder;
 mod faults;
 mod journal;
 mod messages;
@@ -91,6 +92,7 @@ type Simulation<'a, N> = Sim<'a, N, <<N as Node>::Workload as Workload>::Witness
 /// This lets a scenario file repeat them in the same order.
 pub struct Cluster<N: Node<Workload: Workload>> {
     sim: Simulation<'static, N>,
+    subject: NodeSubject<N>,
     journal: Journal<RequestOf<N>>,
     scenario: Scenario,
     /// What the scenario has drawn at the start.

@@ -9,7 +9,7 @@ use rumormill_engine::scenario::Scenario;
 /// Otherwise prints a warning for each such method, and returns them.
 #[track_caller]
 #[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
-pub(super) fn assert_durable(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<MissingDurable> {
+pub(crate) fn assert_durable(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<MissingDurable> {
     let all_missing = or_panic(check_durable(protocol, scenario));
     for missing in &all_missing {
         eprintln!("warning: no crash can be tested, because {missing}");

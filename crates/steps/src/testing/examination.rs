@@ -15,11 +15,10 @@ use super::unshrunk_file::{UnshrunkFile, remove_saved, to_note_path};
 use rumormill_engine::base::text::printable;
 use rumormill_engine::run::search::finding::Finding;
 use rumormill_engine::run::search::known_failures::KnownFailure;
-use rumormill_engine::run::search::protocol::{Protocol, read_file};
+use rumormill_engine::run::search::protocol::Protocol;
 use rumormill_engine::run::search::reduction::{FailingRun, Reduction, ReductionStage, StageLimit};
-use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
-use rumormill_engine::scenario::hosts::save_for_test;
+use rumormill_engine::scenario::traits::{save_for_test, to_failure_folder};
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::secret_variables::print_masked_note;
 
@@ -82,22 +81,21 @@ impl<'a> Examination<'a> {
         Some(Examination { reduction, first_file: FirstFile::Unshrunk(file), _unreported: Some(unreported) })
     }
 
-    /// Goes on reducing the saved failure of a `Test` with this path and text.
+    /// Goes on reducing the saved failure of a `Test` with this path and contents.
     /// Returns `None` unless its shrinking was cut short, and it still fails in the same way.
     pub fn resume(
         protocol: &'a dyn Protocol,
         path: &Path,
-        text: &str,
+        file: &ScenarioFile,
         limit: StageLimit<'_>,
     ) -> Option<Examination<'a>> {
-        let document = Document::parse("", text).ok()?;
-        let ScenarioFile { scenario, found, .. } = read_file(protocol, &document).ok()?;
+        let ScenarioFile { scenario, found, .. } = file;
 
         // The note has a line with the position, and one with the fingerprint. Either may be empty.
         let note = std::fs::read_to_string(to_note_path(&scenario.name, path)).ok()?;
         let (position, fingerprint) = note.split_once('\n')?;
 
-        let mut reduction = Reduction::confirm(protocol, &scenario, Verdict::Fail)?;
+        let mut reduction = Reduction::confirm(protocol, scenario, Verdict::Fail)?;
         if !fingerprint.is_empty() && reduction.fingerprint()? != fingerprint {
             return None;
         }
@@ -106,7 +104,7 @@ impl<'a> Examination<'a> {
         reduction.reduce(None, limit);
         Some(Examination {
             reduction,
-            first_file: FirstFile::Earlier(path.to_owned(), found),
+            first_file: FirstFile::Earlier(path.to_owned(), found.clone()),
             _unreported: None,
         })
     }
@@ -145,9 +143,10 @@ impl<'a> Examination<'a> {
             FirstFile::Earlier(_, found) => found.clone(),
         };
         let text = to_text(&Finding::new(*protocol, original, smallest, summary, &found).file);
-        let mut report = explain(*protocol, smallest, summary) + &save_for_test(&text, smallest);
+        let folder = to_failure_folder(smallest, protocol.node_type_name());
+        let mut report = explain(*protocol, smallest, summary) + &save_for_test(&text, &folder);
 
-        let path = text.to_path(&smallest.to_own_folder());
+        let path = text.to_path(&folder);
         let position_row = self.save_position(&path);
 
         // The larger run is removed only if the smaller one has been written. An unshrunk file removes itself

@@ -1,16 +1,18 @@
 //! Repeats the one saved run that the variable `RUMORMILL_REPLAY` names, in place of a test's own runs.
 //!
-//! The folder of the file decides which test owns it. That test always fails, so that its output is shown,
-//! and so that a forgotten variable does not give a green result.
+//! The test that owns the file always fails, so that its output is shown. Other tests are skipped, and a
+//! program that has only such tests fails at its end. So a forgotten variable gives no green result.
 
 use std::num::NonZeroU64;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::path::Path;
 
 use rumormill_harness::debugger::{has_stopped_in_debugger, stop_in_debugger};
-use rumormill_harness::failure_file::{FailureFile, format_path, to_test_folder, write_at_once};
+use rumormill_harness::failure_file::{FailureFile, format_path, write_at_once};
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
-use rumormill_harness::replay_request::{REPLAY_VARIABLE, ReplayRequest, format_replay_row};
+use rumormill_harness::replay_request::{
+    REPLAY_VARIABLE, ReplayRequest, demand_taker, format_replay_row, take_file,
+};
 
 use super::cluster::or_panic;
 use super::test_failure::describe_verdict;
@@ -21,12 +23,11 @@ use rumormill_engine::run::search::protocol::role_names::show_role_names;
 use rumormill_engine::run::search::protocol::{Protocol, read};
 use rumormill_engine::run::search::retest::expect_pass;
 use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::traits::to_failure_folder;
 use rumormill_engine::watch::breakpoint::Breakpoint;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::secret_variables::mask_text;
-
-/// Whether a test of this process has taken the file. A search and a retest often both own it.
-static IS_TAKEN: AtomicBool = AtomicBool::new(false);
 
 /// What a test does after [`replay_or_skip`] has returned.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,14 +39,14 @@ pub(super) enum TestMode {
     Skip,
 }
 
-/// Obeys the variable in the test of a scenario, which owns the folder in which it saves its failures.
+/// Obeys the variable in the test of a scenario.
 ///
 /// # Panics
-/// With the report of the run if the test owns the file, and if the variable is invalid.
+/// With the report of the run if the test takes the file, and if the variable is invalid.
 #[track_caller]
 pub(super) fn replay_or_skip(protocol: &dyn Protocol, scenario: &Scenario) -> TestMode {
-    let folder = to_test_folder(protocol.node_type_name(), &scenario.name);
-    replay_or_skip_folder(protocol, &folder, &|request| request.is_below_any(&folder))
+    let folder = to_failure_folder(scenario, protocol.node_type_name());
+    replay_or_skip_folder(protocol, &folder, &|request| is_own_file(request, scenario, &folder))
 }
 
 /// Like [`replay_or_skip`], with another rule for the files that the test owns. `folder` names the test.
@@ -56,51 +57,72 @@ pub(super) fn replay_or_skip_folder(
     is_owned: &dyn Fn(&ReplayRequest) -> bool,
 ) -> TestMode {
     let Some(request) = or_panic(ReplayRequest::read()) else { return TestMode::Run };
-    let reason = if is_owned(&request) {
-        replay_unless_taken(protocol, &request);
-        "which another test repeats"
-    } else {
-        "which is not in that folder"
-    };
-
-    print_note(&format!(
-        "skipped the test of {}, which proves nothing: {REPLAY_VARIABLE} names a file, {reason}",
-        printable(folder)
-    ));
+    assert!(!take_or_skip(folder, || is_owned(&request)), "{}", read_and_replay(protocol, &request));
     TestMode::Skip
 }
 
 /// Obeys the variable in a test that cannot be skipped, because proptest runs it.
 #[cfg(feature = "proptest")]
 pub(super) fn replay_if_owned(protocol: &dyn Protocol, scenario: &Scenario) {
-    if let Some(request) = or_panic(ReplayRequest::read())
-        && request.is_below_any(&to_test_folder(protocol.node_type_name(), &scenario.name))
-    {
-        replay_unless_taken(protocol, &request);
-    }
+    let Some(request) = or_panic(ReplayRequest::read()) else { return };
+    let folder = to_failure_folder(scenario, protocol.node_type_name());
+    let is_taken = is_own_file(&request, scenario, &folder) && take_file();
+    assert!(!is_taken, "{}", read_and_replay(protocol, &request));
+    demand_taker();
 }
 
-/// Repeats the file and panics with its report, unless another test has taken it.
-#[track_caller]
-fn replay_unless_taken(protocol: &dyn Protocol, request: &ReplayRequest) {
-    if IS_TAKEN.swap(true, Ordering::Relaxed) {
-        return;
+/// Returns whether a file belongs to the test of a scenario, which saves its failures in this folder.
+pub(super) fn is_own_file(request: &ReplayRequest, scenario: &Scenario, folder: &str) -> bool {
+    if request.is_below_any(folder) {
+        return true;
+    }
+    // Tests of other nodes may have a scenario with the same name, and so a folder that ends alike.
+    if request.path.parent().and_then(Path::file_name) == Path::new(folder).file_name() {
+        return false;
     }
 
-    let report = match std::fs::read_to_string(&request.path) {
-        Ok(text) => replay(protocol, request, &text),
-        Err(error) => format!("{REPLAY_VARIABLE}: {}: {error}\n", format_path(&request.path)),
+    // A copy elsewhere names its test.
+    let text = std::fs::read_to_string(&request.path).unwrap_or_default();
+    let Ok(document) = Document::parse("", &text) else { return false };
+    let has_protocol =
+        document.root().child("protocol").is_some_and(|it| it.keys() == [&*scenario.protocol.name]);
+    has_protocol
+        && document.get::<String>("name").is_some_and(|name| name.is_ok_and(|it| it == scenario.name))
+}
+
+/// Returns whether the test with this folder must repeat the file. Otherwise notes that it is skipped.
+pub(super) fn take_or_skip(folder: &str, is_owned: impl FnOnce() -> bool) -> bool {
+    let reason = if !is_owned() {
+        "which is not in that folder"
+    } else if take_file() {
+        return true;
+    } else {
+        "which another test repeats"
     };
-    panic!("{}", mask_text(&report));
+
+    demand_taker();
+    print_note(&format!(
+        "skipped the test of {}, which proves nothing: {REPLAY_VARIABLE} names a file, {reason}",
+        printable(folder)
+    ));
+    false
+}
+
+/// Repeats a file that is a whole scenario, and returns the message with which its test fails.
+pub(super) fn read_and_replay(protocol: &dyn Protocol, request: &ReplayRequest) -> String {
+    let text = match std::fs::read_to_string(&request.path) {
+        Ok(text) => text,
+        Err(error) => return format!("{REPLAY_VARIABLE}: {}: {error}\n", format_path(&request.path)),
+    };
+    match read(protocol, &request.path.to_string_lossy(), &text) {
+        Ok(scenario) => replay(protocol, request, scenario),
+        Err(error) => format!("{REPLAY_VARIABLE} names a file that this test cannot run:\n{error}\n"),
+    }
 }
 
 /// Makes the run of a request on the calling thread, and returns the message with which its test fails.
-/// `text` is the content of the file. The message has no diagram, because that takes further runs.
-pub fn replay(protocol: &dyn Protocol, request: &ReplayRequest, text: &str) -> String {
-    let mut scenario = match read(protocol, &request.path.to_string_lossy(), text) {
-        Ok(scenario) => scenario,
-        Err(error) => return format!("{REPLAY_VARIABLE} names a file that this test cannot run:\n{error}\n"),
-    };
+/// The message has no diagram, because that takes further runs.
+pub(super) fn replay(protocol: &dyn Protocol, request: &ReplayRequest, mut scenario: Scenario) -> String {
     scenario.expect = expect_pass(&scenario.expect);
 
     // On a quiet thread, the verdict gets the location of a panic, but its stack is not printed.
@@ -120,9 +142,9 @@ pub fn replay(protocol: &dyn Protocol, request: &ReplayRequest, text: &str) -> S
     } else {
         report += &describe_verdict(&scenario, &summary);
     }
-    format!(
+    mask_text(&format!(
         "{report}\n\n{rows}  note    this test has made only the saved run. To test a fix, unset {REPLAY_VARIABLE}\n"
-    )
+    ))
 }
 
 fn wants_backtrace() -> bool {
@@ -141,7 +163,7 @@ fn stop_before_event(number: NonZeroU64) {
 /// that repeats it. The path ends in the folder of its test, which therefore owns it.
 pub(super) fn save_for_replay(protocol: &dyn Protocol, scenario: &Scenario) -> String {
     let file = FailureFile::new(scenario.to_concise_json());
-    let folder = to_test_folder(protocol.node_type_name(), &scenario.name);
+    let folder = to_failure_folder(scenario, protocol.node_type_name());
     let path = find_run_folder().join(file.to_path(&folder));
     _ = write_at_once(&path, file.json.as_bytes());
     format_replay_row(&path)

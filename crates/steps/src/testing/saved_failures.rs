@@ -183,7 +183,7 @@ fn retest_file(protocol: &dyn Protocol, path: &Path) -> Result<Outcome, String> 
 }
 
 fn describe_outdated(reason: &str) -> String {
-    format!("{CANNOT_RUN}: {reason}.\nIf the file is outdated, update or remove it.\n\n")
+    format!("{CANNOT_RUN}: {reason}.\nAdapt the file or the nodes.\n\n")
 }
 
 fn note_untested(name: &str, reason: &str) {
@@ -193,7 +193,9 @@ fn note_untested(name: &str, reason: &str) {
 pub(super) struct SavedFailure<'a> {
     protocol: &'a dyn Protocol,
     document: Document,
-    pub(super) file: ScenarioFile,
+    file: ScenarioFile,
+    /// The name of each node that the cluster has today. It may have grown since the file was saved.
+    all_names: Vec<String>,
 }
 
 /// The result of a retest.
@@ -210,28 +212,38 @@ pub(super) enum Outcome {
 }
 
 impl<'a> SavedFailure<'a> {
-    pub(super) fn read(
-        protocol: &'a dyn Protocol,
-        name: &str,
-        text: &str,
-    ) -> Result<SavedFailure<'a>, ScenarioError> {
+    fn read(protocol: &'a dyn Protocol, name: &str, text: &str) -> Result<SavedFailure<'a>, ScenarioError> {
         let document = Document::parse(name, text)?;
-        Ok(SavedFailure { protocol, file: read_file(protocol, &document)?, document })
+        let file = read_file(protocol, &document)?;
+        Ok(SavedFailure { protocol, all_names: file.scenario.names.clone(), file, document })
+    }
+
+    /// Returns the saved failure of a test with the scenario `given`, which has checked the file.
+    pub(super) fn of_test(
+        protocol: &'a dyn Protocol,
+        file: ScenarioFile,
+        given: &Scenario,
+    ) -> SavedFailure<'a> {
+        SavedFailure { protocol, document: file.to_document(), file, all_names: given.names.clone() }
     }
 
     /// `keep_going` gets the number of neighbours so far, and ends the retest by returning `false`.
     pub(super) fn retest(&self, keep_going: &dyn Fn(u64) -> bool) -> Outcome {
-        let SavedFailure { protocol, ref document, ref file } = *self;
+        let SavedFailure { protocol, ref document, ref file, ref all_names } = *self;
         let _quiet = QuietThread::begin();
         let own = AnsweredRun::run(protocol, protocol, &file.scenario, None);
 
         // A fix may let a node send to one that shrinking has removed. Its written edges cannot be restored.
-        let can_restore = !file.scenario.absent.is_empty() && file.scenario.edges.is_none();
+        let whole_count = file.scenario.nodes.max(all_names.len() as u32);
+        let can_restore =
+            file.scenario.members().present_count() < whole_count && file.scenario.edges.is_none();
         let may_need_nodes = can_restore && own.summary.find_unsafe_problem().is_none();
         if may_need_nodes && lacks_receivers(&file.scenario, &own.summary) {
-            let scenario = with_all_nodes(&file.scenario);
+            let scenario =
+                Scenario { nodes: whole_count, names: all_names.clone(), ..with_all_nodes(&file.scenario) };
             let file = ScenarioFile { scenario, ..file.clone() };
-            return SavedFailure { protocol, document: document.clone(), file }.retest(keep_going);
+            return SavedFailure { protocol, document: document.clone(), file, all_names: Vec::new() }
+                .retest(keep_going);
         }
 
         let effort = Effort { runs: None, jobs: 1 };
@@ -274,4 +286,27 @@ fn to_pass(protocol: &dyn Protocol, document: &Document, scenario: &Scenario, su
         return Outcome::Untested("the judge has no verdict".to_owned());
     }
     Outcome::Fixed
+}
+
+#[cfg(test)]
+mod tests {
+    use rumormill_engine::run::of;
+    use rumormill_protocols::echo::Echoer;
+
+    use super::*;
+
+    #[test]
+    fn a_file_counts_although_the_budget_leaves_steps_untried() {
+        const FILE: &str = r#"{
+            "name": "x", "nodes": 1, "protocol": { "echo": {} },
+            "workload": { "echo": { "rate": 20.0, "time_limit": "1s" } },
+            "faults": [{ "at": "500ms", "for": "200ms", "fault": { "pause": ["n0"] } }],
+            "anchors": [{
+                "fault": "500ms", "task": "echo", "repetition": 1, "step": "node has answered", "number": 1,
+                "node": "n0", "delay": "1ns"
+            }]
+        }"#;
+        let saved = SavedFailure::read(of::<Echoer>(), "the file", FILE).unwrap();
+        assert!(matches!(saved.retest(&|_| false), Outcome::Fixed));
+    }
 }

@@ -1,83 +1,55 @@
-//! The property test of a scenario: draws storms, runs them within a budget, and shrinks one that fails.
+//! The property test of a scenario: a short way to make a test, and a strategy of proptest.
 
 use std::fmt;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Mutex, OnceLock};
 
-use rumormill_harness::abandonment::has_abandoned_run;
+use rumormill_engine::base::text::{format_count, printable};
+use rumormill_engine::node::Node;
+use rumormill_engine::run::search::explicit::explicit_schedule;
+use rumormill_engine::run::search::plan::loads::find_open_settings;
+use rumormill_engine::run::search::plan::variety::{OpenCluster, describe_clusters};
+use rumormill_engine::run::search::protocol::of;
+use rumormill_engine::run::search::reduction::{FailingRun, StageLimit};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::workload::{FaultClass, Workload};
 use rumormill_harness::allowance::Allowance;
+use rumormill_harness::output::print_note;
 use rumormill_harness::overflow_checks;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
 
-use super::assertions::shrink_and_describe;
 use super::cluster::or_panic;
-use super::examination::{Examination, ReportedFailure, limit_by_budget};
+use super::driver::{Conclusion, Pass, TestError, TestKind, check};
+use super::examination::{Examination, ReportedFailure};
+use super::search::Search;
+use super::search::verdicts::StormVerdict;
 use super::test_failure::{FailureMessage, describe_unknown};
-use rumormill_engine::base::text::printable;
-use rumormill_engine::node::Node;
-use rumormill_engine::run::judging::summary::is_failure;
-use rumormill_engine::run::judging::warnings::groups::Addition;
-use rumormill_engine::run::search::determinism::check_scenario;
-use rumormill_engine::run::search::explicit::explicit_schedule;
-use rumormill_engine::run::search::plan::Plan;
-use rumormill_engine::run::search::plan::loads::find_open_settings;
-use rumormill_engine::run::search::plan::variety::OpenCluster;
-use rumormill_engine::run::search::protocol::of;
-use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::search::retest::expect_pass;
-use rumormill_engine::run::search::walks::OpenSettings;
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::document::Document;
-use rumormill_engine::scenario::expect::Expect;
-use rumormill_engine::workload::{FaultClass, Verdict, Workload};
+use crate::session::Session;
 
-mod assertions;
 mod defaults;
-pub mod further_failures;
 #[cfg(feature = "proptest")]
 mod properties;
 mod storm;
-pub mod test_search;
-mod verdicts;
-#[cfg(feature = "proptest")]
-mod without_walks;
 
-use defaults::{Defaults, NodeTraits, STEADY_NOTE};
+use defaults::{NodeTraits, choose_nemesis};
 #[cfg(feature = "proptest")]
 pub use properties::StormTree;
 pub use rumormill_harness::allowance::Budget;
 pub use storm::Storm;
-use verdicts::{Cases, JudgedCase, StormVerdict};
-
-const OWN_RUN: &str =
-    "in the scenario's own run, to which its bounds apply. Remove a bound that is out of date";
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
-    checks_determinism: bool,
+    search: Search<'static>,
+    /// A storm with the given scenario.
+    template: Storm,
+    survives: Vec<FaultClass>,
     has_walks: bool,
     /// Whether the first storm prints what all of them leave out, because proptest does not say when a test
     /// ends.
     notes_omissions: bool,
     is_first_storm: AtomicBool,
-    /// The scenario before its random choices are made.
-    template: Storm,
-    open: OpenSettings,
-    /// The second number of nodes, if the scenario leaves that open.
-    larger_count: Option<u32>,
-    survives: Vec<FaultClass>,
-    /// The scenario as it was written, if it has bounds. They apply only to that run.
-    bounded: Option<Scenario>,
-    /// Only a test with walks has a plan, and counts its cases.
-    plan: OnceLock<Plan>,
-    cases: Mutex<Cases>,
-    /// Draws a further run for a case. Only tests of hosts have one.
-    draw_further_run: Option<DrawFurtherRun>,
 }
-
-/// Gets the usual scenario and a seed, and returns the further run that belongs to its case, if any.
-type DrawFurtherRun = fn(&Scenario, u64) -> Option<Scenario>;
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
 /// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
@@ -97,36 +69,107 @@ type DrawFurtherRun = fn(&Scenario, u64) -> Option<Scenario>;
 /// Also if its faults need a durable state for which the node has no method.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
-    let document = or_panic(Document::parse("the scenario", scenario));
-    let cluster = OpenCluster::find(of::<N>(), &document);
-    let mut template = Storm::from_document::<N>(cluster.as_ref().map_or(&document, |open| &open.document));
-    let open = find_open_settings(scenario, &template.scenario);
-    let has_bounds = !expect_pass(&template.scenario.expect).bounds.is_empty();
-    let bounded = has_bounds.then(|| template.scenario.clone());
-
-    let traits = NodeTraits::of::<N>();
-    template.defaults = Defaults::add_to(&mut template.scenario, scenario, template.protocol, &traits, open);
-    Storms {
-        open,
-        larger_count: cluster.and_then(|open| open.larger_count),
-        template,
-        survives: traits.survives,
-        bounded,
-        checks_determinism: true,
-        has_walks: false,
-        is_first_storm: AtomicBool::new(true),
-        notes_omissions: true,
-        plan: OnceLock::new(),
-        cases: Mutex::default(),
-        draw_further_run: None,
-    }
+    let written = or_panic(Document::parse("the scenario", scenario));
+    let cluster = OpenCluster::find(of::<N>(), &written);
+    let template = Storm::from_document::<N>(cluster.as_ref().map_or(&written, |open| &open.document));
+    Storms::new(template, &written, cluster.and_then(|open| open.larger_count), NodeTraits::of::<N>())
 }
 
 impl Storms {
+    fn new(mut template: Storm, written: &Document, larger_count: Option<u32>, traits: NodeTraits) -> Storms {
+        let open = find_open_settings(written, &template.scenario);
+        let mut search = Search::new(template.protocol, template.scenario.clone(), open);
+        search.larger_count = larger_count;
+        search.determinism_check = Some(template.ambient);
+
+        template.has_default_nemesis = written.root().child("nemesis").is_none();
+        if template.has_default_nemesis {
+            search.given.nemesis = choose_nemesis(template.protocol, &search.given, &traits, open);
+        }
+        Storms {
+            search,
+            template,
+            survives: traits.survives,
+            has_walks: false,
+            notes_omissions: true,
+            is_first_storm: AtomicBool::new(true),
+        }
+    }
+
     /// Turns off the extra runs that check whether the nodes are deterministic.
     #[must_use]
-    pub fn once(self) -> Storms {
-        Storms { checks_determinism: false, ..self }
+    pub fn once(mut self) -> Storms {
+        self.search.determinism_check = None;
+        self
+    }
+
+    /// Searches for a failure as a hunt does, on all cores, and asserts that there is none.
+    /// This is a whole property test:
+    ///
+    /// ```
+    /// # use rumormill::protocol::gossip::Gossip as MyNode;
+    /// # const SCENARIO: &str = r#"{ "name": "x", "nodes": 3, "protocol": { "gossip": {} },
+    /// #     "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } } }"#;
+    /// use rumormill::strategy::{Budget, storms};
+    ///
+    /// storms::<MyNode>(SCENARIO).assert_pass_within(Budget::Cases(5));
+    /// ```
+    ///
+    /// Each test tries new seeds, unless the variable `PROPTEST_RNG_SEED` fixes them. The variable
+    /// `PROPTEST_CASES` replaces the budget. A pass prints what was tried and left out, the share of
+    /// successful requests, the faults, each `sometimes` condition that never held, the
+    /// warnings of its runs, and what they were forgiven.
+    ///
+    /// With the variable `RUMORMILL_REPLAY=FILE` or `FILE:EVENT`, the test does not search. If the file is
+    /// one of its saved failures or a copy, it repeats that run on its own thread, stops a debugger before that event,
+    /// and fails. Otherwise it is skipped with a note.
+    ///
+    /// # Panics
+    /// - If the scenario's own run misses a bound in `expect`.
+    /// - If a run fails. It is saved at once below `failures/`, where
+    ///   [`assert_all_fixed`](crate::testing::assert_all_fixed) finds it, and then replaced by a shrunk one.
+    ///   The message has its diagram. Shrinking gets the rest of a budget of seconds. If little is left, it
+    ///   gets half of the budget, up to 15 s.
+    ///   The test then looks for further bugs with a tenth of its budget, and the message has all reports.
+    /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
+    ///   them too little to judge, and one in a hundred may have no verdict for another reason.
+    /// - If a type of request has never succeeded, or no run has lost a node despite `tolerates`.
+    /// - If the nodes are not deterministic, or the budget is 0.
+    #[track_caller]
+    pub fn assert_pass_within(self, budget: Budget) {
+        if let Some(note) = or_panic(check(&ScenarioTest(&self), &self.search, budget)) {
+            print_note(&note);
+        }
+    }
+
+    /// Says what a test that has passed has tried and left out.
+    fn to_pass(&self) -> Pass {
+        let cases = lock(&self.search.cases);
+        let mut tried = format!("passed {}", format_count(cases.tally.runs, "case"));
+        tried += &format!(" with {}", format_count(cases.walk_count, "short run"));
+        tried += &format!(" on {}", describe_clusters(&self.search.given, self.search.larger_count));
+        if cases.tally.unknown > 0 {
+            tried += &format!(", but {} had no verdict", format_count(cases.tally.unknown, "case"));
+        }
+        Pass { tried, untried: self.describe_omissions(), ..Pass::default() }
+    }
+
+    /// Lists what a test with walks leaves out, if anything.
+    fn describe_omissions(&self) -> Option<String> {
+        let mut facts = Vec::new();
+        for omission in self.search.plan().list_omissions(&self.survives) {
+            facts.push(format!("{} ({})", omission.name(), omission.explain()));
+        }
+        if !self.template.protocol.has_overflow_checks() {
+            facts.push(overflow_checks::describe_omission());
+        }
+        if facts.is_empty() { None } else { Some(facts.join(" · ")) }
+    }
+
+    /// Returns the storm of a scenario, with its faults written out.
+    fn to_storm(&self, scenario: &Scenario, verdict: Option<StormVerdict>) -> Storm {
+        let _quiet = QuietThread::begin();
+        Storm { verdict, ..self.template.with_scenario(explicit_schedule(self.template.protocol, scenario)) }
     }
 }
 
@@ -136,158 +179,144 @@ impl fmt::Debug for Storms {
     }
 }
 
-impl Storms {
-    /// Returns the plan. The first call measures the nodes.
-    fn plan(&self) -> &Plan {
-        self.plan.get_or_init(|| {
-            let _quiet = QuietThread::begin();
-            let Storm { protocol, scenario, .. } = &self.template;
-            let scenario = Scenario { expect: Expect::default(), ..scenario.clone() };
-            Plan::new(*protocol, &scenario, self.open).with_larger_count(self.larger_count)
-        })
-    }
+/// Storms as the driver sees them. Their failures are whole scenarios, with settings that may differ from
+/// those of the test, so `assert_all_fixed` retests them.
+struct ScenarioTest<'a>(&'a Storms);
 
-    /// Makes the scenario's own run if that has bounds. The error is the message with which the test fails.
-    fn check_bounds(&self) -> Result<(), String> {
-        let Some(scenario) = &self.bounded else { return Ok(()) };
-        let Storm { protocol, node_type, .. } = self.template;
-        let _quiet = QuietThread::begin();
+impl TestKind for ScenarioTest<'_> {
+    type Error = TestError;
 
-        let summary = protocol.run_without_digest(scenario);
-        if summary.verdict == Verdict::Unknown {
-            let run = describe_unknown(protocol, scenario);
-            return Err(format!(
-                "The bounds in `expect` cannot be checked in the scenario's own run:\n{run}"
-            ));
-        }
-        if is_failure(scenario, &summary) {
-            let message = shrink_and_describe(protocol, &node_type(), scenario, summary);
-            return Err(message.with_row("found", OWN_RUN).to_string());
-        }
-        Ok(())
-    }
-
-    /// Runs and judges the case that the plan has for a seed.
-    /// Unless that fails, it adds the further runs of the plan, and that of a test of hosts.
-    fn run_case(&self, seed: u64) -> JudgedCase {
-        self.run_case_with(seed, |run| Some(self.run_single(run)))
-    }
-
-    /// Like [`run_case`](Storms::run_case). `run_focused` makes a further run of the plan, or abandons it.
-    fn run_case_with(&self, seed: u64, run_focused: impl Fn(Scenario) -> Option<JudgedCase>) -> JudgedCase {
-        let Storm { protocol, scenario, .. } = &self.template;
-        let mut case = JudgedCase::run(*protocol, self.plan(), scenario, seed);
-        if case.verdict == StormVerdict::Fails {
-            return case;
-        }
-
-        if let Some(run) = self.draw_further_run.and_then(|draw| draw(scenario, seed)) {
-            case.add_extra_run(self.run_single(run));
-        }
-        for run in self.plan().list_focused_runs(seed) {
-            if case.verdict != StormVerdict::Fails
-                && let Some(further) = run_focused(run)
-            {
-                case.add_extra_run(further);
-            }
-        }
-        case
-    }
-
-    /// Runs and judges a scenario that does not come from the plan. As for a walk, only its warnings about
-    /// the nodes are kept.
-    fn run_single(&self, scenario: Scenario) -> JudgedCase {
-        let _quiet = QuietThread::begin();
-        let Storm { protocol, scenario: given, .. } = &self.template;
-        let summary = protocol.run_for(&scenario, &[]);
-        let mut case = JudgedCase::new(*protocol, scenario, &summary, Addition::Walk);
-        case.forgive_loss_to_wipes(*protocol, given, &summary);
-        case
-    }
-
-    /// Counts those of the runs that have measured the nodes which have failed or were forgiven something.
-    /// Returns the first that ends the test.
-    fn count_calibration_runs(&self) -> Option<JudgedCase> {
-        for (scenario, summary) in &self.plan().counted_trials {
-            let mut case =
-                JudgedCase::new(self.template.protocol, scenario.clone(), summary, Addition::Faults(0));
-            lock(&self.cases).add(&mut case);
-            if case.ends_test() {
-                return Some(case);
-            }
-        }
+    fn session(&self) -> Option<&dyn Session> {
         None
     }
 
-    /// Lists what a test with walks leaves out, if anything.
-    fn describe_omissions(&self) -> Option<String> {
-        let mut facts = Vec::new();
-        for omission in self.plan().list_omissions(&self.survives) {
-            facts.push(format!("{} ({})", omission.name(), omission.explain()));
-        }
-        if !self.template.protocol.has_overflow_checks() {
-            facts.push(overflow_checks::describe_omission());
-        }
-        if facts.is_empty() { None } else { Some(facts.join(" · ")) }
+    fn choose_cycle(&self) -> Option<u32> {
+        None
     }
 
-    /// Runs a scenario twice, and panics if the events differ.
-    /// If only the bytes differ, the first such warning is kept for the end of the test.
-    fn assert_deterministic(&self, scenario: &Scenario) {
-        if !self.checks_determinism {
-            return;
-        }
+    fn to_title(&self, failing: &Scenario) -> String {
+        format!("`{}` with the seed {}", printable(&failing.name), failing.seed)
+    }
 
-        let result = check_scenario(self.template.protocol, self.template.ambient, scenario);
-        // A run that was cut short differs from any other.
-        if has_abandoned_run() {
-            return;
-        }
+    fn report(
+        &self,
+        _: &Search<'_>,
+        examination: Examination<'_>,
+        limit: StageLimit<'_>,
+    ) -> Result<ReportedFailure, TestError> {
+        let template = &self.0.template;
+        let smallest = examination.reduction.scenario().clone();
+        let known = examination.to_known();
+        let message =
+            template.explain_nemesis(examination.describe(&(template.node_type)(), limit), &smallest);
+        Ok(ReportedFailure { report: FailureMessage { test: None, ..message }.to_string(), known })
+    }
 
-        if let Some(warning) = or_panic(result) {
-            lock(&self.cases).bytes_warning.get_or_insert(warning);
+    fn explain_lost_failure(&self, failing: &FailingRun) -> TestError {
+        let message = self.0.to_storm(&failing.scenario, Some(StormVerdict::Fails)).describe();
+        TestError::Failures(vec![FailureMessage { test: None, ..message }.to_string()])
+    }
+
+    fn explain_unknown(&self, search: &Search<'_>, scenario: &Scenario, excess: &str) -> TestError {
+        let run = describe_unknown(search.protocol, self.0.to_storm(scenario, None).scenario());
+        TestError::Failures(vec![format!("This test proves nothing: {excess}.\n\n{run}")])
+    }
+
+    fn conclude(&self, _: &Search<'_>, _: Allowance) -> Result<Conclusion, TestError> {
+        Ok(Conclusion::Pass(self.0.to_pass()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::testing::driver::describe_pass;
+    use rumormill_engine::protocol::gossip::Gossip;
+
+    fn describe(storms: &Storms) -> String {
+        describe_pass(&storms.search, &storms.to_pass(), Default::default())
+    }
+
+    fn to_storms(anti_entropy: &str) -> Storms {
+        storms::<Gossip>(&format!(
+            r#"{{ "name": "x", "nodes": 3, "protocol": {{ "gossip": {{ "anti_entropy": {anti_entropy} }} }},
+                  "workload": {{ "broadcast": {{ "rate": 5.0 }} }},
+                  "nemesis": {{ "kinds": ["partition", "crash", "pause", "flaky", "long-outage"] }} }}"#
+        ))
+    }
+
+    #[test]
+    fn a_budget_of_cases_has_one_result_on_any_number_of_threads() {
+        for (anti_entropy, fails) in [("\"1s\"", false), ("null", true)] {
+            let [alone, together] = [1, 4].map(|jobs| {
+                let storms = to_storms(anti_entropy);
+                let failure = storms
+                    .search
+                    .run_seeds(700, Allowance::start_exactly(Budget::Cases(6)), jobs)
+                    .map(|case| case.scenario.to_concise_json());
+                let cases = lock(&storms.search.cases);
+                (failure, cases.tally.clone(), cases.walk_count)
+            });
+            assert_eq!(alone.0.is_some(), fails);
+            assert_eq!(alone, together);
         }
     }
 
-    /// Saves and shrinks a run for as long as the budget allows, and returns its report.
-    /// Returns `None` if it does not fail again.
-    ///
-    /// # Panics
-    /// If the nodes are not deterministic.
-    fn report(&self, failing: &FailingRun, allowance: Allowance) -> Option<ReportedFailure> {
-        let Storm { protocol, node_type, defaults, .. } = self.template;
-        let _quiet = QuietThread::begin();
-
-        let name = printable(&self.template.scenario.name);
-        let title = format!("`{name}` with the seed {}", failing.scenario.seed);
-        let limit = limit_by_budget(allowance);
-        let Some(examination) = Examination::new(protocol, failing, Some(&title), &limit) else {
-            self.assert_deterministic(&failing.scenario);
-            return None;
+    #[test]
+    fn a_pass_warns_of_an_abandoned_case_only_if_it_was_long() {
+        let storms = to_storms("\"1s\"");
+        let abandon_after = |budget, duration| {
+            storms.search.warn_if_abandoned(Allowance::start_exactly(budget), || {
+                std::thread::sleep(duration);
+                None::<()>
+            });
+            describe(&storms)
         };
 
-        let smallest = examination.reduction.scenario().clone();
-        self.assert_deterministic(&smallest);
+        assert!(!abandon_after(Budget::Seconds(100_000), Duration::ZERO).contains("abandoned"));
+        let line = abandon_after(Budget::Seconds(0), Duration::from_secs(1));
+        assert!(line.contains("warning: a case took most of the budget, and was abandoned"), "{line}");
+    }
 
-        let known = examination.to_known();
-        let mut message = defaults.explain(examination.describe(&node_type(), &limit), &smallest);
-        if self.needs_steady_latency(&failing.scenario) {
-            message = message.with_row("note", STEADY_NOTE);
+    #[test]
+    fn a_test_without_time_still_makes_the_least_runs_and_says_what_they_have_tested() {
+        let storms = to_storms("\"1s\"");
+        assert!(storms.search.run_seeds(0, Allowance::start_exactly(Budget::Seconds(0)), 2).is_none());
+        assert!(lock(&storms.search.cases).walk_count >= 40);
+
+        let note = describe(&storms);
+        let lines: Vec<_> = note.lines().collect();
+        assert!(lines[0].ends_with("does not try skew (add to nemesis.kinds)"), "{note}");
+        assert!(
+            lines[1].starts_with("successful requests: broadcast ") && lines[1].contains(" % of "),
+            "{note}"
+        );
+        assert!(lines[2].starts_with("faults: ") && !lines[2].ends_with("none"), "{note}");
+    }
+
+    #[test]
+    fn a_pass_names_the_nodes_and_a_fixed_latency() {
+        let describe_with = |keys: &str| {
+            let rest = r#""name": "x", "protocol": { "gossip": {} }, "workload": { "broadcast": {} }"#;
+            describe(&storms::<Gossip>(&format!("{{ {keys} {rest} }}")))
+        };
+
+        for (keys, words) in [
+            ("", "on 3 or 5 nodes without latency"),
+            (r#""tolerates": 2,"#, "on 5 or 7 nodes without"),
+            (r#""nodes": 2, "network": { "latency": "20ms" },"#, "on 2 nodes with a constant latency of 20"),
+        ] {
+            let note = describe_with(keys);
+            assert!(note.contains(words), "{note}");
         }
-        Some(ReportedFailure { report: FailureMessage { test: None, ..message }.to_string(), known })
     }
 
-    /// Returns whether the search has replaced the latency of a failing run, which passes with the given one.
-    fn needs_steady_latency(&self, failing: &Scenario) -> bool {
-        let mut given = failing.clone();
-        given.network.latency = self.template.scenario.network.latency;
-        given.network.latency != failing.network.latency
-            && self.template.protocol.run_without_digest(&given).verdict != Verdict::Fail
-    }
-
-    /// Returns the storm of a scenario, with its faults written out.
-    fn to_storm(&self, scenario: &Scenario, verdict: Option<StormVerdict>) -> Storm {
-        let _quiet = QuietThread::begin();
-        Storm { verdict, ..self.template.with_scenario(explicit_schedule(self.template.protocol, scenario)) }
+    #[test]
+    fn a_test_without_time_still_finds_a_shallow_bug() {
+        assert!(
+            to_storms("null").search.run_seeds(0, Allowance::start_exactly(Budget::Seconds(0)), 2).is_some()
+        );
     }
 }

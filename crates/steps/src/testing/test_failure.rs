@@ -12,6 +12,7 @@ use rumormill_harness::replay_request::format_replay_row;
 
 use super::replay::save_for_replay;
 use super::whole_run::write_whole_run;
+use crate::plan::END_OF_RUN;
 use rumormill_engine::base::text::{printable, truncate_chars};
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::Node;
@@ -29,7 +30,6 @@ use rumormill_engine::run::search::shrink::End;
 use rumormill_engine::run::search::unknown_runs::UNKNOWN_FOLDER;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
-use rumormill_engine::scenario::hosts::END_OF_RUN;
 use rumormill_engine::scenario::test_source::to_regression_test;
 use rumormill_engine::watch::selection::{Focus, Timeline};
 use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
@@ -40,6 +40,11 @@ use rumormill_engine::workload::{Evidence, Metric, Verdict};
 
 /// Maximum length of the text of a problem, in characters.
 const MAX_PROBLEM_CHARS: usize = 600;
+
+/// Returns a row of a report.
+pub fn format_row(label: &str, text: &str) -> String {
+    format!("  {label:<6}  {text}\n")
+}
 
 /// The parts of a message, in their order.
 pub(crate) struct FailureMessage {
@@ -53,7 +58,7 @@ pub(crate) struct FailureMessage {
 
 impl FailureMessage {
     pub(super) fn with_row(mut self, label: &str, text: &str) -> FailureMessage {
-        self.explanation += &format!("  {label:<6}  {text}\n");
+        self.explanation += &format_row(label, text);
         self
     }
 }
@@ -140,8 +145,8 @@ pub fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) 
 fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     let _names = show_role_names(protocol, scenario);
     let mut focus = Focus::new(summary.evidence(), &summary.problems);
-    focus.routine_request = scenario.is_of_node_test().then_some(END_OF_RUN);
-    focus.has_client_nodes = scenario.is_of_node_test() && scenario.has_steps();
+    focus.has_client_nodes = scenario.traits.has_steps && !scenario.traits.sends_packets;
+    focus.routine_request = focus.has_client_nodes.then_some(END_OF_RUN);
     let cures = list_cures(protocol, scenario, summary).into_iter().map(|it| ("note", it)).collect();
     let (diagram, timeline) = draw(protocol, scenario, &focus);
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
@@ -150,7 +155,7 @@ fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: 
     let callers = list_callers(protocol, scenario, summary).into_iter().map(|it| ("in", it)).collect();
     let rows = [callers, views, list_advice(&timeline, summary), list_waiting_rows(summary), cures].concat();
     for (label, row) in rows {
-        text += &format!("  {label:<6}  {row}\n");
+        text += &format_row(label, &row);
     }
     text
 }

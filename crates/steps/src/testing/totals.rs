@@ -9,15 +9,16 @@ use rumormill_engine::run::judging::claims::Claims;
 use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
 use rumormill_engine::run::search::walks::WalkReach;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::hosts::END_OF_RUN;
 use rumormill_engine::sim::fault::group::FaultGroup;
+
+use crate::plan::END_OF_RUN;
 
 /// The words for one deviation of a message, and for several.
 const MESSAGE_FAULT_NAMES: [&str; 2] = ["fault of one message", "faults of one message"];
 
 /// The totals of some runs. Walks have no summary, so the outcomes of their requests are missing.
 #[derive(Debug, Default)]
-pub(super) struct RunTotals {
+pub(crate) struct RunTotals {
     /// For each type of request, the numbers of successful ones and of all.
     requests: BTreeMap<&'static str, [u64; 2]>,
     /// The number of faults by their group, without those that are known to have had no effect.

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_harness::failure_file::{to_test_folder, write_at_once};
+use rumormill_harness::failure_file::write_at_once;
 
 use super::test_failure::{to_text, to_title};
 use super::whole_run::to_run_path;
@@ -11,6 +11,7 @@ use rumormill_engine::run::search::finding::to_found_run;
 use rumormill_engine::run::search::protocol::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_engine::scenario::traits::to_failure_folder;
 
 /// A saved failure that a smaller one will replace. Dropping it removes the file, except during a panic.
 #[derive(Debug)]
@@ -29,19 +30,15 @@ impl UnshrunkFile {
         let file = ScenarioFile { scenario: scenario.clone(), anchors: None, found };
 
         // The title may quote a panic, and one of hosts may contain a secret.
-        let (folder, title) = if scenario.is_of_test() {
-            (scenario.to_own_folder(), String::new())
-        } else {
-            (to_test_folder(protocol.node_type_name(), &scenario.name), to_title(scenario, summary))
-        };
+        let is_retested = scenario.traits.own_folder.is_some();
+        let title = if is_retested { String::new() } else { to_title(scenario, summary) };
+        let folder = to_failure_folder(scenario, protocol.node_type_name());
         let text = to_text(&file).with_title(&format!("unshrunk {title}"));
         let path = Some(text.to_path(&folder)).filter(|path| !path.exists());
         let rows = text.save_in(&folder, &[]);
 
         // A note without a position and a fingerprint makes the next start shrink from the beginning.
-        if scenario.is_of_test()
-            && let Some(path) = &path
-        {
+        if is_retested && let Some(path) = &path {
             _ = write_at_once(&to_note_path(&scenario.name, path), b"\n");
         }
         UnshrunkFile { test_name: scenario.name.clone(), path, rows }

@@ -3,6 +3,7 @@
 mod further_bugs;
 mod lock;
 mod rules;
+mod scenario_files;
 mod set;
 mod store;
 mod upgrades;

@@ -101,7 +101,7 @@ impl Node for Set {
     }
 }
 
-fn describe(sim: &mut Sim<Set>, repair: Repair) {
+pub(crate) fn describe(sim: &mut Sim<Set>, repair: Repair) {
     sim.nodes(3, repair).converges(|node| node.elements.clone());
     sim.clients("app", 2, async |client| Ok(client)).step("add", async |client, step| {
         client.call(Request::Add { element: (step.id() as i64).into() }).await.map(drop)
@@ -230,6 +230,7 @@ fn a_node_whose_final_request_is_late_is_compared_too() {
     capture_notes(|| {
         let test = new_test("late-node", |sim: &mut Sim<Set>| {
             sim.nodes(2, Repair::Periodic).converges_by_key(|id, _| [((), id)]).tolerates(0);
+            sim.clients("idle", 1, async |_| Ok(()));
             sim.scenario(r#"{ "network": { "client_latency": { "uniform": { "min": "0s", "max": "900ms" } } }, "nemesis": null }"#);
         });
         assert!(check(test, 1).is_some_and(|report| report.contains("do not converge")));

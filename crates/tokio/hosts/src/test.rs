@@ -7,8 +7,10 @@ use std::sync::Arc;
 use rumormill_engine::scenario::Date;
 use rumormill_steps::names::assert_plain;
 
+use rumormill_steps::session::ChannelPromise;
+
 use crate::script::{ScriptPlan, ScriptState};
-use crate::{Budget, Promise, Result, Script, Sim};
+use crate::{Budget, Result, Script, Sim};
 
 /// Some hosts, to be tested by a search for a run in which they fail, or by a script.
 #[derive(Clone)]
@@ -21,7 +23,7 @@ pub struct Test {
     pub(crate) start_date: Option<Date>,
     pub(crate) allows_unrepeatable_runs: bool,
     /// The promises of channels that are no longer checked, because the report has their failures.
-    pub(crate) waived: Vec<(&'static str, Promise)>,
+    pub(crate) waived: Vec<ChannelPromise>,
     /// The real paths that the hosts do not see, because a real run has left them.
     pub(crate) leftovers: BTreeSet<PathBuf>,
     /// The roles that an earlier search has seen sync a file.
@@ -113,6 +115,7 @@ impl Test {
 
         #[cfg(can_simulate)]
         match crate::simulation::search::check(self, budget) {
+            Ok(note) if note.is_empty() => {}
             Ok(note) => rumormill_harness::secret_variables::print_masked_note(&note),
             Err(report) => {
                 panic!("{}", rumormill_harness::secret_variables::mask_text(&report.to_string()))
@@ -170,9 +173,7 @@ impl Test {
     pub(crate) fn to_sim(&self) -> Sim {
         let mut sim = Sim::new();
         (self.describe)(&mut sim);
-        for (channel, promise) in &self.waived {
-            sim.plan.channels.entry(channel).or_default().remove(promise);
-        }
+        sim.plan.waive(&self.waived);
         if let Some(plan) = &self.script {
             ScriptState::install(plan, &mut sim);
         }

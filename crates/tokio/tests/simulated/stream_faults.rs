@@ -131,3 +131,19 @@ fn a_reset_that_finds_no_stream_has_had_no_effect() {
     let summary = protocol.run(&read(protocol, "pair", &to_scenario(&faults)).unwrap(), None, None);
     assert_eq!(summary.untouched, [1]);
 }
+
+#[test]
+fn a_test_takes_async_nodes_with_streams() {
+    rumormill::Test::<Pair<false>>::new("async-pair", |sim| {
+        // A paused reader has a kernel that still takes the text.
+        let pause =
+            json!({ "faults": [at("500ms", "5s", &json!({ "pause": ["reader"] }))], "nemesis": null });
+        sim.scenario(&pause.to_string()).nodes(2, ()).converges(|node| {
+            node.as_role::<Async<Reader<false>>>()
+                .is_none_or(|reader| *reader.0.borrow() == "first second: end")
+        });
+        sim.clients("idle", 1, async |_| Ok(()));
+    })
+    .seed(1)
+    .assert_pass_within(rumormill::test::Budget::Cases(1));
+}

@@ -336,44 +336,24 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use rumormill_engine::protocol::gossip::Gossip;
-    use rumormill_engine::run::{DrawnSchedule, RepeatedRuns, RunOptions, Summary, of, read};
-    use rumormill_engine::scenario::document::{Document, ScenarioError};
+    use rumormill_engine::run::search::protocol::wrapped::wrap;
+    use rumormill_engine::run::{of, read};
 
     use super::*;
     use crate::failure::Exit;
     use crate::results::progress::ProgressOutput;
     use crate::subject::Subject;
 
-    /// Gossip, with a simulated signal during the tenth run.
-    struct InterruptingGossip {
-        signal: Interrupt,
-        runs: AtomicU32,
-    }
-
-    impl Protocol for InterruptingGossip {
-        fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
-            of::<Gossip>().in_full(scenario, document)
-        }
-        fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
-            of::<Gossip>().drawn(scenario)
-        }
-        fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-            if self.runs.fetch_add(1, Ordering::Relaxed) == 9 {
-                self.signal.flag().store(true, Ordering::Relaxed);
-            }
-            of::<Gossip>().run_with(scenario, options)
-        }
-
-        fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-            of::<Gossip>().trials(scenario)
-        }
-    }
-
     #[test]
     fn an_interrupted_search_keeps_the_smallest_scenario_so_far() {
         let signal = Interrupt::new();
-        let protocol =
-            Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
+        let (tenth_run, runs) = (signal.clone(), AtomicU32::new(0));
+        let protocol = Box::leak(Box::new(wrap(of::<Gossip>(), move |scenario, options| {
+            if runs.fetch_add(1, Ordering::Relaxed) == 9 {
+                tenth_run.flag().store(true, Ordering::Relaxed);
+            }
+            of::<Gossip>().run_with(scenario, options)
+        })));
         let text = include_str!("../../../../../scenarios/lossy-without-repair.json");
         let mut failing = FailingRun::new(
             Subject { protocol, ambient: Default::default(), program: None },

@@ -1,13 +1,10 @@
 //! A protocol whose runs pass if their failure is known. With it, the test of a fixed bug does not fail for
 //! a bug that is accepted, and a new failure is not shrunk into a known one.
 
-use rumormill_engine::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
-use rumormill_engine::scenario::document::{Document, ScenarioError};
-use rumormill_engine::scenario::{Choice, ExplicitOperation, Scenario};
-use rumormill_engine::sim::step::Clients;
+use rumormill_engine::run::Summary;
+use rumormill_engine::run::search::protocol::wrapped;
+use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
-use rumormill_node::node::roles::layout::RoleLayout;
-use rumormill_node::value::Value;
 
 use super::Sorter;
 use crate::campaign::needs::CrashSubstitute;
@@ -15,8 +12,7 @@ use crate::campaign::scenario_run::ScenarioRun;
 use crate::report::failures::find_failure;
 use crate::subject::Subject;
 
-struct ExcusingProtocol {
-    protocol: &'static dyn Protocol,
+struct Excuses {
     sorter: Sorter,
     excused: Excused,
 }
@@ -48,12 +44,16 @@ fn wrap(sorter: Sorter, excused: Excused) -> Subject {
     if sorter.entries().is_empty() {
         return subject;
     }
+
+    let excuses = Excuses { sorter, excused };
+    let excusing = wrapped::wrap(subject.protocol, move |scenario, options| {
+        excuses.excuse(scenario, subject.protocol.run_with(scenario, options))
+    });
     // Leaked, because commands use a protocol until they exit.
-    let protocol = Box::leak(Box::new(ExcusingProtocol { protocol: subject.protocol, sorter, excused }));
-    Subject { protocol, ..subject }
+    Subject { protocol: Box::leak(Box::new(excusing)), ..subject }
 }
 
-impl ExcusingProtocol {
+impl Excuses {
     fn excuse(&self, scenario: &Scenario, mut summary: Summary) -> Summary {
         match self.excused {
             Excused::OtherFailures => self.excuse_other_failures(scenario, summary),
@@ -88,59 +88,5 @@ impl ExcusingProtocol {
             excused.warnings.push(format!("it has the known failure {}", entry.describe()));
         }
         excused
-    }
-}
-
-impl Protocol for ExcusingProtocol {
-    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-        self.excuse(scenario, self.protocol.run_with(scenario, options))
-    }
-
-    fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
-        self.protocol.role_layout(protocol)
-    }
-
-    fn has_streams(&self) -> bool {
-        self.protocol.has_streams()
-    }
-
-    fn has_files(&self) -> bool {
-        self.protocol.has_files()
-    }
-
-    fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
-        self.protocol.in_full(scenario, document)
-    }
-
-    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
-        self.protocol.drawn(scenario)
-    }
-
-    fn resolve(&self, scenario: &Scenario) -> Option<Scenario> {
-        self.protocol.resolve(scenario)
-    }
-
-    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
-        self.protocol.keys_of(operation)
-    }
-
-    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-        self.protocol.trials(scenario)
-    }
-
-    fn arguments(&self) -> &str {
-        self.protocol.arguments()
-    }
-
-    fn announce_comparison(&self, scenario: &Scenario) {
-        self.protocol.announce_comparison(scenario);
-    }
-
-    fn locate_clients(&self) -> Clients {
-        self.protocol.locate_clients()
-    }
-
-    fn tells_stories(&self) -> bool {
-        self.protocol.tells_stories()
     }
 }

@@ -24,7 +24,7 @@ const OUTAGE_KINDS: [NemesisKind; 4] =
     [NemesisKind::Partition, NemesisKind::Crash, NemesisKind::Kill, NemesisKind::Pause];
 
 /// Returns the shared plan, or the reason why the hunt has no walks.
-pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
+pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan<'static>, Refusal> {
     let given = &planner.given;
     require(matches!(given.nodes, NodeKind::Rust), Refusal::System("the nodes are programs"))?;
     planner.require_scripts()?;
@@ -94,7 +94,7 @@ fn explain_no_long_outages(planner: &Planner<'_>) -> Option<&'static str> {
 }
 
 /// Returns what the plan leaves out, in terms of the hunt's options.
-pub(super) fn list_untried(planner: &Planner<'_>, plan: &Plan) -> Vec<NotTried> {
+pub(super) fn list_untried(planner: &Planner<'_>, plan: &Plan<'_>) -> Vec<NotTried> {
     let mut entries = Vec::new();
     if let Some(why) = explain_no_long_outages(planner) {
         entries.push(NotTried::new(kinds::name_of(NemesisKind::LongOutage), why));

@@ -175,6 +175,7 @@ pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment,
     let defaults = Document::parse("", minimal).and_then(|document| document.root().read());
     Scenario {
         program: scenario.program,
+        traits: scenario.traits,
         nodes: scenario.nodes,
         names: scenario.names,
         absent: scenario.absent,

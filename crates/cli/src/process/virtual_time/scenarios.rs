@@ -4,11 +4,13 @@
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
+use rumormill_engine::run::search::protocol::Subject;
 use rumormill_engine::run::search::protocol::options::additions_of;
 use rumormill_engine::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, RunOptions, Summary};
 use rumormill_engine::scenario::document::{Document, ScenarioError};
 use rumormill_engine::scenario::expect::valid_bounds;
 use rumormill_engine::scenario::needs::check_fault_needs;
+use rumormill_engine::scenario::traits::Traits;
 use rumormill_engine::scenario::{Choice, Date, ExplicitOperation, Scenario};
 use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::program::FaultNeed;
@@ -66,7 +68,7 @@ pub(super) struct ExternalProtocol {
     pub(super) judge: &'static dyn ErasedWorkload,
 }
 
-impl Protocol for ExternalProtocol {
+impl Subject for ExternalProtocol {
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
         self.protocol.role_layout(protocol)
     }
@@ -112,7 +114,8 @@ impl Protocol for ExternalProtocol {
         // In a generated name such as "broadcast-gossip", the program replaces the protocol.
         let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
         let name = if is_generated { format!("{workload}-{program}") } else { scenario.name.clone() };
-        Ok(Scenario { name, program: Some(program.clone()), ..scenario })
+        let traits = if self.pool.system.file().is_some() { Traits::OF_SYSTEMS } else { Traits::OF_PROGRAMS };
+        Ok(Scenario { name, program: Some(program.clone()), traits, ..scenario })
     }
 
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
@@ -127,6 +130,20 @@ impl Protocol for ExternalProtocol {
         self.protocol.keys_of(operation)
     }
 
+    fn announce_comparison(&self, scenario: &Scenario) {
+        lock(&self.pool.observed_scenarios).insert(stable_hash(scenario));
+    }
+
+    fn locate_clients(&self) -> Clients {
+        if self.pool.system.deployment().is_some() { Clients::Programs } else { Clients::Simulated }
+    }
+
+    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
+        Box::new(ExternalTrials { protocol: self, scenario: scenario.clone() })
+    }
+}
+
+impl Protocol for ExternalProtocol {
     fn arguments(&self) -> &str {
         &self.pool.arguments
     }
@@ -136,22 +153,6 @@ impl Protocol for ExternalProtocol {
         let extras =
             Extras { log: additions.log.as_ref(), steering: additions.steering, ..Extras::default() };
         self.run_within_file_limit(scenario, options.reseed, options.observer, extras).summary
-    }
-
-    fn announce_comparison(&self, scenario: &Scenario) {
-        lock(&self.pool.observed_scenarios).insert(stable_hash(scenario));
-    }
-
-    fn locate_clients(&self) -> Clients {
-        if self.pool.system.deployment().is_some() { Clients::Programs } else { Clients::Simulated }
-    }
-
-    fn tells_stories(&self) -> bool {
-        true
-    }
-
-    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-        Box::new(ExternalTrials { protocol: self, scenario: scenario.clone() })
     }
 }
 

@@ -3,10 +3,14 @@
 use std::sync::Arc;
 
 use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::base::id::labels::NodeLabels;
+use rumormill_node::node::roles::layout::{RoleLayout, show_to_handlers};
 
 use super::supervision::Supervision;
-use crate::node::Node;
+use crate::node::{Invariants, Node};
+use crate::scenario::draw::draw_setup;
 use crate::scenario::gone_nodes::JudgedFaults;
+use crate::scenario::source::{FromScenario, NodeSource};
 use crate::scenario::variation::to_rare_path_switch;
 use crate::scenario::{DEFAULT_SETTLE, Scenario, default_max_events};
 use crate::sim::network::RandomLoss;
@@ -14,83 +18,129 @@ use crate::sim::{IdleControl, Setup, Sim};
 use crate::workload::convergence::is_convergence;
 use crate::workload::{EventCollector as _, RunContext, Workload};
 
-pub(crate) type ConfigOf<N> = <<N as Node>::Workload as Workload>::Config;
 pub(crate) type CollectorOf<N> = <<N as Node>::Workload as Workload>::Witness;
 
 /// A simulator that collects the events which the judge of its workload needs.
 pub(crate) type JudgedSim<'a, N> = Sim<'a, N, CollectorOf<N>>;
 
-/// Returns a simulator that has not started, and reports its handlers to the supervision.
-pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
-    scenario: &Scenario,
-    setup: Setup<N>,
-    supervision: &Supervision,
-) -> JudgedSim<'a, N> {
-    // The judge leaves out the nodes that fail permanently.
-    let mut collector = N::Workload::witness(&setup.members);
-    let removed = scenario.permanently_down();
-    if !removed.is_empty() {
-        collector.leave_out(&removed);
-    }
-    if let Some(regions) = &scenario.regions {
-        let survivors = regions.with_nodes(&|node| setup.members.contains(node) && !removed.contains(node));
-        collector.divide(&survivors);
+/// Nodes in Rust as a subject. It owns their source, so any thread can repeat their runs.
+pub struct NodeSubject<N: Node<Workload: Workload>>(Option<Arc<dyn NodeSource<N>>>);
+
+impl<N: Node<Workload: Workload>> NodeSubject<N> {
+    /// The subject whose settings are those in its scenarios.
+    pub const PLAIN: &'static NodeSubject<N> = &NodeSubject(None);
+
+    pub fn new(source: impl NodeSource<N> + 'static) -> NodeSubject<N> {
+        NodeSubject(Some(Arc::new(source)))
     }
 
-    let rare_paths = to_rare_path_switch(scenario, setup.storm_end);
-    let mut sim = Sim::with_start_date(setup, collector, scenario.start_date);
-    sim.set_rare_paths(rare_paths);
-    if !removed.is_empty() && scenario.tolerates().is_some() {
-        sim.set_gone_nodes(removed);
+    pub fn source(&self) -> &dyn NodeSource<N> {
+        self.0.as_deref().unwrap_or(&FromScenario)
     }
-    sim.report_handlers_to(supervision.status());
 
-    // Replicas merge documents, so an exchange that never ends would make their runs too slow to finish.
-    if const { is_convergence::<N::Workload>() } {
-        check_exchanges(&mut sim, scenario, supervision);
+    /// Returns the complete input of the simulator for a scenario that this subject has checked.
+    pub fn draw_setup(&self, scenario: &Scenario) -> Setup<N> {
+        draw_setup(scenario, self.source())
     }
-    sim
 }
 
-/// From now on, stops a run if an exchange of messages does not end. Returns false if the scenario allows
-/// that.
-pub(crate) fn check_exchanges<N: Node<Workload: Workload>>(
-    sim: &mut JudgedSim<'_, N>,
-    scenario: &Scenario,
-    supervision: &Supervision,
-) -> bool {
-    // A higher limit on events says that the nodes are meant to be that busy. Hosts may stream forever.
-    let is_checked = scenario.max_events <= default_max_events() && !scenario.is_of_hosts();
-    if is_checked {
-        sim.check_exchanges(to_idle_control::<N>(scenario, supervision));
+impl<N: Node<Workload: Workload>> Clone for NodeSubject<N> {
+    fn clone(&self) -> NodeSubject<N> {
+        NodeSubject(self.0.clone())
     }
-    is_checked
 }
 
-/// Returns a function that runs the nodes of a scenario without requests and faults, and says whether they
-/// keep an exchange of messages going by design, as with a token.
-fn to_idle_control<N: Node<Workload: Workload>>(
-    scenario: &Scenario,
-    supervision: &Supervision,
-) -> IdleControl {
-    let idle = Scenario {
-        operations: Some(Vec::new()),
-        faults: Vec::new(),
-        nemesis: None,
-        deviations: Vec::new(),
-        max_events: default_max_events(),
-        ..scenario.clone()
-    };
-    let status = Arc::clone(supervision.status());
+/// What the simulators of one scenario share. They must run on the thread that has created it.
+pub(crate) struct SimBuilder<N: Node<Workload: Workload>> {
+    pub(crate) subject: NodeSubject<N>,
+    pub(crate) roles: Option<Arc<RoleLayout>>,
+    pub(crate) supervision: Supervision,
+}
 
-    Arc::new(move |until| {
-        let setup = Setup { operations: Vec::new(), end: until + DEFAULT_SETTLE, ..idle.setup::<N>() };
-        let collector = N::Workload::witness(&setup.members);
-        let mut sim = Sim::with_start_date(setup, collector, idle.start_date).without_digest();
-        sim.set_random_loss(RandomLoss::Off);
-        sim.report_handlers_to(&status);
-        catch_node_panic(|| sim.has_perpetual_exchange()).unwrap_or(false)
-    })
+impl<N: Node<Workload: Workload>> SimBuilder<N> {
+    /// Returns a guard that makes node ids print as names of roles, such as "replica0", until it is dropped.
+    /// Every run needs the guard, because a node can print an id.
+    pub(crate) fn show_roles(&self, scenario: &Scenario) -> Option<NodeLabels> {
+        self.roles.as_deref().map(|layout| show_to_handlers(layout, scenario.nodes))
+    }
+
+    /// Returns a simulator that has not started, and that checks the invariants of its nodes.
+    pub(crate) fn build<'a>(&self, scenario: &Scenario, setup: Setup<N>) -> JudgedSim<'a, N> {
+        let (mut sim, invariants) = self.build_unchecked(scenario, setup);
+        sim.attach_invariants(invariants);
+        sim
+    }
+
+    /// Returns such a simulator, and the invariants, which it does not check.
+    pub(crate) fn build_unchecked<'a>(
+        &self,
+        scenario: &Scenario,
+        mut setup: Setup<N>,
+    ) -> (JudgedSim<'a, N>, Invariants<N>) {
+        let invariants = self.subject.source().begin_run(scenario, &mut setup);
+
+        // The judge leaves out the nodes that fail permanently.
+        let mut collector = N::Workload::witness(&setup.members);
+        let removed = scenario.permanently_down();
+        if !removed.is_empty() {
+            collector.leave_out(&removed);
+        }
+        if let Some(regions) = &scenario.regions {
+            let is_survivor = |node| setup.members.contains(node) && !removed.contains(node);
+            collector.divide(&regions.with_nodes(&is_survivor));
+        }
+
+        let rare_paths = to_rare_path_switch(scenario, setup.storm_end);
+        let mut sim = Sim::with_start_date(setup, collector, scenario.start_date);
+        sim.set_roles(self.roles.clone());
+        sim.set_rare_paths(rare_paths);
+        if !removed.is_empty() && scenario.tolerates().is_some() {
+            sim.set_gone_nodes(removed);
+        }
+        sim.report_handlers_to(self.supervision.status());
+
+        // Replicas merge documents, so an exchange that never ends would make their runs too slow to finish.
+        if const { is_convergence::<N::Workload>() } {
+            self.check_exchanges(&mut sim, scenario);
+        }
+        (sim, invariants)
+    }
+
+    /// From now on, stops a run if an exchange of messages does not end. Returns false if the scenario allows
+    /// that.
+    pub(crate) fn check_exchanges(&self, sim: &mut JudgedSim<'_, N>, scenario: &Scenario) -> bool {
+        // A higher limit on events says that the nodes are meant to be that busy. A stream may flow forever.
+        let is_checked = scenario.max_events <= default_max_events() && !scenario.traits.sends_packets;
+        if is_checked {
+            sim.check_exchanges(self.to_idle_control(scenario));
+        }
+        is_checked
+    }
+
+    /// Returns a function that runs the nodes of a scenario without requests and faults, and says whether
+    /// they keep an exchange of messages going by design, as with a token.
+    fn to_idle_control(&self, scenario: &Scenario) -> IdleControl {
+        let idle = Scenario {
+            operations: Some(Vec::new()),
+            faults: Vec::new(),
+            nemesis: None,
+            deviations: Vec::new(),
+            max_events: default_max_events(),
+            ..scenario.clone()
+        };
+        let status = Arc::clone(self.supervision.status());
+        let subject = self.subject.clone();
+
+        Arc::new(move |until| {
+            let end = until + DEFAULT_SETTLE;
+            let setup = Setup { operations: Vec::new(), end, ..subject.draw_setup(&idle) };
+            let collector = N::Workload::witness(&setup.members);
+            let mut sim = Sim::with_start_date(setup, collector, idle.start_date).without_digest();
+            sim.set_random_loss(RandomLoss::Off);
+            sim.report_handlers_to(&status);
+            catch_node_panic(|| sim.has_perpetual_exchange()).unwrap_or(false)
+        })
+    }
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.

@@ -10,7 +10,7 @@ use rumormill_node::node::roles::layout::RoleLayout;
 
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
-use crate::scenario::{Choice, Scenario};
+use crate::scenario::Scenario;
 use crate::sim::Observer;
 use crate::sim::deviations::Deviation;
 
@@ -20,10 +20,7 @@ pub mod report;
 use report::NodeRun;
 
 /// Runs a scenario again, with an observer.
-type Repeat = fn(&Scenario, Option<Reseed>, &mut dyn Observer);
-
-/// Returns the roles of the nodes, if they have any.
-type FindRoles = fn(&Choice) -> Option<RoleLayout>;
+type Repeat = Arc<dyn Fn(&Scenario, Option<Reseed>, &mut dyn Observer) + Send + Sync>;
 
 /// Writes into a scenario what scripts or a walk have added to its run so far.
 /// It must take no lock that is held while a handler runs.
@@ -35,7 +32,7 @@ struct Recipe {
     repeat: Repeat,
     /// The full name of the type of the nodes.
     node_type: &'static str,
-    find_roles: FindRoles,
+    roles: Option<Arc<RoleLayout>>,
     scenario: Scenario,
     reseed: Option<Reseed>,
     amend: Option<Amend>,
@@ -61,11 +58,11 @@ impl Supervision {
     pub(crate) fn of_scenario(
         scenario: &Scenario,
         node_type: &'static str,
-        find_roles: FindRoles,
+        roles: Option<Arc<RoleLayout>>,
         repeat: Repeat,
     ) -> Supervision {
         let recipe =
-            Recipe { repeat, node_type, find_roles, scenario: scenario.clone(), reseed: None, amend: None };
+            Recipe { repeat, node_type, roles, scenario: scenario.clone(), reseed: None, amend: None };
         Supervision::begin(scenario.seed, Some(recipe))
     }
 

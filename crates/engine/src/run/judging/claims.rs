@@ -54,14 +54,14 @@ impl Claims {
     pub fn of_run(scenario: &Scenario, summary: &Summary) -> Claims {
         let mut requests = BTreeMap::new();
         // A step may fail although it gets a response, so tests count steps themselves.
-        if !scenario.has_steps() {
+        if !scenario.traits.has_steps {
             requests.extend(summary.stats.list_attempts().map(|(name, it)| (name.to_owned(), it)));
         }
 
         let has_churn = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Churn));
         // It takes two replicas to see whether they converge.
         let needs_all = scenario.workload.name == convergence::NAME && scenario.nodes <= 2;
-        let may_lose_nodes = scenario.program.is_none() && !has_churn && !needs_all;
+        let may_lose_nodes = scenario.traits.is_transparent && !has_churn && !needs_all;
         let has_gone_nodes = summary.verdict == Verdict::Pass && !scenario.list_gone_nodes().is_empty();
         Claims {
             requests,

@@ -134,7 +134,8 @@ impl NoEffectCause {
 
 /// Returns the effect of each of [`Summary::faults`].
 pub fn fault_effects(summary: &Summary, scenario: &Scenario) -> Vec<FaultEffect> {
-    let run = FaultedRun { summary, members: scenario.members(), has_programs: scenario.program.is_some() };
+    let run =
+        FaultedRun { summary, members: scenario.members(), has_programs: !scenario.traits.is_transparent };
     let mut effects = Vec::new();
     for (index, fault) in summary.faults.iter().enumerate() {
         let cause = run.find_obstacle(index, fault).or_else(|| run.find_miss(index, fault));

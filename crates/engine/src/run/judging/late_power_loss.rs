@@ -6,7 +6,8 @@
 
 use crate::base::id::NodeId;
 use crate::node::Node;
-use crate::run::execution::build::{ConfigOf, JudgedSim};
+use crate::run::execution::build::JudgedSim;
+use crate::scenario::source::LoadOf;
 use crate::workload::{Phase, Workload};
 
 /// A power loss that is due at the end of a run.
@@ -21,7 +22,7 @@ pub(crate) struct LatePowerLoss {
 impl LatePowerLoss {
     /// Returns the power loss of a simulation that has ended, if it has postponed one.
     pub(super) fn find<N: Node<Workload: Workload>>(
-        load: &ConfigOf<N>,
+        load: &LoadOf<N>,
         sim: &JudgedSim<'_, N>,
     ) -> Option<LatePowerLoss> {
         let victims = sim.list_postponed_power_losses();

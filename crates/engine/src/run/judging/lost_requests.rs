@@ -50,7 +50,7 @@ pub(super) fn find_lost_request<W: Workload>(
                 entry.node,
                 format_time(entry.invoked.at),
                 format_span(scenario.timeout),
-                scenario.advise_key("must_answer", "false")
+                scenario.traits.wording.advise_key("must_answer", "false")
             );
             let citation = Citation::of(entry.invoked).with(served.invoked);
             return Some((Problem::new(ProblemKind::LostRequest, text), citation));

@@ -11,6 +11,7 @@ use crate::base::hash::IndexSet;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
+use crate::scenario::traits::{Patience, Wording};
 use crate::scenario::{DEFAULT_SETTLE, Scenario};
 use crate::workload::{EntryOf, Outcome, Phase, Problem, Verdict, Workload};
 
@@ -30,17 +31,13 @@ const MIN_RETRY_PAUSE: Span = Span::from_secs(2);
 const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 
 /// Returns the time to settle if the user has chosen it, which makes it a deadline.
-///
-/// A hunt of programs lengthens the default by itself, so a longer time is no deadline for them. A `Test`
-/// has no such setting.
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
-    let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
-    let is_chosen = match scenario.settle.cmp(&DEFAULT_SETTLE) {
-        Ordering::Less => true,
-        Ordering::Equal => scenario.has_written_default_settle,
-        Ordering::Greater => !is_of_programs,
+    let is_chosen = match (scenario.traits.patience, scenario.settle.cmp(&DEFAULT_SETTLE)) {
+        (Patience::Unlimited, _) | (Patience::BeyondLongSettling, Ordering::Greater) => false,
+        (_, Ordering::Equal) => scenario.has_written_default_settle,
+        (_, Ordering::Less | Ordering::Greater) => true,
     };
-    if is_chosen && !scenario.is_of_test() { Some(scenario.settle) } else { None }
+    is_chosen.then_some(scenario.settle)
 }
 
 /// Returns whether more time may remove the failure of a run. That is so if all its problems are eventual.
@@ -112,13 +109,20 @@ pub(crate) enum Limit {
 
 impl Limit {
     fn describe(self, scenario: &Scenario) -> String {
-        if scenario.is_of_test()
-            && let Limit::Quiet(more) | Limit::Changing(more) | Limit::Events(more) = self
-        {
-            let subject = if scenario.is_of_hosts() { "hosts" } else { "nodes" };
-            return format!("The {subject} had {} without faults", format_span(scenario.settle + more));
-        }
+        let subject = match scenario.traits.wording {
+            Wording::Keys => return self.describe_with_keys(scenario),
+            Wording::NodeCalls => "nodes",
+            Wording::HostCalls => "hosts",
+        };
+        let (more, remark) = match self {
+            Limit::Settle => (Span::ZERO, ", which is the limit of this test"),
+            Limit::Quiet(more) | Limit::Changing(more) | Limit::Events(more) => (more, ""),
+            Limit::Load(_) => return self.describe_with_keys(scenario),
+        };
+        format!("The {subject} had {} without faults{remark}", format_span(scenario.settle + more))
+    }
 
+    fn describe_with_keys(self, scenario: &Scenario) -> String {
         let settle = format!("`settle` ({})", format_span(scenario.settle));
         let (opening, more, remark) = match self {
             Limit::Settle => return format!("Nodes had {settle}"),

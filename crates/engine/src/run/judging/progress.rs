@@ -14,7 +14,10 @@ use crate::workload::{Problem, Verdict};
 
 /// Returns the sentence that says how to keep searches from taking nodes away.
 pub(crate) fn describe_outage_opt_out(scenario: &Scenario) -> String {
-    format!("If the nodes need not survive that, {}, and no search tries it", scenario.advise_tolerates(0))
+    format!(
+        "If the nodes need not survive that, {}, and no search tries it",
+        scenario.traits.wording.advise_tolerates(0)
+    )
 }
 
 /// The nodes of a run that are gone forever, and what follows for the others.
@@ -119,9 +122,12 @@ impl Summary {
 }
 
 /// Says how to keep searches from taking nodes away, if a run has an unsafe problem while one node is gone
-/// forever, and its scenario has no `tolerates`. A test of hosts has no such setting.
+/// forever, and its scenario has no `tolerates`.
 pub(super) fn name_unclaimed_outage(summary: &mut Summary, scenario: &Scenario) {
-    if summary.find_unsafe_problem().is_none() || scenario.tolerates().is_some() || scenario.is_of_hosts() {
+    if summary.find_unsafe_problem().is_none()
+        || scenario.tolerates().is_some()
+        || !scenario.traits.can_claim_outages
+    {
         return;
     }
 

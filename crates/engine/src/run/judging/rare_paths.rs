@@ -8,6 +8,7 @@ use crate::base::ratio::Chance;
 use crate::base::text::{format_count, printable};
 use crate::scenario::Scenario;
 use crate::scenario::document::nearest;
+use crate::scenario::traits::{RarePathOwner, Wording};
 
 /// Returns the rare paths about which the nodes of a run have asked.
 pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
@@ -45,7 +46,7 @@ pub fn describe_untried_paths(names: impl IntoIterator<Item = &'static str>) -> 
 /// Returns a warning for each listed path about which no node has asked, because its name may be misspelt.
 /// No user writes the paths of a `Test`.
 pub(crate) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<String> {
-    if scenario.is_of_test() {
+    if scenario.traits.wording != Wording::Keys {
         return Vec::new();
     }
 
@@ -69,7 +70,7 @@ pub(crate) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<
 /// They name the drawn settings, the rare paths that the run took and, if it passed, those that were not
 /// tried. Empty rows are left out, and a run of programs has none.
 pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
-    if scenario.program.is_some() {
+    if scenario.traits.rare_paths == RarePathOwner::Nobody {
         return Vec::new();
     }
 

@@ -19,6 +19,7 @@ use crate::base::time::{Span, Time};
 use crate::node::Node;
 use crate::scenario::Scenario;
 use crate::scenario::roles::RoleMembers;
+use crate::scenario::traits::Wording;
 use crate::sim::fault::Fault;
 use crate::sim::outcomes::LateAnswers;
 use crate::sim::{Digest, Observer, Setup};
@@ -216,7 +217,10 @@ impl PastFaults {
         }
         let settle = format_span(scenario.settle);
         let more = format_span(RECOVERY_TIME);
-        let setting = if scenario.is_of_node_test() { "`.recovers_within(time)`" } else { "`settle`" };
+        let setting = match scenario.traits.wording {
+            Wording::Keys => "`settle`",
+            Wording::NodeCalls | Wording::HostCalls => "`.recovers_within(time)`",
+        };
         format!("Nodes have {settle} and another {more} to recover; {setting} extends that")
     }
 

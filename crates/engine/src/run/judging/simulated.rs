@@ -29,14 +29,14 @@ use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::node::{Node, RequestOf, ResponseOf, SettingsReview, Violation};
-use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, check_exchanges, to_run_context};
+use crate::run::execution::build::{JudgedSim, SimBuilder, to_run_context};
 use crate::run::execution::run_to_end::{
     Ending, find_destructor_panic, find_unmet_invariant, run_to_end, stop_evidence,
 };
-use crate::run::execution::supervision::Supervision;
 use crate::scenario::Scenario;
 use crate::scenario::draw::read_or_write;
 use crate::scenario::gone_nodes::JudgedFaults;
+use crate::scenario::source::LoadOf;
 use crate::sim::aimed_faults::aimed_hits;
 use crate::sim::deviations::Deviation;
 use crate::sim::network::RandomLoss;
@@ -77,13 +77,13 @@ pub(crate) struct SimulatedCluster<'s, 'a, N: Node<Workload: Workload>> {
     pub(crate) sim: JudgedSim<'a, N>,
     /// The observer of the events that follow the end of the run.
     pub(crate) next_observer: Option<&'a mut dyn Observer>,
-    pub(crate) load: &'s ConfigOf<N>,
+    pub(crate) load: &'s LoadOf<N>,
     /// The number of deviations that the run has missed. What follows its end does not count.
     pub(crate) missed_count: usize,
     /// The state of the check when the run ended. A later payload must not affect the next run.
     pub(crate) serialization_check: SerializationCheck,
     scenario: &'s Scenario,
-    supervision: &'s Supervision,
+    builder: &'s SimBuilder<N>,
     plan: RunPlan,
     ending: Ending,
     load_limit: Option<Limit>,
@@ -92,12 +92,11 @@ pub(crate) struct SimulatedCluster<'s, 'a, N: Node<Workload: Workload>> {
 impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
     pub(crate) fn new(
         scenario: &'s Scenario,
-        load: &'s ConfigOf<N>,
+        load: &'s LoadOf<N>,
         plan: RunPlan,
-        mut sim: JudgedSim<'a, N>,
-        supervision: &'s Supervision,
+        sim: JudgedSim<'a, N>,
+        builder: &'s SimBuilder<N>,
     ) -> Self {
-        sim.attach_invariants(N::invariants());
         SimulatedCluster {
             sim,
             next_observer: None,
@@ -105,7 +104,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             missed_count: 0,
             serialization_check: SerializationCheck::default(),
             scenario,
-            supervision,
+            builder,
             plan,
             ending: Ending::default(),
             load_limit: None,
@@ -141,7 +140,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
 
     /// Returns whether clients have asked nothing, so that the invariants decide what the judge cannot.
     fn is_decided_by_invariants(&self) -> bool {
-        self.sim.history().iter().all(|entry| entry.phase == Phase::Final) && N::invariants().can_fail()
+        self.sim.history().iter().all(|entry| entry.phase == Phase::Final) && self.sim.can_break_invariant()
     }
 
     /// Returns for each node the position in the history of the final read that counts. That is its latest
@@ -186,7 +185,10 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         let faults = self.judged_faults();
         let context = to_run_context(sim, &faults);
         let mut summary = summarize_excusing::<N::Workload>(
-            list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>()),
+            list_nodes_without_clients(
+                scenario,
+                &scenario.nodes_of_inner_roles(self.builder.roles.as_deref()),
+            ),
             self.load,
             &select(sim.history(), positions),
             sim.collector(),
@@ -195,7 +197,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             figures,
         );
         summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
-        summary.roles = scenario.members_by_role::<N>();
+        summary.roles = scenario.members_by_role(self.builder.roles.as_deref());
 
         if summary.verdict != Verdict::Fail
             && let Some((problem, citation)) =
@@ -356,7 +358,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         let history = self.sim.fault_history();
         PastFaults {
             members: history.members.clone(),
-            roles: self.scenario.members_by_role::<N>(),
+            roles: self.scenario.members_by_role(self.builder.roles.as_deref()),
             faults: history.faults.to_vec(),
             wipes: self.sim.wipes().to_vec(),
             storm_end: history.storm_end,
@@ -377,7 +379,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
 
         self.sim.set_random_loss(RandomLoss::Off);
         let start_anew =
-            |action: ClusterAction<'_, _, _>| start_anew::<N>(self.scenario, self.supervision, action);
+            |action: ClusterAction<'_, _, _>| start_anew::<N>(self.scenario, self.builder, action);
         let mut cluster = EndedSim::new(&mut self.sim, None).with_control(&start_anew);
         let recovery = check_recovery::<N::Workload>(&scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
@@ -412,7 +414,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
 
         Some(Box::new(SimulatedRepeater::<N> {
             scenario: self.scenario,
-            supervision: self.supervision,
+            builder: self.builder,
             history: self.sim.history(),
             faults: list_faults(&self.sim, self.plan.fault_count).faults,
             deviations: &self.plan.deviations,
@@ -425,7 +427,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
     }
 
     fn await_exchanges(&mut self) -> Recovery {
-        if !check_exchanges(&mut self.sim, self.scenario, self.supervision) {
+        if !self.builder.check_exchanges(&mut self.sim, self.scenario) {
             return Recovery::default();
         }
 
@@ -448,7 +450,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
     }
 
     fn review_settings(&self) -> SettingsReview {
-        self.scenario.review_settings::<N>()
+        self.scenario.review_settings::<N>(self.sim.config())
     }
 
     fn ambient_kind(&self) -> AmbientKind {
@@ -459,10 +461,11 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
 /// Passes a new cluster of the scenario's nodes to `action`. It has no load, no faults and no invariants.
 fn start_anew<N: Node<Workload: Workload>>(
     scenario: &Scenario,
-    supervision: &Supervision,
+    builder: &SimBuilder<N>,
     action: ClusterAction<'_, RequestOf<N>, ResponseOf<N>>,
 ) {
-    let mut sim = build_sim(scenario, to_idle_setup(scenario.setup::<N>()), supervision).without_digest();
+    let (sim, _) = builder.build_unchecked(scenario, to_idle_setup(builder.subject.draw_setup(scenario)));
+    let mut sim = sim.without_digest();
     sim.set_random_loss(RandomLoss::Off);
     action(&mut EndedSim::new(&mut sim, None));
 }

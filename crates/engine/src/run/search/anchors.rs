@@ -48,7 +48,7 @@ pub fn find_anchors(
     if let Some(anchors) = recorded {
         return anchors.to_vec();
     }
-    if scenario.program.is_some() || !scenario.faults.iter().any(can_be_anchored) {
+    if scenario.traits.is_costly() || !scenario.faults.iter().any(can_be_anchored) {
         return Vec::new();
     }
 
@@ -87,7 +87,7 @@ pub(crate) fn run_anchored(
         let line = &mut script.rounds[0].lines[0];
         line.label = Some(label);
         // Only a system file says which nodes can take each other's place.
-        if scenario.system.is_none() {
+        if !scenario.traits.knows_spare_nodes {
             line.target = Target::Node(saved.node);
         }
         scripts.push(script);

@@ -11,8 +11,10 @@ use crate::base::ratio::Rate;
 use crate::base::time::Span;
 use crate::run::judging::Summary;
 use crate::run::judging::claims::Attempts;
+use crate::run::judging::patience::find_chosen_settle;
 use crate::run::judging::summary::count_forgiven;
 use crate::scenario::Scenario;
+use crate::scenario::traits::Wording;
 use crate::sim::fault::FaultKind;
 use crate::workload::Verdict;
 use crate::workload::forgiven::Forgivable;
@@ -40,8 +42,7 @@ enum Cure {
 
 /// Returns a sentence for each cure of a run that has failed.
 pub fn list_cures(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Vec<String> {
-    // Each run of a program takes real time.
-    if summary.verdict != Verdict::Fail || scenario.program.is_some() {
+    if summary.verdict != Verdict::Fail || scenario.traits.is_costly() {
         return Vec::new();
     }
 
@@ -53,7 +54,7 @@ pub fn list_cures(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summar
 
 /// Returns a sentence with the cure of a run that has served too little, if it also does so without faults.
 pub fn find_cure_of_unserved(protocol: &dyn Protocol, scenario: &Scenario) -> Option<String> {
-    if scenario.program.is_some() || scenario.has_steps() {
+    if scenario.traits.is_costly() || scenario.traits.has_steps {
         return None;
     }
 
@@ -132,7 +133,7 @@ impl Cure {
             Cure::LongerWarmup => "if the clients begin later. If the nodes may need that long to start",
             Cure::LongerTimeout => "if the clients wait longer. If an answer may take that long",
         };
-        let change = match (self, scenario.is_of_test()) {
+        let change = match (self, scenario.traits.wording != Wording::Keys) {
             (Cure::SteadyClocks, true) => "add `.max_clock_drift(fraction)`",
             (Cure::RightClocks, true) => "add `.without_faults([Fault::ClockSkew])`",
             (Cure::SteadyClocks | Cure::RightClocks, false) => {
@@ -140,6 +141,7 @@ impl Cure {
             }
             (Cure::NoPowerLoss, true) => "add `.without_faults([Fault::Crash])`",
             (Cure::NoPowerLoss, false) => "list the kinds of the `nemesis` without those of crashes",
+            (Cure::LongerSettling, true) if find_chosen_settle(scenario).is_some() => "raise that limit",
             (Cure::LongerSettling, true) => "add `.recovers_within(time)`",
             (Cure::LongerSettling, false) => "raise the scenario's `settle`",
             (Cure::LongerWarmup, true) => "add `sim.warmup(time)`",

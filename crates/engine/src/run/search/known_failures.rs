@@ -126,7 +126,7 @@ pub fn isolate_further_failure(
 fn identify_symptom(scenario: &Scenario, summary: &Summary) -> Option<String> {
     let identity = identify_failure(scenario, summary)?;
     match identity.split_once(" at ") {
-        Some((_reason, place)) if scenario.has_steps() => Some(place.to_owned()),
+        Some((_reason, place)) if scenario.traits.has_steps => Some(place.to_owned()),
         Some(_) | None => Some(identity),
     }
 }

@@ -145,7 +145,7 @@ impl LastingOutage {
         let symptom = match ProblemKind::of(first) {
             Some(ProblemKind::Invariant) => first.kind.to_string(),
             // The kinds of the judge of steps have no titles for people.
-            None if self.scenario.has_steps() => printable(&first.text),
+            None if self.scenario.traits.has_steps => printable(&first.text),
             Some(_) | None => first.title().to_owned(),
         };
         Some(UnclaimedFailure::Standstill(Standstill { nodes: self.nodes.clone(), symptom }))
@@ -186,7 +186,8 @@ impl LastingOutage {
 
         // No protocol survives if the last copy of a value is wiped. And programs do not say where a value
         // is, so their judges could not tell that other faults have kept it on the node that goes.
-        let must_be_calm = list_kinds(scenario).contains(&NemesisKind::Wipe) || scenario.program.is_some();
+        let must_be_calm =
+            list_kinds(scenario).contains(&NemesisKind::Wipe) || !scenario.traits.is_transparent;
         if choice != OutageChoice::Drawn || must_be_calm || stream.below(3) == 0 {
             base.nemesis = None;
         }

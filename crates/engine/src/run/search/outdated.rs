@@ -12,6 +12,7 @@ use crate::base::text::printable;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::traits::RarePathOwner;
 use crate::scenario::{Choice, Scenario};
 
 /// Says so if nodes in Rust no longer have a setting of a file, a rare path of its passing run, or the
@@ -22,7 +23,7 @@ pub fn explain_outdated(
     scenario: &Scenario,
     summary: &Summary,
 ) -> Option<String> {
-    if scenario.program.is_some() {
+    if !scenario.traits.is_transparent {
         return None;
     }
     explain_lacking_check_or_setting(protocol, document).or_else(|| {
@@ -39,7 +40,9 @@ pub fn may_be_harmless(
     scenario: &Scenario,
     summary: &Summary,
 ) -> bool {
-    let is_own = |path: String| scenario.is_of_hosts() || OWN_PATHS.contains(&path.as_str());
+    let is_own = |path: String| {
+        scenario.traits.rare_paths == RarePathOwner::Simulator || OWN_PATHS.contains(&path.as_str())
+    };
     find_unasked_path(scenario, summary).is_some_and(is_own)
         && explain_lacking_check_or_setting(protocol, document).is_none()
 }
@@ -59,9 +62,8 @@ pub fn explain_unknown_setting(protocol: &dyn Protocol, document: &Document) -> 
 }
 
 /// Returns a rare path that the scenario switches on, and about which no node has asked in its run.
-/// External programs are not checked.
 pub(super) fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<String> {
-    if scenario.program.is_some() {
+    if scenario.traits.rare_paths == RarePathOwner::Nobody {
         return None;
     }
     let mut listed = scenario.protocol.list_rare_paths();

@@ -43,7 +43,7 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
         }
     }
 
-    if scenario.program.is_none() {
+    if !scenario.traits.is_costly() {
         let mut counter = EventCounter { until: timeline.end(), count: 0, earlier_count: 0 };
         protocol.run(scenario, None, Some(&mut counter));
         timeline.expect_events(if timeline.ends_in_livelock() {

@@ -46,8 +46,8 @@ use scenario_trials::ScenarioTrials;
 pub const FAILOVER_SHARE: f64 = 0.88;
 
 /// The cases of all seeds.
-pub struct Plan {
-    protocol: &'static dyn Protocol,
+pub struct Plan<'a> {
+    protocol: &'a dyn Protocol,
     scenarios: Scenarios,
     mix: Mix,
     /// The number of nodes that some seeds have in place of the usual one.
@@ -127,16 +127,16 @@ impl Strategy {
     }
 }
 
-impl Plan {
+impl<'a> Plan<'a> {
     /// Measures the pace of the nodes, and chooses the open settings of a scenario by it.
-    pub fn new(protocol: &'static dyn Protocol, scenario: &Scenario, open: OpenSettings) -> Plan {
+    pub fn new(protocol: &'a dyn Protocol, scenario: &Scenario, open: OpenSettings) -> Plan<'a> {
         let mut trials = ScenarioTrials { protocol, given: scenario, open, counted: Vec::new() };
         let scenarios = loads::choose(&mut trials);
         Plan { counted_trials: trials.counted, ..Plan::from_scenarios(protocol, scenarios) }
     }
 
     /// Returns the plan for a caller that has measured the pace itself.
-    pub fn from_scenarios(protocol: &'static dyn Protocol, mut scenarios: Scenarios) -> Plan {
+    pub fn from_scenarios(protocol: &'a dyn Protocol, mut scenarios: Scenarios) -> Plan<'a> {
         loads::vary_sizes(&mut scenarios);
         loads::favour_few_keys(&mut scenarios);
         Plan {
@@ -149,7 +149,7 @@ impl Plan {
     }
 
     /// Returns the plan in which some seeds have this number of nodes, if there is one.
-    pub fn with_larger_count(self, larger_count: Option<u32>) -> Plan {
+    pub fn with_larger_count(self, larger_count: Option<u32>) -> Plan<'a> {
         Plan { larger_count, ..self }
     }
 
@@ -192,6 +192,18 @@ impl Plan {
             case.walk_count += 1;
         }
         case
+    }
+
+    /// Like [`draw`](Plan::draw), for a caller that wants whole runs. A seed of walks gets the nemesis.
+    pub fn draw_whole_run(&self, seed: u64) -> Scenario {
+        let mut case = match self.mix.turn_of(seed) {
+            (Strategy::Walks | Strategy::Nemesis, _) => return with_seed(&self.scenarios.usual, seed),
+            (Strategy::Failovers | Strategy::LastingOutages, _) => self.draw(seed),
+        };
+        if !case.scripts.is_empty() {
+            run_scripts(self.protocol, &mut case.scenario, case.scripts);
+        }
+        case.scenario
     }
 
     /// Returns the case with the largest load, which replaces one that was too small for a verdict.
@@ -266,8 +278,7 @@ impl Plan {
         if usual.tolerates().is_none() {
             case.scenario = outage.to_temporary(find_longest_outage(self.scenarios.usual.nemesis.as_ref()?));
 
-            // A test of hosts has no way to say whether it tolerates an outage.
-            case.has_tried_outage = !usual.is_of_hosts();
+            case.has_tried_outage = usual.traits.can_claim_outages;
             match if case.has_tried_outage { outage.try_unclaimed(self.protocol) } else { None } {
                 Some(UnclaimedFailure::Unsafe(scenario)) => case.scenario = *scenario,
                 Some(UnclaimedFailure::Standstill(standstill)) => case.standstill = Some(standstill),

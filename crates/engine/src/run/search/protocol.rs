@@ -22,64 +22,74 @@ pub mod role_names;
 pub mod snapshot_cache;
 mod typed;
 pub mod warm_up;
+pub mod wrapped;
 
 pub use missing_durable::MissingDurable;
 use options::{Detail, RunOptions};
 pub use repeated_runs::{Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
 pub use typed::of;
 
-/// A type-erased node type, together with the workload that it serves.
+/// What runs in a scenario: nodes in Rust, those of a test, or programs. It owns all that its runs need.
 ///
-/// [`of`] returns the protocol for any [`Node`](crate::node::Node).
-pub trait Protocol: Sync {
-    /// Validates the settings of the protocol and the workload.
-    /// Returns a runnable scenario with all defaults filled in.
-    ///
-    /// # Errors
-    /// The first invalid value, with its position in the document.
-    #[doc(hidden)]
+/// These methods are not promised to users, who see only those of [`Protocol`]. All except the first panic if
+/// the subject has not checked the scenario.
+pub trait Subject: Send + Sync {
+    /// Validates the settings of the protocol and the workload. Returns a runnable scenario with all defaults
+    /// and with the subject's [`Traits`](crate::scenario::traits::Traits), or else the first invalid value.
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError>;
 
     /// Returns the operations and faults that are generated from the scenario's seed.
-    ///
-    /// # Panics
-    /// As [`run_with`](Protocol::run_with) does.
-    #[doc(hidden)]
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
 
-    /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is
-    /// no such file.
-    #[doc(hidden)]
-    fn resolve(&self, _scenario: &Scenario) -> Option<Scenario> {
-        None
-    }
+    /// Prepares the scenario for reruns with different deviations.
+    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a>;
 
     /// Returns the roles of the nodes with these settings. `None` if there are none, or if the settings are
     /// invalid.
-    #[doc(hidden)]
     fn role_layout(&self, _protocol: &Choice) -> Option<RoleLayout> {
         None
     }
 
-    /// Returns the [keys](crate::workload::Workload::keys) of a request of a checked scenario.
-    /// Empty if the workload has none.
-    #[doc(hidden)]
+    /// Returns the [keys](crate::workload::Workload::keys) of a request. Empty if the workload has none.
     fn keys_of(&self, _operation: &ExplicitOperation) -> Vec<Value> {
         Vec::new()
     }
 
+    /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is
+    /// no such file.
+    fn resolve(&self, _scenario: &Scenario) -> Option<Scenario> {
+        None
+    }
+
+    /// Returns whether an arithmetic overflow of the nodes is a panic.
+    fn has_overflow_checks(&self) -> bool {
+        true
+    }
+
+    /// Returns the full name of the type of the nodes, if they are in Rust.
+    fn node_type_name(&self) -> &'static str {
+        ""
+    }
+
+    /// Announces that the next observed run of the scenario will be compared with an earlier run, so it must
+    /// share nothing with that.
+    fn announce_comparison(&self, _scenario: &Scenario) {}
+
+    /// Returns where its clients are, which decides what the steps of a request are.
+    fn locate_clients(&self) -> Clients {
+        Clients::Simulated
+    }
+}
+
+/// A type-erased node type, together with the workload that it serves.
+///
+/// [`of`] returns the protocol for any [`Node`](crate::node::Node).
+pub trait Protocol: Subject {
     /// Runs and judges the scenario. Every other way to run it calls this method.
     ///
     /// # Panics
     /// If the scenario was not checked for this protocol, as [`read`] does.
     fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary;
-
-    /// Prepares the scenario for reruns with different deviations.
-    ///
-    /// # Panics
-    /// As [`run_with`](Protocol::run_with) does.
-    #[doc(hidden)]
-    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a>;
 
     /// Returns the nodes of a scenario that have a durable state, but no method that returns it.
     /// To find out, it starts one node of each role outside any run.
@@ -100,39 +110,10 @@ pub trait Protocol: Sync {
         false
     }
 
-    /// Returns whether an arithmetic overflow of the nodes is a panic.
-    #[doc(hidden)]
-    fn has_overflow_checks(&self) -> bool {
-        true
-    }
-
-    /// Returns the full name of the type of the nodes, if they are in Rust.
-    #[doc(hidden)]
-    fn node_type_name(&self) -> &'static str {
-        ""
-    }
-
     /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
     /// the same nodes.
     fn arguments(&self) -> &str {
         ""
-    }
-
-    /// Announces that the next observed run of the scenario will be compared with an earlier run, so it must
-    /// share nothing with that.
-    #[doc(hidden)]
-    fn announce_comparison(&self, _scenario: &Scenario) {}
-
-    /// Returns where its clients are, which decides what the steps of a request are.
-    #[doc(hidden)]
-    fn locate_clients(&self) -> Clients {
-        Clients::Simulated
-    }
-
-    /// Returns whether [`run_with`](Protocol::run_with) itself reports the histories of lost values.
-    #[doc(hidden)]
-    fn tells_stories(&self) -> bool {
-        false
     }
 }
 
@@ -208,6 +189,16 @@ pub fn read_file(protocol: &dyn Protocol, document: &Document) -> Result<Scenari
     Ok(ScenarioFile { scenario: protocol.in_full(&file.scenario, document)?, ..file })
 }
 
+/// Checks a scenario that was built or changed as a value, and returns it with all defaults. `name` is the
+/// position in errors.
+pub fn check(protocol: &dyn Protocol, name: &str, scenario: &Scenario) -> Result<Scenario, ScenarioError> {
+    let result = match scenario.find_error() {
+        Some(error) => Err(error),
+        None => scenario.to_untyped_parts(name).and_then(|parts| protocol.in_full(scenario, &parts)),
+    };
+    result.map_err(|error| error.with_position(name))
+}
+
 /// Runs and judges a scenario.
 /// If values were lost, runs it again to trace what happened to the first [`MAX_TRACED_VALUES`] of them.
 pub fn run_with_stories(
@@ -228,7 +219,8 @@ pub fn run_with_stories(
 
     let lost: Vec<Value> =
         summary.problems.iter().filter_map(|problem| problem.value.clone()).take(MAX_TRACED_VALUES).collect();
-    if lost.is_empty() || protocol.tells_stories() {
+    // The values of programs are traced in their first run, because a second one may differ.
+    if lost.is_empty() || !scenario.traits.is_transparent {
         return summary;
     }
 

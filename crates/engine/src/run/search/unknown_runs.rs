@@ -52,7 +52,7 @@ pub fn has_too_little_to_judge(scenario: &Scenario, summary: &Summary) -> bool {
     };
 
     // A check of a system that has not ended also leaves no verdict and no problem.
-    let has_served_system = scenario.system.is_some() && summary.stats.load_responses.answered > 0;
+    let has_served_system = scenario.traits.has_checks && summary.stats.load_responses.answered > 0;
     summary.verdict == Verdict::Unknown && summary.problems.iter().all(is_about_lack) && !has_served_system
 }
 

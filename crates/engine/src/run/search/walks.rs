@@ -416,7 +416,7 @@ impl Walks {
         self.size.allows_races()
             && may_disturb_rounds
             && self.replicas.len() > 1
-            && !self.scenario.is_of_hosts()
+            && !self.scenario.traits.sends_packets
             && !self.uses_packets()
     }
 

@@ -39,6 +39,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             digest: self.digest.clone(),
             faults: self.faults.clone(),
             config: self.config.clone(),
+            roles: self.roles.clone(),
             env: self.env.clone(),
             hosts: Hosts::new(hosts),
             network: self.network.clone(),

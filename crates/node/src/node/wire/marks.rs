@@ -3,7 +3,9 @@
 //! A wrapper serializes its payload as a newtype struct whose name is the mark. The body is then that of the
 //! payload, with the mark as a further key. Its value is `null`, so diagrams leave it out.
 
+use std::any::type_name;
 use std::collections::BTreeMap;
+use std::fmt::{self, Debug};
 
 use serde::Deserializer;
 use serde::de::{DeserializeOwned, Error, IgnoredAny};
@@ -37,4 +39,15 @@ impl MarkedBody {
     pub fn decode<T: DeserializeOwned, E: Error>(&self) -> Result<T, E> {
         decode(&self.tag, self.body.get()).map_err(E::custom)
     }
+}
+
+/// Prints the content of a wrapper, which reports treat as that content. For the flag `-`, which no other
+/// type uses, it prints the name of the content's type.
+pub fn print_content<T: Debug>(content: &T, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    if f.sign_minus() { write!(f, "{MARK_PREFIX}{}", type_name::<T>()) } else { content.fmt(f) }
+}
+
+/// Returns the name of the type of a payload, or that of its content if it is such a wrapper.
+pub(super) fn name_type(payload: &dyn Debug, own_name: &str) -> String {
+    format!("{payload:-?}").strip_prefix(MARK_PREFIX).unwrap_or(own_name).to_owned()
 }

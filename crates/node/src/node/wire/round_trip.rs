@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
+use super::marks::name_type;
 use super::{DecodeError, Envelope, LONGEST_LINE, Line, decode, encoded, write_line};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
@@ -41,7 +42,7 @@ impl NotSerializable {
             "it contains node number {}, which is not in the cluster; use an `Option<NodeId>` if there may be no node",
             node.0
         );
-        let type_path = variant_path(std::any::type_name::<T>(), &format!("{message:?}"));
+        let type_path = variant_path(std::any::type_name::<T>(), message);
         NotSerializable { type_path, reason }
     }
 }
@@ -60,7 +61,7 @@ fn check_encoded<T: Data>(
     encoded: Result<String, serde_json::Error>,
 ) -> Result<String, NotSerializable> {
     RoundTripCheck { payload, hash, parse: &parse_and_hash::<T> }.check(encoded).map_err(|reason| {
-        let type_path = variant_path(std::any::type_name::<T>(), &format!("{payload:?}"));
+        let type_path = variant_path(std::any::type_name::<T>(), payload);
         NotSerializable { type_path, reason }
     })
 }
@@ -212,8 +213,10 @@ fn abbreviate(text: &str) -> String {
 
 /// Returns a path such as `my_crate::Message::Ping`, from the type's path and the payload's `Debug` output.
 /// Type arguments are left out. If `debug` does not begin with a variant, the result is the type's path.
-fn variant_path(path: &str, debug: &str) -> String {
-    let path = path.split('<').next().unwrap_or(path);
+fn variant_path(type_name: &str, payload: &dyn fmt::Debug) -> String {
+    let path = name_type(payload, type_name);
+    let path = path.split('<').next().unwrap_or_default();
+    let debug = format!("{payload:?}");
     let name = path.rsplit("::").next().unwrap_or(path);
     let variant: String = debug.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
     let is_variant = variant.starts_with(char::is_uppercase) && name != variant;

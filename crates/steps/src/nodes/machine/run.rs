@@ -16,11 +16,12 @@ use crate::error::to_error;
 use crate::judge::workload::{Failure, FailureKind};
 use crate::nodes::client::CallId;
 use crate::nodes::convergence::{Divergence, NodeValues};
-use crate::nodes::session::{Config, NodeSession};
+use crate::nodes::session::{NodeSession, RunSettings};
 use crate::nodes::sim::Sim;
+use crate::nodes::subject::TestedNodes;
 use crate::process::progress::{Duty, Progress};
 
-pub(super) struct Run<N: Node> {
+pub(in crate::nodes) struct Run<N: Node> {
     pub(super) session: Arc<NodeSession>,
     pub(super) sim: Sim<N>,
     pub(super) progress: Progress,
@@ -43,8 +44,9 @@ pub(super) struct Run<N: Node> {
 
 impl<N: Node> Run<N> {
     /// Begins a run with these members, which include the clients.
-    pub(super) fn new(session: Arc<NodeSession>, config: &Config, members: &Members) -> Run<N> {
-        let sim = session.to_sim::<N>(config);
+    pub(super) fn new(tested: &TestedNodes<N>, settings: &RunSettings, members: &Members) -> Run<N> {
+        let session = Arc::clone(&tested.session);
+        let sim = tested.to_sim(settings);
         let node_count = sim.node_count().min(members.id_count());
         let absent: BTreeSet<_> = (0..node_count).map(NodeId).filter(|id| !members.contains(*id)).collect();
         let nodes = Members::all(node_count).without(&NodeSet::from_nodes(absent.iter().copied()));
@@ -57,7 +59,7 @@ impl<N: Node> Run<N> {
 
         let duties = list_duties(&sim, members, &nodes);
         Run {
-            has_unreliable_network: session.file.has_key("network") && !config.is_calm,
+            has_unreliable_network: session.file.has_key("network") && !settings.is_calm,
             session,
             sim,
             progress: Progress::new(duties),

@@ -2,7 +2,6 @@
 
 use std::cell::Cell;
 use std::fmt;
-use std::marker::PhantomData;
 
 use rumormill_harness::panics::catch_node_panic;
 use rumormill_node::node::ambient::AmbientKind;
@@ -19,11 +18,12 @@ use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::base::topology::Topology;
 use rumormill_engine::node::Node;
 use rumormill_engine::node::log::LogQueue;
+use rumormill_engine::run::execution::build::NodeSubject;
 use rumormill_engine::run::execution::supervision::Supervision;
 use rumormill_engine::run::judging::warnings::DATE_WITHOUT_EFFECT;
 use rumormill_engine::run::search::explicit::explicit_schedule;
-use rumormill_engine::run::search::protocol::{Protocol, of};
-use rumormill_engine::scenario::document::{Document, Raw, ScenarioError};
+use rumormill_engine::run::search::protocol::{Subject as _, check};
+use rumormill_engine::scenario::document::{Document, Raw};
 use rumormill_engine::scenario::groups::NodeGroup;
 use rumormill_engine::scenario::variation::to_rare_path_switch;
 use rumormill_engine::scenario::{Scenario, TopologySeed};
@@ -32,6 +32,7 @@ use rumormill_engine::sim::fault::Nemesis;
 use rumormill_engine::sim::network::{Latency, LinkOverride};
 use rumormill_engine::sim::{Setup, Sim, WhenBusy};
 use rumormill_engine::workload::{Phase, Workload};
+use rumormill_node::node::roles::layout::show_to_handlers;
 
 /// What errors have in place of a position in a file.
 const NAME_IN_ERRORS: &str = "the cluster";
@@ -39,13 +40,13 @@ const NAME_IN_ERRORS: &str = "the cluster";
 /// Settings of a [`Cluster`] before it starts. They have the names and defaults of scenario files.
 /// A method panics if such a file could not have its value, such as a duration of centuries.
 #[must_use = "the cluster starts with `start`"]
-pub struct Builder<N> {
+pub struct Builder<N: Node<Workload: Workload>> {
     scenario: Scenario,
     checks_determinism: bool,
-    node: PhantomData<fn() -> N>,
+    subject: NodeSubject<N>,
 }
 
-impl<N> fmt::Debug for Builder<N> {
+impl<N: Node<Workload: Workload>> fmt::Debug for Builder<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "a cluster of {} nodes that has not started", self.scenario.nodes)
     }
@@ -53,7 +54,7 @@ impl<N> fmt::Debug for Builder<N> {
 
 impl<N: Node<Workload: Workload>> Builder<N> {
     pub(super) fn new(scenario: Scenario) -> Self {
-        Builder { scenario, checks_determinism: true, node: PhantomData }
+        Builder { scenario, checks_determinism: true, subject: NodeSubject::PLAIN.clone() }
     }
 
     /// Turns off the second run that checks whether the nodes are deterministic.
@@ -248,19 +249,21 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If a setting is invalid, or if the new nodes break an invariant. The message names it.
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
-        let validated = or_panic(validate(of::<N>(), &self.scenario));
-        let missing_durable = assert_durable(of::<N>(), &validated);
-        let scenario = explicit_schedule(of::<N>(), &validated);
-        let names = scenario.show_roles::<N>();
-        let setup = draw_setup::<N>(&scenario);
-        let mut sim = build_sim(&scenario, &setup).check_serialization();
+        let subject = self.subject;
+        let validated = or_panic(check(&subject, NAME_IN_ERRORS, &self.scenario));
+        let missing_durable = assert_durable(&subject, &validated);
+        let scenario = explicit_schedule(&subject, &validated);
+        let names =
+            subject.role_layout(&scenario.protocol).map(|layout| show_to_handlers(&layout, scenario.nodes));
+        let setup = draw_setup(&subject, &scenario);
+        let mut sim = build_sim(&subject, &scenario, &setup).check_serialization();
         let log = LogQueue::default();
         sim.write_notes_to(&log);
 
         let supervision = Supervision::of_cluster(scenario.seed);
         if AmbientKind::of::<N>() == AmbientKind::Virtual {
             // The start is the only part of the run that is known, and so can be warmed up.
-            let mut discarded = build_sim(&scenario, &setup).check_serialization();
+            let mut discarded = build_sim(&subject, &scenario, &setup).check_serialization();
             discarded.report_handlers_to(supervision.status());
             _ = catch_node_panic(|| discarded.start_nodes());
         }
@@ -271,6 +274,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
         let cluster = Cluster {
             sim,
+            subject,
             scenario,
             setup,
             journal: Journal::new(self.checks_determinism),
@@ -289,6 +293,14 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 }
 
+/// Returns a builder for the nodes of a subject, which must start with the invariants of their type.
+pub fn to_cluster_builder<N: Node<Workload: Workload>>(
+    subject: NodeSubject<N>,
+    scenario: Scenario,
+) -> Builder<N> {
+    Builder { subject, ..Builder::new(scenario) }
+}
+
 /// Writes the value of a key as JSON and reads it again, because some of its limits are checked only then.
 #[track_caller]
 fn read_back<T: Serialize + DeserializeOwned>(key: &str, value: T) -> T {
@@ -297,21 +309,9 @@ fn read_back<T: Serialize + DeserializeOwned>(key: &str, value: T) -> T {
     or_panic(read.map_err(|error| error.under_path(key).with_position(NAME_IN_ERRORS)))
 }
 
-/// Makes the checks that follow the parsing of a file, and returns the scenario with all defaults.
-/// Writing and reading the whole file would take longer than a small test.
-fn validate(protocol: &dyn Protocol, scenario: &Scenario) -> Result<Scenario, ScenarioError> {
-    let result = match scenario.find_error() {
-        Some(error) => Err(error),
-        None => {
-            scenario.to_untyped_parts(NAME_IN_ERRORS).and_then(|parts| protocol.in_full(scenario, &parts))
-        }
-    };
-    result.map_err(|error| error.with_position(NAME_IN_ERRORS))
-}
-
 /// Returns the setup of a cluster that a test controls. The workload's final reads are left out.
-fn draw_setup<N: Node<Workload: Workload>>(scenario: &Scenario) -> Setup<N> {
-    let mut setup = scenario.setup::<N>();
+fn draw_setup<N: Node<Workload: Workload>>(subject: &NodeSubject<N>, scenario: &Scenario) -> Setup<N> {
+    let mut setup = subject.draw_setup(scenario);
     setup.operations.retain(|operation| operation.phase == Phase::Storm);
     setup.when_busy = WhenBusy::StandIn;
     setup
@@ -319,11 +319,12 @@ fn draw_setup<N: Node<Workload: Workload>>(scenario: &Scenario) -> Setup<N> {
 
 /// Creates a simulator with the setup that a scenario has drawn, and with its current deviations.
 pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(
+    subject: &NodeSubject<N>,
     scenario: &Scenario,
     drawn: &Setup<N>,
 ) -> Simulation<'a, N> {
     // A clone of the settings might share state with the nodes of another simulator.
-    let config = scenario.protocol_config::<N>();
+    let config = subject.source().to_config(scenario);
     let setup = Setup { config, deviations: scenario.deviations.clone(), ..drawn.clone() };
     let collector = N::Workload::witness(&setup.members);
     let mut sim = Sim::with_start_date(setup, collector, scenario.start_date);

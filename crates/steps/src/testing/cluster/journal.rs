@@ -104,7 +104,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Replays the journal in a fresh simulator, and returns the digest.
     /// It checks no payload: the test's run has checked the same ones, or else the digests differ.
     fn replay(&self, observer: Option<&mut dyn Observer>) -> Digest {
-        let mut sim = build_sim(&self.scenario, &self.setup);
+        let mut sim = build_sim(&self.subject, &self.scenario, &self.setup);
         if let Some(observer) = observer {
             sim = sim.with_observer(observer);
         }
@@ -116,7 +116,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// The replay uses the scenario's current deviations, and logs its sends so that messages can be picked.
     /// The next check of determinism is not skipped.
     pub(super) fn rebuild_sim(&self) -> (Simulation<'static, N>, LogQueue) {
-        let mut sim = build_sim(&self.scenario, &self.setup).check_serialization();
+        let mut sim = build_sim(&self.subject, &self.scenario, &self.setup).check_serialization();
         let log = LogQueue::default();
         sim.write_notes_to(&log);
         sim.report_handlers_to(self.supervision.status());

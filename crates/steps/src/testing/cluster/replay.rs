@@ -10,7 +10,7 @@ use rumormill_engine::node::{LogLine, Node};
 use rumormill_engine::run::judging::Summary;
 use rumormill_engine::run::search::determinism::check_scenario;
 use rumormill_engine::run::search::explicit::explicit;
-use rumormill_engine::run::search::protocol::{Protocol, of, run_with_stories};
+use rumormill_engine::run::search::protocol::{Protocol, run_with_stories};
 use rumormill_engine::run::search::shrink::search::shrink_in_test;
 use rumormill_engine::scenario::document::Raw;
 use rumormill_engine::scenario::draw::explicit_operations;
@@ -58,7 +58,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub fn judge(&self) -> Summary {
         self.assert_deterministic();
         let _quiet = QuietThread::begin();
-        let summary = run_with_stories(of::<N>(), &self.scenario(), None);
+        let summary = run_with_stories(&self.subject, &self.scenario(), None);
         self.run_failed.set(self.run_failed.get() || summary.verdict == Verdict::Fail);
         summary
     }
@@ -80,8 +80,8 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
         let now = self.now;
         let run_failed = self.run_failed.get() || self.has_stopped();
         let checks_determinism = self.journal.checks_determinism;
+        let protocol = &self.subject;
         let build_report = || {
-            let protocol = of::<N>();
             if checks_determinism
                 && let Err(difference) = check_scenario(protocol, AmbientKind::of::<N>(), &scenario)
             {

@@ -11,25 +11,25 @@ use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
+use rumormill_harness::allowance::Allowance;
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
 
-use super::verdicts::{JudgedCase, StormVerdict};
-use super::without_walks::draw_without_walks;
-use super::{Storm, Storms};
+use super::{Budget, ScenarioTest, Storm, Storms};
 use crate::testing::cluster::or_panic;
+use crate::testing::driver::{check_bounds, describe_pass};
 use crate::testing::examination::{Examination, NO_LIMIT};
 use crate::testing::replay::{TestMode, replay_if_owned, replay_or_skip};
+use crate::testing::search::verdicts::{JudgedCase, StormVerdict};
 use crate::testing::unshrunk_file::UnshrunkFile;
 use rumormill_engine::base::text::printable;
 use rumormill_engine::run::search::determinism::check_scenario;
-use rumormill_engine::run::search::plan::mix;
+use rumormill_engine::run::search::plan::{Plan, Scenarios, mix};
 use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::run::search::shrink::Shrinker;
-use rumormill_engine::run::search::walks::{FailingWalk, SMALL_BATCH_COUNT};
+use rumormill_engine::run::search::walks::{FailingWalk, OpenSettings, SMALL_BATCH_COUNT};
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::variation::with_random_rare_paths;
 use rumormill_engine::workload::Verdict;
 
 impl Strategy for Storms {
@@ -41,30 +41,27 @@ impl Strategy for Storms {
         let is_first = self.is_first_storm.swap(false, Ordering::Relaxed);
         if is_first {
             replay_if_owned(self.template.protocol, &self.template.scenario);
-            or_panic(self.check_bounds());
+            or_panic(check_bounds(
+                &ScenarioTest(self),
+                &self.search,
+                Allowance::start_exactly(Budget::Cases(1)),
+            ));
         }
 
         let _quiet = QuietThread::begin();
         if is_first && self.notes_omissions {
-            lock(&self.cases).unreported_name = Some(printable(&self.template.scenario.name));
+            lock(&self.search.cases).unreported_name = Some(printable(&self.template.scenario.name));
         }
 
         let tree = if self.has_walks {
             let early_failure = if is_first { self.begin_search() } else { None };
             self.to_tree(early_failure.unwrap_or_else(|| self.draw_with_verdict(runner)))
         } else {
-            let Storm { protocol, scenario, defaults, .. } = &self.template;
-            let mut seeded =
-                with_random_rare_paths(Scenario { seed: runner.rng().random(), ..scenario.clone() });
-            // Updates conflict only among few keys, so half of the storms keep to the small values.
-            if defaults.has_many_keys && seeded.seed.is_multiple_of(2) {
-                seeded.load_ranges.get_or_insert_default().key_count = None;
-            }
-            self.to_tree_of(self.to_storm(&draw_without_walks(*protocol, seeded), None))
+            self.to_tree_of(self.to_storm(&self.draw_whole_run(runner.rng().random()), None))
         };
 
         if is_first {
-            self.assert_deterministic(&tree.original.scenario);
+            self.search.assert_deterministic(&tree.original.scenario);
         }
         Ok(tree)
     }
@@ -116,10 +113,24 @@ impl Storms {
 
         let storms = Storms { notes_omissions: false, ..self.with_walks() };
         match runner.run(&storms, |storm| check_storm(&storm)) {
-            Ok(()) => print_note(&storms.describe_pass()),
+            Ok(()) => print_note(&describe_pass(&storms.search, &storms.to_pass(), Default::default())),
             Err(TestError::Fail(_, storm)) => panic!("{}", storm.describe()),
             Err(error @ TestError::Abort(_)) => panic!("{error}"),
         }
+    }
+
+    /// Returns a run with the load that the scenario has. Some have failovers, or nodes that are gone.
+    fn draw_whole_run(&self, seed: u64) -> Scenario {
+        let mut given = self.search.given.clone();
+        // Updates conflict only among few keys, so half of the storms keep to the small values.
+        if self.search.has_many_keys && seed.is_multiple_of(2) {
+            given.load_ranges.get_or_insert_default().key_count = None;
+        }
+
+        let open =
+            OpenSettings { rate: false, time_limit: false, interval: false, delay: false, size: false };
+        Plan::from_scenarios(self.search.protocol, Scenarios::of_workload(given, Vec::new(), open))
+            .draw_whole_run(seed)
     }
 
     /// Prints what the test leaves out, and makes the cheap runs with which a hunt begins: the small batches
@@ -135,16 +146,16 @@ impl Storms {
             print_note(&format!("the property test of `{name}` does not try {omissions}"));
         }
 
-        let has_walks = self.plan().explain_absence(mix::Strategy::Walks).is_none();
+        let has_walks = self.search.plan().explain_absence(mix::Strategy::Walks).is_none();
         if has_walks {
             for seed in 0..SMALL_BATCH_COUNT {
-                let case = self.run_case(seed);
+                let case = self.search.run_case(seed);
                 if case.ends_test() {
                     return Some(case);
                 }
             }
         }
-        self.count_calibration_runs()
+        self.search.count_calibration_runs()
     }
 
     /// Draws and counts cases, and returns the first that ends the test.
@@ -152,8 +163,8 @@ impl Storms {
     fn draw_with_verdict(&self, runner: &mut TestRunner) -> JudgedCase {
         let mut passing = None;
         loop {
-            let mut case = self.run_case(runner.rng().random());
-            lock(&self.cases).add(&mut case);
+            let mut case = self.search.run_case(runner.rng().random());
+            lock(&self.search.cases).add(&mut case);
             if case.ends_test() {
                 return case;
             }
@@ -161,7 +172,7 @@ impl Storms {
             if case.verdict == StormVerdict::Passes {
                 passing.get_or_insert(case);
             }
-            if lock(&self.cases).may_pass()
+            if lock(&self.search.cases).may_pass()
                 && let Some(case) = passing
             {
                 return case;
@@ -180,7 +191,7 @@ impl Storms {
             original,
             failing_walk: None,
             unshrunk_file: None,
-            checks_determinism: self.checks_determinism,
+            checks_determinism: self.search.determinism_check.is_some(),
             search: StormSearch::NotStarted,
         }
     }
@@ -307,7 +318,7 @@ impl ValueTree for StormTree {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::{FileFailurePersistence, RngSeed, TestError, TestRunner};
+    use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
     use super::super::storms;
     use super::*;
@@ -419,34 +430,5 @@ mod tests {
         let others = text.replace("{}", r#"{ "@rare_paths": { "late": 1, "harmless": 1 } }"#);
         let summary = Storm::from_scenario::<Fragile>(&others).run();
         assert_eq!((summary.verdict, summary.warnings), (Verdict::Pass, Vec::new()));
-    }
-
-    const RELEASED: &str = r#"{
-      "name": "any-storm", "nodes": 5, "protocol": { "gossip": { "anti_entropy": null } },
-      "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": 0.1 },
-      "workload": { "broadcast": { "rate": 5.0, "time_limit": "3s" } },
-      "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "1s" }
-    }"#;
-
-    /// Version 4655519 saved a failure as proptest does.
-    /// Its seed must draw the same storm in all later versions.
-    #[test]
-    fn a_saved_failure_of_a_released_version_is_drawn_again() {
-        const FILE: &str = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/../../tests/released/4655519/files/node.proptest-regressions"
-        );
-        let saved = std::fs::read_to_string(FILE).unwrap();
-        let failure_persistence = Some(Box::new(FileFailurePersistence::Direct(FILE)) as Box<_>);
-        let config = ProptestConfig { cases: 1, source_file: Some("x"), failure_persistence, ..config() };
-        let scenarios = std::cell::RefCell::new(Vec::new());
-        let result = TestRunner::new(config).run(&storms::<Gossip>(RELEASED), |storm| {
-            scenarios.borrow_mut().push(storm.scenario().to_concise_json());
-            Ok(())
-        });
-
-        let scenarios = scenarios.into_inner();
-        assert!(result.is_ok() && scenarios.len() == 2, "the saved one, and one more: {scenarios:?}");
-        assert!(saved.contains(&scenarios[0].trim_end().replace('\n', " ")), "{}", scenarios[0]);
     }
 }

@@ -8,11 +8,10 @@ use rumormill_harness::failure_file::{FailureFile, VIEW};
 use rumormill_harness::panics::QuietThread;
 use rumormill_node::node::ambient::AmbientKind;
 
-use super::defaults::Defaults;
-use super::verdicts::StormVerdict;
 use crate::testing::cluster::or_panic;
 use crate::testing::durable::assert_durable;
 use crate::testing::replay::save_for_replay;
+use crate::testing::search::verdicts::StormVerdict;
 use crate::testing::test_failure::{
     FailureMessage, describe_failure, describe_unknown, explain, type_in_code,
 };
@@ -30,6 +29,8 @@ use rumormill_engine::workload::{Verdict, Workload};
 /// The folder for storms that only a property of the user fails. It is hidden, because a retest does not know
 /// that property, and would pass them.
 const PROPERTY_FOLDER: &str = "failures/.property";
+
+const NEMESIS_NOTE: &str = r#"the scenario has no `nemesis`, so the test has chosen its faults. If the nodes need not survive them, list those that they must, or write "nemesis": null"#;
 
 /// A scenario with all random choices written out.
 ///
@@ -51,7 +52,8 @@ pub struct Storm {
     pub(super) shrunk_from: Option<Arc<Scenario>>,
     /// The file of that scenario, which this one replaces once it is saved.
     pub(super) unshrunk_file: Option<Arc<UnshrunkFile>>,
-    pub(super) defaults: Defaults,
+    /// Whether the test has chosen the faults, because its scenario has no nemesis.
+    pub(super) has_default_nemesis: bool,
 }
 
 impl Storm {
@@ -78,7 +80,7 @@ impl Storm {
             verdict: None,
             shrunk_from: None,
             unshrunk_file: None,
-            defaults: Defaults::default(),
+            has_default_nemesis: false,
         }
     }
 
@@ -132,7 +134,13 @@ impl Storm {
         if let Some(file) = &self.unshrunk_file {
             file.remove();
         }
-        self.defaults.explain(message, scenario)
+        self.explain_nemesis(message, scenario)
+    }
+
+    /// Adds a row to the message of a failure that faults of the test's choice may have caused.
+    pub(super) fn explain_nemesis(&self, message: FailureMessage, failing: &Scenario) -> FailureMessage {
+        let has_faults = !failing.faults.is_empty() || !failing.deviations.is_empty();
+        if self.has_default_nemesis && has_faults { message.with_row("note", NEMESIS_NOTE) } else { message }
     }
 
     /// Saves a storm that only a property of the user fails, and returns the message of that test.

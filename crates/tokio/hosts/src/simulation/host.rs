@@ -15,4 +15,5 @@ pub(crate) mod run;
 mod runtime_hooks;
 pub(crate) mod script_tasks;
 mod silences;
+pub(crate) mod subject;
 mod time_meter;

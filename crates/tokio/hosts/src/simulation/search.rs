@@ -1,34 +1,31 @@
-//! The stages of a test: saved failures, runs without faults, the engine's search, and the rules for a pass.
+//! A test of hosts as the driver sees it, and what surrounds that: its output is not captured, a refusal
+//! replaces its result, and it begins again if it has learned something about its hosts.
 
-use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use rumormill_engine::run::of;
 use rumormill_engine::run::search::determinism::{Repetition, find_differing_event, repeat_run};
-use rumormill_engine::run::search::known_failures::KnownFailure;
 use rumormill_engine::run::search::protocol::role_names::show_role_names;
-use rumormill_engine::run::search::reduction::FailingRun;
+use rumormill_engine::run::search::reduction::{FailingRun, ReductionStage, StageLimit};
 use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_harness::allowance::Allowance;
-use rumormill_harness::further_failures::{FURTHER_SEARCH_DIVISOR, join_reports};
+use rumormill_harness::panics::QuietThread;
 use rumormill_harness::secret_variables::print_masked_note;
 use rumormill_harness::thread_pool::lock;
 use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::base::text::format_count;
 use rumormill_node::rng::Key;
 use rumormill_steps::fault::FaultSet as _;
-use rumormill_steps::session::lack::{NoVerdict, StepLack};
-use rumormill_steps::testing::examination::ReportedFailure;
-use rumormill_steps::testing::strategy::further_failures::collect_reports;
-use rumormill_steps::testing::strategy::storms;
-use rumormill_steps::testing::strategy::test_search::{SearchEnd, TestSearch, run_quietly};
+use rumormill_steps::session::ChannelPromise;
+use rumormill_steps::testing::driver::{self, Conclusion, Pass, TestKind};
+use rumormill_steps::testing::examination::{Examination, ReportedFailure};
+use rumormill_steps::testing::search::{Search, run_quietly};
 
-use crate::simulation::host::machine::Machine;
+use crate::simulation::host::subject::open_session;
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::Session;
@@ -42,119 +39,191 @@ mod own_causes;
 pub(crate) mod probes;
 mod remedies;
 mod report;
-mod saved;
 mod scenarios;
 pub(crate) mod script_driver;
 mod shrinking;
 
-use coverage::{describe_slowness, warn_of_low_coverage};
+use coverage::describe_slowness;
 use doubts::warn_of_clock_errors;
 use leftovers::find_leftovers;
 use long_outages::try_outages;
-use own_causes::describe_revision;
-use report::{Lack, Report, TestError};
-use shrinking::examine_failure;
+use own_causes::{describe_revision, find_own_cause};
+use report::{Lack, Report, TestError, take_hint_rows};
 
 const CALM_RUN_COUNT: u64 = 4;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
-/// Runs a test, and returns the note of its pass.
+/// Runs a test, and returns the note of its pass. That is empty if the replay of another test has skipped it.
 ///
 /// # Errors
 /// If it does not pass.
 pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
     let seed = test.seed.unwrap_or_else(choose_test_seed);
-    let mut test = test.seed(seed);
-    let mut report = match (check_once(&mut test, budget), describe_counter_clock()) {
-        (Ok(note), Some(warning)) => return Ok(format!("{note}\nwarning: {warning}")),
-        (Ok(note), None) => return Ok(note),
-        (Err(report), _) => report,
-    };
-
-    if let Some(first) = report.to_found_failure() {
-        let name = test.name.clone();
-        let reports = collect_reports(&name, first, |known| report_further_failure(&mut test, known, budget));
-        report = Report::of_failures(reports);
-    } else if let Some((first, later_files)) = report.to_saved_failure() {
-        let reports = [vec![first], report_later_files(&mut test, later_files, budget)].concat();
-        report = Report::of_failures(join_reports(&reports));
-    }
-    report.seed = Some(seed);
-    Err(report)
-}
-
-/// Like [`check`], but ends at the first failure. `test` keeps what later sessions must know.
-fn check_once(test: &mut Test, budget: Budget) -> Result<String, Report> {
-    let allowance = Allowance::start(budget);
-    let session = Session::open(test.clone());
-    let allowance = allowance.until(session.left_over_threads.has_used_share);
-    let search = new_search(&session);
-    let result = std::thread::scope(|scope| {
-        // The thread that reports progress ends when this sender is dropped.
-        let (_running, ended) = mpsc::channel();
-        scope.spawn(|| report_progress(&session, &search, ended));
-        run_uncaptured(|| run_quietly(|| check_stages(&session, &search, budget, allowance)))
-    });
-
+    let session = open_session(test.seed(seed));
+    let result = check_session(&session, budget);
     if let Some(revised) = revise_test(&session, &result) {
         drop(session);
-        *test = revised;
-        return check_once(test, budget);
+        return check(revised, budget);
     }
 
-    let result = result.map(|note| {
-        note + &session.sharing.describe_for_pass()
-            + &session.left_over_threads.describe_for_pass()
-            + describe_revision(&session)
-    });
-    waive_broken_promise(test, &session);
-    Report::conclude(&session, result)
-}
-
-/// Searches for a failure that no `known` one explains, and reports it. That search has a session of its own,
-/// so that its hints stay apart, and a refusal ends only it.
-fn report_further_failure(
-    test: &mut Test,
-    known: &[KnownFailure],
-    budget: Budget,
-) -> Option<ReportedFailure> {
-    let session = Session::open(test.clone());
-    let allowance = Allowance::start(budget).until(session.left_over_threads.has_used_share);
-    let search = new_search(&session);
-    let error = run_uncaptured(|| {
-        run_quietly(|| {
-            let calm_failure = try_calm_runs(&session, &search, allowance.start_part(FURTHER_SEARCH_DIVISOR));
-            plan_search(&session, &search)?;
-            Some(examine_failure(&session, &search.find_further_failure(known, calm_failure, allowance)?))
-        })
-    })?;
-
-    waive_broken_promise(test, &session);
-    Report::conclude(&session, Err::<(), _>(error)).err()?.to_found_failure()
-}
-
-/// Retests the files after a saved failure, and returns the reports of those that still fail, too.
-/// Each report ends a session, as in [`report_further_failure`].
-fn report_later_files(test: &mut Test, mut files: Vec<PathBuf>, budget: Budget) -> Vec<String> {
-    let mut reports = Vec::new();
-    while !files.is_empty() {
-        let session = Session::open(test.clone());
-        let result = run_uncaptured(|| run_quietly(|| saved::retest_files(&session, &files, budget)));
-        waive_broken_promise(test, &session);
-
-        let failure = Report::conclude(&session, result).err().and_then(|report| report.to_saved_failure());
-        let Some((report, later_files)) = failure else { break };
-        reports.push(report);
-        files = later_files;
+    match Report::conclude(&session, result) {
+        Ok(note) => Ok(note.unwrap_or_default()),
+        Err(report) => Err(report.with_seed(seed)),
     }
-    reports
 }
 
-/// Lets later sessions ignore the promise that the last run has broken, if any. The judge names only one
-/// promise of a run, so that one would hide the others.
-fn waive_broken_promise(test: &mut Test, session: &Session) {
-    test.waived.extend(lock(&session.findings.deliveries).last_broken);
+fn check_session(session: &Session, budget: Budget) -> Result<Option<String>, TestError> {
+    let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
+    if !has_checks && session.outline.channels.is_empty() {
+        return Err(TestError::Lack(Lack::Checks));
+    }
+
+    let search = new_search(session);
+    std::thread::scope(|scope| {
+        // The thread that reports progress ends when this sender is dropped.
+        let (_running, ended) = mpsc::channel();
+        scope.spawn(|| report_progress(session, &search, ended));
+        run_uncaptured(|| run_quietly(|| driver::check(session, &search, budget)))
+    })
+}
+
+fn new_search(session: &Session) -> Search<'_> {
+    let mut search = Search::new(session.protocol(), scenarios::to_usual(session), scenarios::OPEN_SETTINGS);
+    search.add_further_runs(|seed| scenarios::to_faultless(session, seed));
+    search
+}
+
+impl TestKind for Session {
+    type Error = TestError;
+
+    fn session(&self) -> Option<&dyn rumormill_steps::session::Session> {
+        Some(self)
+    }
+
+    fn choose_cycle(&self) -> Option<u32> {
+        Some(draw_cycle(self))
+    }
+
+    fn to_title(&self, failing: &Scenario) -> String {
+        format!("`{}` with the seed {}", failing.name, self.seed())
+    }
+
+    fn restrict(&self, allowance: Allowance) -> Allowance {
+        allowance.until(self.left_over_threads.has_used_share)
+    }
+
+    fn update_saved_run(&self, _: &Search<'_>, saved: &mut Scenario) {
+        // The certificates of the test may be newer than the file.
+        saved.start_date = Some(self.start_date);
+        scenarios::upgrade_engine_12(saved);
+    }
+
+    /// Makes the runs without faults, by which the search is planned.
+    fn make_first_runs(
+        &self,
+        search: &Search<'_>,
+        allowance: Allowance,
+    ) -> Result<Option<FailingRun>, TestError> {
+        // A retest also makes runs whose failures it does not count.
+        if !self.test.allows_unrepeatable_runs {
+            lock(&self.findings.first_failure).take();
+        }
+        let failing = try_calm_runs(self, search, allowance);
+        if search.count_runs() == 0 {
+            return Err(TestError::Lack(Lack::Time));
+        }
+        check_no_leftovers(self)?;
+
+        self.planned_syncing_roles.get_or_init(|| lock(&self.syncing_roles).clone());
+        search.set_plan(scenarios::to_plan(self));
+        Ok(failing)
+    }
+
+    fn check_cause(&self, failing: &FailingRun) -> Result<(), TestError> {
+        if let Some(error) = find_own_cause(self, &failing.scenario) {
+            return Err(error);
+        }
+        // The limit on events is no failure, because a right system may be that busy, too.
+        if has_reached_event_limit(&failing.summary.problems) {
+            return Err(TestError::Lack(Lack::Events));
+        }
+        check_no_leftovers(self)
+    }
+
+    fn limit_shrinking(&self, _: Allowance) -> impl Fn(ReductionStage) -> bool {
+        shrinking::start_limit(self, shrinking::SHRINK_TIME)
+    }
+
+    fn report(
+        &self,
+        _: &Search<'_>,
+        examination: Examination<'_>,
+        limit: StageLimit<'_>,
+    ) -> Result<ReportedFailure, TestError> {
+        let mut failure = shrinking::report(self, examination, limit);
+        failure.report += &take_hint_rows(self)?;
+        Ok(failure)
+    }
+
+    fn advise(&self, _: &Search<'_>, scenario: &Scenario) -> Result<String, TestError> {
+        remedies::advise(self, scenario);
+        take_hint_rows(self)
+    }
+
+    fn explain_lost_failure(&self, _: &FailingRun) -> TestError {
+        to_lost_failure(self)
+    }
+
+    fn explain_unknown(&self, search: &Search<'_>, scenario: &Scenario, _: &str) -> TestError {
+        if has_reached_event_limit(&self.protocol().run_for(scenario, &[]).problems) {
+            return TestError::Lack(Lack::Events);
+        }
+        driver::TestError::Lack(driver::find_lack_of_verdicts(self.session(), search, scenario)).into()
+    }
+
+    /// Makes the runs with very long outages, and one run with faults twice.
+    fn conclude(&self, search: &Search<'_>, allowance: Allowance) -> Result<Conclusion, TestError> {
+        let _quiet = QuietThread::begin();
+        let outages = match try_outages(self, search, allowance.budget()) {
+            Ok(outages) => outages,
+            Err(failing) => return Ok(Conclusion::Failure(failing)),
+        };
+
+        let scenario = scenarios::to_comparable(&scenarios::to_stormy(self, self.seed()));
+        let (first, repetition) = repeat_run(self.protocol(), &scenario);
+        search.add_run(&scenario, &first);
+        if first.verdict == Verdict::Fail {
+            return Ok(Conclusion::Failure(Box::new(FailingRun::new(scenario, first))));
+        }
+        let warning = judge_repetition(self, &scenario, repetition)?;
+
+        // Any run may have failed although no stage has reported it, because it did not fail again.
+        if lock(&self.findings.first_failure).is_some() {
+            return Err(to_lost_failure(self));
+        }
+
+        let mut pass = to_pass(self, search, allowance);
+        pass.remarks += outages.describe_omission();
+        pass.warnings.extend(warning);
+        Ok(Conclusion::Pass(pass))
+    }
+
+    /// Goes on in a session of its own, so that its hints stay apart, and a refusal ends only it.
+    fn go_on<R>(
+        &self,
+        _: &Search<'_>,
+        waived: &[ChannelPromise],
+        work: impl FnOnce(&Session, &Search<'_>) -> R,
+    ) -> R {
+        let session = open_session(Test { waived: waived.into(), ..self.test.clone() });
+        work(&session, &new_search(&session))
+    }
+}
+
+/// Returns an error if the hosts have seen files that a real run has left.
+fn check_no_leftovers(session: &Session) -> Result<(), TestError> {
+    if find_leftovers(session).is_empty() { Ok(()) } else { Err(TestError::Leftovers) }
 }
 
 /// Returns the test with which a session must begin again, because its hosts have seen files that a real run
@@ -180,7 +249,7 @@ fn revise_test<T>(session: &Session, result: &Result<T, TestError>) -> Option<Te
 }
 
 /// Prints a line now and then, from which a test that is stopped can be repeated.
-fn report_progress(session: &Session, search: &TestSearch, ended: mpsc::Receiver<()>) {
+fn report_progress(session: &Session, search: &Search<'_>, ended: mpsc::Receiver<()>) {
     while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let runs = format_count(search.count_runs(), "run");
         let slowness = describe_slowness(session);
@@ -192,99 +261,6 @@ fn report_progress(session: &Session, search: &TestSearch, ended: mpsc::Receiver
     }
 }
 
-/// Takes a test through its stages, up to the first that fails. Returns the note of a pass.
-fn check_stages(
-    session: &Session,
-    search: &TestSearch,
-    budget: Budget,
-    allowance: Allowance,
-) -> Result<String, TestError> {
-    if let Some(lack) = find_lack_in_setup(session, budget) {
-        return Err(TestError::Lack(lack));
-    }
-    let fixed_count = retest_saved_failures(session, budget)?;
-
-    match search_runs(session, search, allowance).ok_or(TestError::Lack(Lack::Time))? {
-        SearchEnd::Pass => {}
-        SearchEnd::Fail(run) => return Err(examine_failure(session, &run)),
-        SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(session, search, &scenario)),
-    }
-    if let Some(lack) = find_lack(session) {
-        return Err(TestError::Lack(lack));
-    }
-
-    let outages = try_outages(session, search, budget).map_err(|run| examine_failure(session, &run))?;
-    let repetition_warning = check_repetition(session, search)?;
-    check_no_lost_failure(session)?;
-
-    let mut note = describe_pass(session, search, fixed_count);
-    note += outages.describe_omission();
-    note += &search.describe_faults();
-    note += &search.describe_caveats(repetition_warning.as_slice());
-    note += &warn_of_low_coverage(session, search, allowance);
-    note += &warn_of_clock_errors(session, search);
-    Ok(note)
-}
-
-/// Returns why a test can prove nothing whatever its runs show: it has no budget, or checks nothing.
-fn find_lack_in_setup(session: &Session, budget: Budget) -> Option<Lack> {
-    if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
-        return Some(Lack::Budget);
-    }
-
-    let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
-    if !has_checks && session.outline.channels.is_empty() {
-        return Some(Lack::Checks);
-    }
-    None
-}
-
-/// Retests the saved failures, and returns how many of them are fixed.
-fn retest_saved_failures(session: &Session, budget: Budget) -> Result<u64, TestError> {
-    let fixed_count = saved::retest_all(session, budget)?;
-
-    // A retest also makes runs whose failures it does not count.
-    if !session.test.allows_unrepeatable_runs {
-        lock(&session.findings.first_failure).take();
-    }
-    Ok(fixed_count)
-}
-
-/// Fails if any run has failed although no stage has reported it, because it did not fail again.
-fn check_no_lost_failure(session: &Session) -> Result<(), TestError> {
-    let has_failed = lock(&session.findings.first_failure).is_some();
-    if has_failed { Err(to_lost_failure(session)) } else { Ok(()) }
-}
-
-fn new_search(session: &Session) -> TestSearch {
-    let usual = scenarios::to_usual(session);
-    TestSearch::new(storms::<Machine>(&usual.to_concise_json()), scenarios::draw_further_run)
-}
-
-/// Makes the first runs without faults, and then searches with faults for as long as the budget allows.
-/// Returns `None` if that search cannot be planned.
-fn search_runs(session: &Session, search: &TestSearch, allowance: Allowance) -> Option<SearchEnd> {
-    let calm_failure = try_calm_runs(session, search, allowance);
-    plan_search(session, search)?;
-    Some(match calm_failure {
-        Some(run) => SearchEnd::Fail(Box::new(run)),
-        None => search.run(allowance, draw_cycle(session)),
-    })
-}
-
-/// Prepares the search with faults, after the first runs without them.
-/// Returns `None` if not even one run has ended, or if the test must begin again without some files.
-fn plan_search(session: &Session, search: &TestSearch) -> Option<()> {
-    if search.count_runs() == 0 || !find_leftovers(session).is_empty() {
-        return None;
-    }
-
-    session.planned_syncing_roles.get_or_init(|| lock(&session.syncing_roles).clone());
-    search.plan(scenarios::to_plan(session));
-    lock(&session.findings.counts).forget_steps();
-    Some(())
-}
-
 /// Returns the cycle of seeds with which the search of a test begins.
 fn draw_cycle(session: &Session) -> u32 {
     Key::new(session.seed(), "hosts").stream().next_word() as u32
@@ -292,7 +268,7 @@ fn draw_cycle(session: &Session) -> u32 {
 
 /// Makes the first runs, which have no faults, and returns one that fails.
 /// The very first also measures what idle time costs.
-fn try_calm_runs(session: &Session, search: &TestSearch, allowance: Allowance) -> Option<FailingRun> {
+fn try_calm_runs(session: &Session, search: &Search<'_>, allowance: Allowance) -> Option<FailingRun> {
     let seed = u64::from(draw_cycle(session)) * CALM_RUN_COUNT;
 
     // What the retest of a saved failure has measured does not count.
@@ -309,22 +285,14 @@ fn try_calm_runs(session: &Session, search: &TestSearch, allowance: Allowance) -
         .find_map(|number| search.try_run(scenarios::to_calm(session, seed + number), allowance))
 }
 
-/// Returns why the steps so far prove nothing, if so.
-fn find_lack(session: &Session) -> Option<Lack> {
-    StepLack::find(session).map(Lack::Steps)
-}
-
-/// Makes one run with faults twice. The error says that it fails, or that its events differ although the test
-/// does not allow that. Returns a warning if only its bytes differ.
-fn check_repetition(session: &Session, search: &TestSearch) -> Result<Option<String>, TestError> {
-    let protocol = of::<Machine>();
-    let scenario = &scenarios::to_comparable(&scenarios::to_stormy(session, session.seed()));
-    let (first, repetition) = repeat_run(protocol, scenario);
-    search.add_run(scenario, &first);
-    if first.verdict == Verdict::Fail {
-        return Err(examine_failure(session, &FailingRun::new(scenario.clone(), first)));
-    }
-
+/// Returns an error if the two runs of a scenario had other events, although the test does not allow that.
+/// Returns a warning if only their bytes differ.
+fn judge_repetition(
+    session: &Session,
+    scenario: &Scenario,
+    repetition: Repetition,
+) -> Result<Option<String>, TestError> {
+    let protocol = session.protocol();
     match repetition {
         _ if session.test.allows_unrepeatable_runs => return Ok(None),
         Repetition::Same => return Ok(None),
@@ -347,42 +315,34 @@ fn to_lost_failure(session: &Session) -> TestError {
     TestError::UnrepeatedFailure(problem.unwrap_or_else(|| "A run has not ended".to_owned()))
 }
 
-/// Returns the error of a search in which too many runs are like this one, which has no verdict.
-fn examine_unknown(session: &Session, search: &TestSearch, scenario: &Scenario) -> TestError {
-    let problems = of::<Machine>().run_for(scenario, &[]).problems;
-    if has_reached_event_limit(&problems) {
-        return TestError::Lack(Lack::Events);
-    }
-    let cause = NoVerdict::of(&problems);
-    TestError::TooFewVerdicts { cause, tried: describe_runs(session, search) }
-}
-
-/// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
-fn describe_runs(session: &Session, search: &TestSearch) -> String {
-    format_count(search.count_runs(), "run") + &lock(&session.findings.counts).describe()
-}
-
-/// Says in one line what a test that has passed has tried and left out.
-fn describe_pass(session: &Session, search: &TestSearch, fixed_count: u64) -> String {
-    let name = &session.test.name;
-    let seed = session.seed();
-    let mut text = format!("`{name}` with the seed {seed} passed {}", describe_runs(session, search));
-    if fixed_count > 0 {
-        text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
-    }
+/// Says what a test that has passed has tried and left out.
+fn to_pass(session: &Session, search: &Search<'_>, allowance: Allowance) -> Pass {
+    let runs = driver::describe_runs(Some(session), search);
+    let mut pass =
+        Pass { tried: format!("with the seed {} passed {runs}", session.seed()), ..Pass::default() };
 
     let mut untried = list_untried_host_faults(session);
     let of_network = NetworkFault::ALL.iter().filter(|fault| !session.outline.faults.contains(fault));
     untried.extend(of_network.map(|fault| format!("NetworkFault::{fault:?}")));
     if !untried.is_empty() {
-        text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
+        pass.untried = Some(format!("{} (use `with_faults`)", untried.join(", ")));
     }
 
     if session.has_threads.load(Ordering::Relaxed) {
-        text += "; nothing preempts a thread or a closure of `spawn_blocking`, so it has tried their races \
+        pass.remarks += "; nothing preempts a thread or a closure of `spawn_blocking`, so it has tried their races \
             only where they wait";
     }
-    text
+
+    // A budget of cases makes the same runs however fast they are.
+    if allowance.is_timed() && !search.warn_of_low_coverage().is_empty() {
+        pass.ending += &describe_slowness(session);
+    }
+    pass.ending += &warn_of_clock_errors(session, search);
+    pass.ending += &session.sharing.describe_for_pass();
+    pass.ending += &session.left_over_threads.describe_for_pass();
+    pass.ending += describe_revision(session);
+    pass.ending.extend(describe_counter_clock().map(|warning| format!("\nwarning: {warning}")));
+    pass
 }
 
 /// Returns texts such as "Fault::Kill, Pause of `app` or `db`" for the faults that roles do not allow.

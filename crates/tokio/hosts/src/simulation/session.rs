@@ -8,15 +8,16 @@ use std::net::IpAddr;
 use std::panic::Location;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::UNIX_EPOCH;
 
+use rumormill_engine::run::Protocol;
 use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_engine::scenario::Date;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_steps::outline::Outline;
-use rumormill_steps::session::{Findings, OpenSession, find_typed_session};
+use rumormill_steps::session::Findings;
 
 use crate::address::to_ip;
 use crate::{Fault, Files, Sim, Test};
@@ -39,6 +40,7 @@ const MAX_HINTS: usize = 4;
 
 pub(crate) struct Session {
     pub(crate) test: Test,
+    subject: Box<dyn Protocol>,
     pub(crate) outline: Outline,
     pub(crate) machines: Machines,
     pub(crate) start_date: Date,
@@ -101,12 +103,12 @@ fn list_port_owners(sim: &Sim) -> BTreeMap<u16, NodeId> {
 }
 
 impl Session {
-    /// Begins a session. If a test with the same name is running, this waits for its end.
-    pub(crate) fn open(test: Test) -> OpenSession<Session> {
-        let name = test.name.clone();
+    /// Begins a session. `to_subject` returns what runs its hosts.
+    pub(crate) fn new(test: Test, to_subject: fn(Weak<Session>) -> Box<dyn Protocol>) -> Arc<Session> {
         let sim = test.to_sim();
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
-        let session = Session {
+        Arc::new_cyclic(|session| Session {
+            subject: to_subject(Weak::clone(session)),
             outline: Outline::of(&sim.plan),
             machines: Machines::of(&sim),
             start_date: test.start_date.unwrap_or(today),
@@ -123,9 +125,11 @@ impl Session {
             idle_cost: OnceLock::new(),
             has_threads: AtomicBool::new(false),
             has_failed_reopening: AtomicBool::new(false),
-        };
-        drop(sim);
-        OpenSession::new(&name, session)
+        })
+    }
+
+    pub(crate) fn protocol(&self) -> &dyn Protocol {
+        &*self.subject
     }
 
     pub(crate) fn idle_cost(&self) -> IdleCost {
@@ -146,10 +150,6 @@ impl Session {
 
     pub(crate) fn seed(&self) -> u64 {
         self.test.seed.unwrap_or(0)
-    }
-
-    pub(crate) fn find(name: &str) -> Arc<Session> {
-        find_typed_session(name)
     }
 
     /// Adds the hint for an error, a panic or a line of a host that tells of a bad descriptor. No function of

@@ -5,6 +5,7 @@
 mod aborts;
 mod advice;
 mod allocators;
+mod behaviours;
 mod causes;
 mod clocks;
 mod closed_connections;

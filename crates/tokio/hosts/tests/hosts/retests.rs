@@ -4,11 +4,8 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::UNIX_EPOCH;
 
-use rumormill::run::of;
 use rumormill_hosts::probes::{self, limit_shrinking};
 use rumormill_hosts::{Budget, Fault, Sim, Step, Test};
-use rumormill_protocols::echo::Echoer;
-use rumormill_steps::testing::strategy::test_search::{Retest, retest};
 
 use crate::{SECOND, assert_says, check, new_test};
 
@@ -44,7 +41,7 @@ fn a_file_whose_fault_was_turned_off_keeps_its_test_from_passing() {
         let hidden = check(Test::new("turned-off", |sim| add_fragile_host(sim, &[], true)), 1);
         assert_says(
             hidden.as_deref(),
-            &["UNKNOWN", "turned-off/", "no longer allows its fault", "remove it"],
+            &["UNKNOWN", "turned-off/", "no longer allows its fault"],
         );
     }
 }
@@ -64,20 +61,4 @@ fn a_file_whose_host_was_renamed_keeps_its_test_from_passing() {
     let other_host = check(Test::new("renamed", describe("store", false)), 1);
     assert_says(other_host.as_deref(), &["UNKNOWN", "renamed/", r#"["other","db"]"#]);
     assert_eq!(check(Test::new("renamed", describe("db", false)), 1), None);
-}
-
-#[test]
-fn a_file_counts_although_the_budget_leaves_steps_untried() {
-    const FILE: &str = r#"{
-        "name": "x", "nodes": 1, "protocol": { "echo": {} },
-        "workload": { "echo": { "rate": 20.0, "time_limit": "1s" } },
-        "faults": [{ "at": "500ms", "for": "200ms", "fault": { "pause": ["n0"] } }],
-        "anchors": [{
-            "fault": "500ms", "task": "echo", "repetition": 1, "step": "node has answered", "number": 1,
-            "node": "n0", "delay": "1ns"
-        }]
-    }"#;
-    let outcome =
-        retest(of::<Echoer>(), "the file", FILE, &|_| false, &|_| unreachable!("nodes allow all faults"));
-    assert!(matches!(outcome, Ok(Retest::Fixed)), "{outcome:?}");
 }

@@ -2,6 +2,7 @@
 //! the call.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
@@ -81,14 +82,14 @@ pub(super) fn repeat_until(
 struct Drawing {
     focus: Focus,
     timeline: Timeline,
-    roles: Option<RoleLayout>,
+    roles: Option<Arc<RoleLayout>>,
 }
 
 impl Drawing {
     fn new(focus: Focus, call: HandlerCall, recipe: &Recipe) -> Drawing {
         let mut timeline = Timeline::focused(&focus);
         timeline.expect_events(call.events);
-        Drawing { focus, timeline, roles: (recipe.find_roles)(&recipe.scenario.protocol) }
+        Drawing { focus, timeline, roles: recipe.roles.clone() }
     }
 
     /// Adds an event. The run is not shrunk, so it still has faults for hosts that do not allow them.

@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rumormill_harness::failure_file::{FailureFile, RUN, to_test_folder};
+use rumormill_harness::failure_file::{FailureFile, RUN};
 use rumormill_harness::handler_status::{HandlerCall, SeenPanic};
 use rumormill_harness::panics::join_lines;
 use rumormill_harness::replay_request::format_replay_row;
@@ -16,7 +16,7 @@ use super::Recipe;
 use super::input::{Prelude, repeat_until};
 use crate::base::rounded::format_time;
 use crate::scenario::Scenario;
-use crate::scenario::hosts::save_for_test;
+use crate::scenario::traits::{save_for_test, to_failure_folder};
 use crate::watch::selection::Focus;
 use crate::workload::Evidence;
 
@@ -161,11 +161,11 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
 /// Saves a scenario where its test keeps failures, and returns the rows that say so.
 fn save(scenario: &Scenario, stuck: &StuckHandler) -> String {
     let file = FailureFile::new(scenario.to_concise_json());
-    if scenario.is_of_test() {
-        return save_for_test(&file, scenario);
+    let folder = to_failure_folder(scenario, stuck.node_type);
+    if scenario.traits.own_folder.is_some() {
+        return save_for_test(&file, &folder);
     }
 
     let file = file.with_title(stuck.title);
-    let folder = to_test_folder(stuck.node_type, &scenario.name);
     file.save_in(&folder, &[RUN]) + &format_replay_row(&file.to_path(&folder))
 }

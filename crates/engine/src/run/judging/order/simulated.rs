@@ -6,8 +6,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
-use crate::run::execution::build::{CollectorOf, JudgedSim, build_sim};
-use crate::run::execution::supervision::Supervision;
+use crate::run::execution::build::{CollectorOf, JudgedSim, SimBuilder};
 use crate::run::judging::recovery::{EndedCluster as _, EndedSim, Recovery};
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::deviations::Deviation;
@@ -21,7 +20,7 @@ use crate::workload::{EntryOf, Outcome, Phase, ReadOrWrite, Workload};
 /// A run of replicas that has passed, with all that decides its events.
 pub(crate) struct SimulatedRepeater<'a, N: Node<Workload: Workload>> {
     pub(crate) scenario: &'a Scenario,
-    pub(crate) supervision: &'a Supervision,
+    pub(crate) builder: &'a SimBuilder<N>,
     pub(crate) history: &'a [EntryOf<N::Workload>],
     /// The faults of the run, with those that have reacted to it.
     pub(crate) faults: Vec<Fault>,
@@ -46,7 +45,7 @@ impl<N: Node<Workload: Workload>> Repeater for SimulatedRepeater<'_, N> {
             reseed: self.reseed,
             // Nodes retry while their messages are held, so a limit that has suited the run may be too low.
             max_events: self.scenario.max_events.max(default_max_events()),
-            ..self.scenario.setup::<N>()
+            ..self.builder.subject.draw_setup(self.scenario)
         };
 
         let final_reads = setup.operations.extract_if(.., |operation| operation.phase == Phase::Final);
@@ -56,10 +55,8 @@ impl<N: Node<Workload: Workload>> Repeater for SimulatedRepeater<'_, N> {
 
         let members = NodeSet::from_nodes(setup.members.iter());
         let load_end = setup.storm_end.max(held_from);
-        let mut sim = build_sim(self.scenario, Setup { end: load_end, ..setup }, self.supervision);
+        let mut sim = self.builder.build(self.scenario, Setup { end: load_end, ..setup });
         let hold = sim.add_fault(held_from, FaultKind::Hold { from: members.clone(), to: members.clone() });
-
-        sim.attach_invariants(N::invariants());
 
         let mut cluster = EndedSim::new(&mut sim, None);
         cluster

@@ -4,15 +4,16 @@
 use super::{DEFAULT_QUIET_TIME, Limit, find_chosen_settle};
 use crate::base::time::{Span, Time};
 use crate::node::Node;
-use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
+use crate::run::execution::build::{JudgedSim, to_run_context};
 use crate::scenario::Scenario;
 use crate::scenario::gone_nodes::JudgedFaults;
+use crate::scenario::source::LoadOf;
 use crate::workload::{RunContext, Workload};
 
 /// The state of a [load that goes on](Workload::LOAD_EXTENSION).
 pub(crate) struct LoadExtender<'s, N: Node<Workload: Workload>> {
     scenario: &'s Scenario,
-    load: &'s ConfigOf<N>,
+    load: &'s LoadOf<N>,
     /// The end of the load so far. `None` once the cluster settles, and if the workload extends no load.
     load_end: Option<Time>,
     /// The limit that has ended the load, if the workload has not.
@@ -22,7 +23,7 @@ pub(crate) struct LoadExtender<'s, N: Node<Workload: Workload>> {
 impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
     /// Returns the extender for a simulation that has not started.
     /// If the workload may extend its load, this also makes the simulation stop at the end of that load.
-    pub(crate) fn attach(scenario: &'s Scenario, load: &'s ConfigOf<N>, sim: &mut JudgedSim<'_, N>) -> Self {
+    pub(crate) fn attach(scenario: &'s Scenario, load: &'s LoadOf<N>, sim: &mut JudgedSim<'_, N>) -> Self {
         let mut extender = LoadExtender { scenario, load, load_end: None, limit: None };
         if N::Workload::LOAD_EXTENSION.is_some() {
             let storm_end = sim.fault_history().storm_end;

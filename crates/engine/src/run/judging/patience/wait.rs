@@ -12,6 +12,7 @@ use crate::run::judging::pipeline::{Entries, SettledCluster};
 use crate::run::judging::recovery::{PastFaults, Recovery};
 use crate::run::judging::warnings::{WarningKind, add_warnings};
 use crate::scenario::Scenario;
+use crate::scenario::traits::Patience;
 use crate::workload::forgiven::Forgivable;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem, Verdict};
@@ -109,8 +110,8 @@ impl Wait<'_> {
             WaitEnd::Decided(late, wrong_at) => {
                 // The digest and Maelstrom's verdict stay those of the run without the wait.
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
-                // A `Test` has no `settle`, and promises the whole wait.
-                if !self.scenario.is_of_test() {
+                // Such a test promises the whole wait.
+                if self.scenario.traits.patience != Patience::Unlimited {
                     warn_of_delay(summary, wrong_at, backlog);
                 }
             }

@@ -51,12 +51,12 @@ impl<'a> Course<'a> {
     }
 
     pub(super) fn has_rust_nodes(&self) -> bool {
-        self.scenario.program.is_none() && !self.is_of_system() && !self.past.is_in_real_time
+        self.scenario.traits.is_transparent && !self.has_servers() && !self.past.is_in_real_time
     }
 
     /// Returns whether the nodes are servers, and not programs that answer a workload themselves.
-    pub(super) fn is_of_system(&self) -> bool {
-        self.scenario.system.is_some() || self.past.has_client_programs
+    pub(super) fn has_servers(&self) -> bool {
+        self.scenario.traits.boots() || self.past.has_client_programs
     }
 
     /// Returns the words with which a sentence about the check begins.

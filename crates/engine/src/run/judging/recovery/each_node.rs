@@ -137,7 +137,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
                 if is_over && !suspects.dead.is_empty() {
                     return Err(self.describe_dead(&suspects.dead, spared, control));
                 }
-                if is_over && !suspects.retired.is_empty() && !self.course.is_of_system() {
+                if is_over && !suspects.retired.is_empty() && !self.course.has_servers() {
                     return Err(self.describe_retired(&refusing, control));
                 }
             }
@@ -174,7 +174,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
 
         // For a system or in real time, a new cluster takes seconds. So a refusing node is then a suspect
         // only if the run suggests that it is no follower.
-        if self.course.is_of_system() || self.course.past.is_in_real_time {
+        if self.course.has_servers() || self.course.past.is_in_real_time {
             let has_duplicates = self.rounds.cluster.shape().has_duplicates;
             retired.retain(|node| !has_duplicates && self.has_served_with_others(*node));
         }
@@ -296,7 +296,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
             abbreviate_nodes(refusing),
             self.rounds.cluster.describe(attempt),
             attempt.describe_outcome(),
-            self.course.scenario.advise_key("may_retire", "true")
+            self.course.scenario.traits.wording.advise_key("may_retire", "true")
         );
 
         let citation = Citation::of(attempt.invoked).with_all(last_success(node)).with_nodes([node]);

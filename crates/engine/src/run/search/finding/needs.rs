@@ -90,7 +90,7 @@ impl Finding<'_> {
             system.settings = other_system.draw_settings(other.seed);
         }
         // A large run of a program is too slow for neighbours.
-        if scenario.program.is_some() {
+        if scenario.traits.is_costly() {
             return identify_failure(&scenario, &self.protocol.run_without_digest(&scenario)).as_deref()
                 == Some(identity);
         }

@@ -101,7 +101,7 @@ fn move_to_allowed_nodes(fault: &mut Fault, roles: &RoleLayout, node_count: u32)
     }
 }
 
-impl Plan {
+impl Plan<'_> {
     /// Returns the focused runs that belong to the case of a seed.
     pub fn list_focused_runs(&self, seed: u64) -> Vec<Scenario> {
         let mut runs = match seed % SEEDS_PER_CYCLE {
@@ -202,7 +202,7 @@ impl Scenarios {
     /// Gives a scenario a load, as far as the user has left that open. The user's rate is a maximum.
     fn apply_load(&self, load: Load, scenario: &mut Scenario) {
         // The rate of a user's workload may be a whole number.
-        let load = if scenario.has_steps() { load } else { Load { rate: load.rate.ceil(), ..load } };
+        let load = if scenario.traits.has_steps { load } else { Load { rate: load.rate.ceil(), ..load } };
         let is_slower = find_rate(scenario).is_some_and(|rate| load.rate < rate);
         load.apply(scenario, OpenSettings { rate: self.open.rate || is_slower, ..self.open });
 

@@ -82,9 +82,8 @@ pub fn choose_delay(interval: Span, time_limit: Span) -> Span {
     Span::from_nanos((interval.as_nanos() / 2).min(time_limit.as_nanos() / 8))
 }
 
-/// Returns the settings that the text of a checked scenario does not write.
-pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
-    let document = Document::parse("the scenario", text).expect("the scenario was checked");
+/// Returns the settings that the file of a checked scenario does not write.
+pub fn find_open_settings(document: &Document, scenario: &Scenario) -> OpenSettings {
     let is_open = |path: &str| document.root().find(path).is_none();
     let workload = &scenario.workload.name;
     let has_listed_events =

@@ -64,7 +64,7 @@ impl Omission {
     }
 }
 
-impl Plan {
+impl Plan<'_> {
     /// Returns what it leaves out. `survives` has the faults that the workload demands of its protocols.
     pub fn list_omissions(&self, survives: &[FaultClass]) -> Vec<Omission> {
         let mut omissions = self.list_omissions_of_faults(survives);
@@ -132,10 +132,15 @@ mod tests {
     use super::*;
     use crate::protocol::gossip::Gossip;
     use crate::run::{of, read};
+    use crate::scenario::document::Document;
 
     fn list_names(text: &str) -> Vec<String> {
         let scenario = read(of::<Gossip>(), "x", text).unwrap();
-        let plan = Plan::new(of::<Gossip>(), &scenario, find_open_settings(text, &scenario));
+        let plan = Plan::new(
+            of::<Gossip>(),
+            &scenario,
+            find_open_settings(&Document::parse("", text).unwrap(), &scenario),
+        );
         plan.list_omissions(&FaultClass::ALL).iter().map(Omission::name).collect()
     }
 

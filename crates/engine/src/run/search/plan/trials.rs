@@ -77,7 +77,7 @@ impl Redundancy {
 fn list_outage_trials(scenario: &Scenario, outage: &Outage) -> Vec<(Trial, Range<Time>)> {
     let lengths = match outage.redundancy {
         Redundancy::Alone => OUTAGES_WITHOUT_PEERS.to_vec(),
-        Redundancy::WithPeers if scenario.program.is_some() => OUTAGES_WITH_PEERS.to_vec(),
+        Redundancy::WithPeers if scenario.traits.is_costly() => OUTAGES_WITH_PEERS.to_vec(),
         Redundancy::WithPeers => [&[SHORT_OUTAGE], &OUTAGES_WITH_PEERS[..]].concat(),
     };
 

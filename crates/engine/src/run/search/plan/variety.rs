@@ -69,12 +69,12 @@ pub(super) fn vary(scenario: &mut Scenario, larger_count: Option<u32>) {
 }
 
 /// Returns whether a run may have a steady latency. Deviations and bounds hold only for the written one, and
-/// hosts choose their latencies themselves.
+/// the timers of TCP need their own.
 fn may_be_steady(scenario: &Scenario) -> bool {
     scenario.nemesis.is_some()
         && scenario.deviations.is_empty()
         && scenario.expect.bounds.is_empty()
-        && !scenario.is_of_hosts()
+        && !scenario.traits.sends_packets
 }
 
 /// Names the numbers of nodes from which a search of this scenario draws, and its latency if that is fixed.

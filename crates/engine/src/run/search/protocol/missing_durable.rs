@@ -8,12 +8,11 @@ use std::fmt;
 use rumormill_harness::panics::{QuietThread, catch_node_panic};
 use rumormill_node::node::missing_durable::{describe_missing_durable, detect_missing_durable};
 
-use super::{Protocol, of};
+use super::{Protocol, Subject as _};
 use crate::base::id::{NodeId, NodeSet};
 use crate::node::Node;
-use crate::run::execution::build::build_sim;
-use crate::run::execution::supervision::Supervision;
-use crate::scenario::{Scenario, roles};
+use crate::run::execution::build::NodeSubject;
+use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::program::FaultTiming;
 use crate::sim::fault::table::KindRow;
@@ -106,28 +105,27 @@ pub fn check_durable_to_explore(protocol: &dyn Protocol, scenario: &Scenario) ->
 }
 
 /// Starts the first node of each role outside any run, and asks it for its durable state.
-/// `supervise` returns the guard that reports a `start` which does not return.
 pub(super) fn probe_nodes<N: Node<Workload: Workload>>(
+    subject: &NodeSubject<N>,
     scenario: &Scenario,
-    supervise: fn(&Scenario) -> Supervision,
 ) -> Vec<MissingDurable> {
-    if size_of::<N::Durable>() == 0 {
+    if const { size_of::<N::Durable>() == 0 } {
         return Vec::new();
     }
 
-    let _names = scenario.show_roles::<N>();
     let probe = |node: NodeId| {
-        let supervision = supervise(scenario);
+        let builder = subject.to_builder(scenario);
+        let _names = builder.show_roles(scenario);
         let idle = Scenario { operations: Some(Vec::new()), ..without_faults(scenario) };
-        build_sim(&idle, idle.setup::<N>(), &supervision).probe_durable(node);
+        builder.build_unchecked(&idle, subject.draw_setup(&idle)).0.probe_durable(node);
     };
 
     let members = scenario.members();
-    let roles = match roles::layout_of::<N>(&scenario.protocol) {
+    let roles = match subject.role_layout(&scenario.protocol) {
         Some(layout) => layout.split_members(&members),
         None => vec![members.iter().collect()],
     };
-    probe_roles(of::<N>(), scenario, roles, &probe)
+    probe_roles(subject, scenario, roles, &probe)
 }
 
 /// Returns an entry for each role whose first node lacks the method. `probe` asks a node for its state.

@@ -115,7 +115,7 @@ enum DiskLoss {
 /// Repeats a run, and returns how many of its problems follow from disks that faults have destroyed.
 fn find_disk_loss(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> DiskLoss {
     // A run with steps wipes only one node, and its test claims to survive that.
-    if scenario.has_steps() {
+    if scenario.traits.has_steps {
         return DiskLoss::Harmless;
     }
 

@@ -4,25 +4,25 @@
 
 use std::borrow::Cow;
 use std::ops::Range;
+use std::sync::Arc;
 
 use rumormill_harness::overflow_checks::has_overflow_checks;
 use rumormill_harness::panics::catch_node_panic;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::file_support::has_files;
-use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::node::roles::layout::{RoleLayout, show_to_handlers};
 
 use super::missing_durable::{MissingDurable, probe_nodes};
 use super::options::{Additions, Detail, RunOptions};
 use super::snapshot_cache::SnapshotCache;
 use super::warm_up::{WarmRuns, run_warm};
-use super::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported};
+use super::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported, Subject};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
-use crate::base::typed::Typed;
 use crate::base::value::Value;
-use crate::node::Node;
-use crate::run::execution::build::{CollectorOf, ConfigOf, JudgedSim, build_sim};
+use crate::node::{Invariants, Node};
+use crate::run::execution::build::{CollectorOf, JudgedSim, NodeSubject, SimBuilder};
 use crate::run::execution::supervision::Supervision;
 use crate::run::judging::Summary;
 use crate::run::judging::figures::METRICS;
@@ -35,7 +35,8 @@ use crate::run::search::walks::{Screening, Walker};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
-use crate::scenario::{Choice, ExplicitOperation, Scenario, roles};
+use crate::scenario::source::LoadOf;
+use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::reactive::reactor::Reactor;
 use crate::sim::reactive::{with_driver, with_reactor};
@@ -52,32 +53,24 @@ const MAX_SNAPSHOT_NODES: u32 = 100_000;
 
 /// Returns the protocol for a node type.
 pub fn of<N: Node<Workload: Workload>>() -> &'static dyn Protocol {
-    Typed::<N>::REF
+    NodeSubject::<N>::PLAIN
 }
 
-impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
+impl<N: Node<Workload: Workload>> Subject for NodeSubject<N> {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         scenario.check_expect(&[N::Workload::METRICS, METRICS].concat(), document)?;
-        scenario.validate_and_fill_defaults::<N>(document)
+        scenario.validate_and_fill_defaults(document, self.source())
     }
 
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
-        let Setup { operations, faults, when_busy, memory, workers, .. } = scenario.setup::<N>();
+        let Setup { operations, faults, when_busy, memory, workers, .. } = self.draw_setup(scenario);
         // `memory` returns the state of a client, if clients have any.
         let turns = if memory().is_some() { None } else { Some(workers) };
         DrawnSchedule { operations: explicit_operations(&operations), faults, when_busy, turns }
     }
 
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
-        roles::layout_of::<N>(protocol)
-    }
-
-    fn has_streams(&self) -> bool {
-        N::FIND_STREAM_KERNEL.is_some()
-    }
-
-    fn has_files(&self) -> bool {
-        const { has_files::<N>() }
+        self.source().layout_of(protocol)
     }
 
     fn has_overflow_checks(&self) -> bool {
@@ -88,19 +81,8 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         std::any::type_name::<N>()
     }
 
-    fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {
-        probe_nodes::<N>(scenario, supervise::<N>)
-    }
-
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
         N::Workload::keys(&operation.to_operation::<N::Workload>().request)
-    }
-
-    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-        match AmbientKind::of::<N>() {
-            AmbientKind::Real => run_once::<N>(scenario, options),
-            AmbientKind::Virtual => run_warm(run_once::<N>, scenario, options),
-        }
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
@@ -108,16 +90,16 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         let scenario =
             if scenario.reacts() { Cow::Owned(explicit(self, scenario)) } else { Cow::Borrowed(scenario) };
 
-        // The supervision copies the names.
-        let _names = scenario.show_roles::<N>();
+        let builder = self.to_builder(&scenario);
+        let _names = builder.show_roles(&scenario);
         let deviations = scenario.deviations.clone();
         let runs = Box::new(TypedRuns::<N> {
-            setup: scenario.setup::<N>(),
-            load: scenario.workload_config::<N::Workload>(),
+            setup: self.draw_setup(&scenario),
+            load: self.source().to_load(&scenario),
             serialization_check: SerializationCheck::check_all(),
             snapshots: SnapshotCache::default(),
             walk_setup: None,
-            supervision: supervise::<N>(&scenario),
+            builder,
             scenario,
         });
 
@@ -128,42 +110,71 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
     }
 }
 
-/// Runs and judges a scenario, without a warm-up.
-fn run_once<N: Node<Workload: Workload>>(scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-    let RunOptions { reseed, observer, additions } = options;
-    let setup = Setup { reseed, ..scenario.setup::<N>() };
-    let Some(log) = additions.log.clone() else {
-        return run_and_judge(scenario, setup, &additions, observer);
-    };
+impl<N: Node<Workload: Workload>> Protocol for NodeSubject<N> {
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        match AmbientKind::of::<N>() {
+            AmbientKind::Real => self.run_once(scenario, options),
+            AmbientKind::Virtual => {
+                run_warm(&|scenario, options| self.run_once(scenario, options), scenario, options)
+            }
+        }
+    }
 
-    // A log also shows the check of recovery, which only a whole summary reports.
-    let mut logger = LogObserver::new(&*log, observer);
-    run_and_judge(scenario, setup, &Additions { detail: Detail::Everything, ..additions }, Some(&mut logger))
+    fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {
+        probe_nodes(self, scenario)
+    }
+
+    fn has_streams(&self) -> bool {
+        N::FIND_STREAM_KERNEL.is_some()
+    }
+
+    fn has_files(&self) -> bool {
+        const { has_files::<N>() }
+    }
 }
 
-/// Creates the supervision of a scenario's runs, and tells it how to repeat a run with this node type.
-fn supervise<N: Node<Workload: Workload>>(scenario: &Scenario) -> Supervision {
-    Supervision::of_scenario(
-        scenario,
-        std::any::type_name::<N>(),
-        roles::layout_of::<N>,
-        |scenario, reseed, observer| {
-            // A warm-up would be stuck in the same handler before the observer has seen anything.
-            run_once::<N>(scenario, RunOptions::new(reseed, Some(observer)));
-        },
-    )
+impl<N: Node<Workload: Workload>> NodeSubject<N> {
+    /// Runs and judges a scenario, without a warm-up.
+    fn run_once(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        let RunOptions { reseed, observer, additions } = options;
+        let setup = Setup { reseed, ..self.draw_setup(scenario) };
+        let Some(log) = additions.log.clone() else {
+            return run_and_judge(self, scenario, setup, &additions, observer);
+        };
+
+        // A log also shows the check of recovery, which only a whole summary reports.
+        let additions = Additions { detail: Detail::Everything, ..additions };
+        run_and_judge(self, scenario, setup, &additions, Some(&mut LogObserver::new(&*log, observer)))
+    }
+
+    /// Begins the supervision of a scenario's runs, and tells it how to repeat one.
+    pub(super) fn to_builder(&self, scenario: &Scenario) -> SimBuilder<N> {
+        let roles = self.role_layout(&scenario.protocol).map(Arc::new);
+        let subject = self.clone();
+        // A warm-up would be stuck in the same handler before the observer has seen anything.
+        let repeat = Arc::new(move |scenario: &Scenario, reseed, observer: &mut dyn Observer| {
+            subject.run_once(scenario, RunOptions::new(reseed, Some(observer)));
+        });
+
+        // The supervision copies the names.
+        let _names = roles.as_deref().map(|layout| show_to_handlers(layout, scenario.nodes));
+        let supervision = Supervision::of_scenario(scenario, self.node_type_name(), roles.clone(), repeat);
+        SimBuilder { subject: self.clone(), roles, supervision }
+    }
 }
 
 /// Takes a setup through the whole pipeline, with everything that watches or steers its run.
 fn run_and_judge<N: Node<Workload: Workload>>(
+    subject: &NodeSubject<N>,
     scenario: &Scenario,
     setup: Setup<N>,
     additions: &Additions<'_>,
     mut observer: Option<&mut dyn Observer>,
 ) -> Summary {
     let detail = additions.detail;
-    let _names = scenario.show_roles::<N>();
-    let supervision = supervise::<N>(scenario);
+    let builder = subject.to_builder(scenario);
+    let _names = builder.show_roles(scenario);
+    let supervision = &builder.supervision;
     // To repeat this run, the supervision needs its deviations, its reseeding and the driver's faults.
     supervision.vary(&setup.deviations, setup.reseed);
     if let Some(driver) = additions.find_driver() {
@@ -193,13 +204,13 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     let mut after_end = BreakpointObserver::new(additions.breakpoint, held.as_observer());
 
     let plan = RunPlan::from_setup(&setup);
-    let mut sim = build_steered_sim(scenario, setup, &supervision, additions);
+    let mut sim = build_steered_sim(scenario, setup, &builder, additions);
     if let Some(observer) = before_end.as_observer() {
         sim = sim.with_observer(observer);
     }
 
-    let load = scenario.workload_config::<N::Workload>();
-    let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim, &supervision);
+    let load = subject.source().to_load(scenario);
+    let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim, &builder);
     cluster.next_observer = after_end.as_observer();
     let outcome = cluster.judge(detail.to_need());
     drop(cluster);
@@ -218,11 +229,11 @@ fn run_and_judge<N: Node<Workload: Workload>>(
 fn build_steered_sim<'a, N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
-    supervision: &Supervision,
+    builder: &SimBuilder<N>,
     additions: &Additions<'_>,
 ) -> JudgedSim<'a, N> {
     let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, None);
-    let mut sim = build_sim(scenario, setup, supervision).check_serialization();
+    let mut sim = builder.build(scenario, setup).check_serialization();
     sim = with_driver(with_reactor(sim, reactor), additions.find_driver());
     if !additions.detail.has_digest() {
         sim = sim.without_digest();
@@ -240,12 +251,12 @@ fn build_steered_sim<'a, N: Node<Workload: Workload>>(
 struct TypedRuns<'a, N: Node<Workload: Workload>> {
     scenario: Cow<'a, Scenario>,
     setup: Setup<N>,
-    load: ConfigOf<N>,
+    load: LoadOf<N>,
     /// Payload variants that were checked for serialization in earlier runs.
     serialization_check: SerializationCheck,
     snapshots: SnapshotCache<N, CollectorOf<N>>,
     walk_setup: Option<WalkSetup<N>>,
-    supervision: Supervision,
+    builder: SimBuilder<N>,
 }
 
 impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
@@ -255,21 +266,21 @@ impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
 
     /// Builds the simulator for a rerun, without a digest, and tells the supervision its deviations.
     fn start(&self, setup: Setup<N>) -> JudgedSim<'static, N> {
-        self.supervision.vary(&setup.deviations, None);
-        let sim = build_sim(&self.scenario, setup, &self.supervision);
+        self.builder.supervision.vary(&setup.deviations, None);
+        let sim = self.builder.build(&self.scenario, setup);
         sim.with_serialization_check(self.serialization_check.clone()).without_digest()
     }
 
     fn judge_in_full(&self, setup: Setup<N>) -> Judgement {
         let additions = Additions { detail: Detail::NoDigest, ..Additions::default() };
-        let summary = run_and_judge(&self.scenario, setup, &additions, None);
+        let summary = run_and_judge(&self.builder.subject, &self.scenario, setup, &additions, None);
         Judgement::from_summary(&summary, &self.scenario)
     }
 }
 
 impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
-        let _names = self.scenario.show_roles::<N>();
+        let _names = self.builder.show_roles(&self.scenario);
         let setup = self.setup_with(deviations);
         // Bounds on bytes need an observer of the traffic.
         if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
@@ -278,7 +289,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
 
         let plan = RunPlan::from_setup(&setup);
         let mut cluster =
-            SimulatedCluster::new(&self.scenario, &self.load, plan, self.start(setup), &self.supervision);
+            SimulatedCluster::new(&self.scenario, &self.load, plan, self.start(setup), &self.builder);
         let outcome = cluster.judge(Need::Verdict);
         self.serialization_check = cluster.serialization_check.clone();
         match outcome {
@@ -292,27 +303,30 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     }
 
     fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {
-        let _names = self.scenario.show_roles::<N>();
+        let _names = self.builder.show_roles(&self.scenario);
         let mut sim = self.start(self.setup_with(deviations)).record_points_in(within.clone());
+        sim.attach_invariants(Invariants::new());
         // A panic is reported by the run that judges these deviations.
         _ = catch_node_panic(|| sim.run_recording());
         sim.injection_points().to_vec()
     }
 
     fn screen_walk(&mut self, walker: &mut Walker<'_>) -> Option<Screening> {
-        let TypedRuns { scenario, setup, load, walk_setup, supervision, .. } = self;
-        let _names = scenario.show_roles::<N>();
+        let TypedRuns { scenario, setup, load, walk_setup, builder, .. } = self;
+        let _names = builder.show_roles(scenario);
         // If a handler does not return, the supervision needs the walk so far as a plain scenario.
         let walk = walker.share_walk();
-        supervision.follow(move |scenario| {
-            *scenario = lock(&walk).to_unfinished_scenario(of::<N>(), scenario);
+        let subject = builder.subject.clone();
+        builder.supervision.follow(move |scenario| {
+            *scenario = lock(&walk).to_unfinished_scenario(&subject, scenario);
         });
 
-        let shared = walk_setup.get_or_insert_with(|| WalkSetup::new(scenario, setup.clone()));
+        let shared = walk_setup
+            .get_or_insert_with(|| WalkSetup::new(scenario, setup.clone(), builder.roles.as_deref()));
         let setup = shared.to_setup(walker.storm_end());
         let plan = RunPlan::from_setup(&setup);
-        let sim = build_sim(scenario, setup, supervision).without_digest();
-        let cluster = SimulatedCluster::new(scenario, load, plan, sim, supervision);
+        let sim = builder.build(scenario, setup).without_digest();
+        let cluster = SimulatedCluster::new(scenario, load, plan, sim, builder);
         Some(shared.screen(scenario, cluster, walker))
     }
 
@@ -324,17 +338,17 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             return Err(SnapshotUnsupported);
         }
 
-        let _names = self.scenario.show_roles::<N>();
-        let TypedRuns { scenario, setup, load, snapshots, supervision, .. } = self;
-        supervision.vary(&setup.deviations, Some(reseed));
+        let _names = self.builder.show_roles(&self.scenario);
+        let TypedRuns { scenario, setup, load, snapshots, builder, .. } = self;
+        builder.supervision.vary(&setup.deviations, Some(reseed));
         let mut sim = snapshots.snapshot_before(reseed.from, || {
-            build_sim(scenario, setup.clone(), supervision).check_serialization().without_digest()
+            builder.build(scenario, setup.clone()).check_serialization().without_digest()
         })?;
-        sim.report_handlers_to(supervision.status());
+        sim.report_handlers_to(builder.supervision.status());
         sim.reseed(reseed);
 
         let plan = RunPlan::from_setup(setup).with_reseed(reseed);
-        let mut cluster = SimulatedCluster::new(scenario, load, plan, sim, supervision);
+        let mut cluster = SimulatedCluster::new(scenario, load, plan, sim, builder);
         let outcome = cluster.judge(Need::Verdict);
         Ok(match outcome {
             Outcome::Verdict(Verdict::Pass) => None,

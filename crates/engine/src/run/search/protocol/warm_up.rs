@@ -28,14 +28,14 @@ use crate::workload::Verdict;
 const MAX_DISCARDED_RUNS: usize = 6;
 
 /// Runs and judges a scenario once.
-type RunOnce = fn(&Scenario, RunOptions<'_>) -> Summary;
+type RunOnce<'a> = &'a dyn Fn(&Scenario, RunOptions<'_>) -> Summary;
 
 /// Runs a scenario, and returns the summary of a run that has initialised nothing.
 ///
 /// A run with a digest or a log follows discarded runs, until two in a row are equal. A search needs neither,
 /// and any order of a `HashMap` suits it, so its run is repeated only if it fails. If a search observes that
 /// run, it must repeat it by itself.
-pub(super) fn run_warm(run_once: RunOnce, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+pub(super) fn run_warm(run_once: RunOnce<'_>, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
     let is_whole = options.additions.detail.has_digest() || options.additions.log.is_some();
     let is_watched =
         options.observer.is_some() || options.additions.log.is_some() || options.additions.steering.is_some();
@@ -75,7 +75,7 @@ pub(super) fn run_warm(run_once: RunOnce, scenario: &Scenario, options: RunOptio
 }
 
 /// Makes the run that `options` describe, but leaves their observer, log and driver untouched.
-fn run_unwatched(run_once: RunOnce, scenario: &Scenario, options: &RunOptions<'_>) -> Summary {
+fn run_unwatched(run_once: RunOnce<'_>, scenario: &Scenario, options: &RunOptions<'_>) -> Summary {
     let steering = options.additions.steering.map(|steering| Steering {
         max_restarts: steering.max_restarts,
         driver: steering.driver.as_ref().map(|driver| lock_driver(driver).clone().into_shared()),

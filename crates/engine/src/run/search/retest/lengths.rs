@@ -10,6 +10,7 @@ use crate::base::time::{Span, Time};
 use crate::run::judging::patience::{DEFAULT_QUIET_TIME, find_chosen_settle};
 use crate::run::search::shrink::times::storm_end;
 use crate::scenario::Scenario;
+use crate::scenario::traits::Patience;
 use crate::sim::fault::group::FaultGroup;
 use crate::sim::fault::program::FaultTiming;
 use crate::sim::fault::{Fault, FaultKind};
@@ -75,7 +76,8 @@ pub(super) fn list_longer(scenario: &Scenario, found: &[Span]) -> Vec<Scenario> 
         if let Some(mut stretched) = stretch_all(scenario, &group, much_longer) {
             // A correct backoff that doubles may wait as long again as the fault has lasted.
             // Nodes in Rust get that time by themselves, unless a longer `settle` turns it into a deadline.
-            let is_patient = scenario.program.is_none() && find_chosen_settle(scenario).is_none();
+            let is_patient = scenario.traits.patience != Patience::BeyondLongSettling
+                && find_chosen_settle(scenario).is_none();
             if !is_patient || much_longer > DEFAULT_QUIET_TIME {
                 stretched.settle = stretched.settle + much_longer;
             }

@@ -94,7 +94,7 @@ impl Moments {
         let mut nearest = [times_of(&self.of_work, false), times_of(&self.of_sending, false)].concat();
         nearest.sort_unstable_by_key(|at| (distance(*at, fault.at), *at));
         nearest.dedup();
-        if scenario.system.is_some() {
+        if scenario.traits.boots() {
             // Packets come in bursts, and two faults within one burst would mostly test the same.
             let mut bursts = IndexSet::default();
             let (distinct, similar): (Vec<Time>, Vec<Time>) =

@@ -18,7 +18,9 @@ const LEAST_FACTOR: u64 = 4;
 /// Returns the scenario of a system with the shortest gaps, and with the default network, on which a request
 /// fits into such a gap. Returns `None` for other scenarios, and if the gaps are that short already.
 pub(super) fn without_idle_time(scenario: &Scenario) -> Option<Scenario> {
-    scenario.system.as_ref()?;
+    if !scenario.traits.boots() {
+        return None;
+    }
     let squeezed = with_gaps(scenario, |index, length| length.min(min_gap(scenario, index)))?;
     Some(Scenario { network: NetworkConfig::default(), ..squeezed })
 }
@@ -28,7 +30,7 @@ pub(super) fn without_idle_time(scenario: &Scenario) -> Option<Scenario> {
 /// Only the candidates of a system are ever skipped, because each costs a boot. One is skipped if the most by
 /// which it reduces a time or a duration is from 1 ms up to `LEAST_SHIFT`, and no fault becomes much shorter.
 pub(super) fn is_worth_a_run(scenario: &Scenario, candidate: &Scenario) -> bool {
-    if scenario.system.is_none() {
+    if !scenario.traits.boots() {
         return true;
     }
 

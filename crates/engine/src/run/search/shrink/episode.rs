@@ -42,7 +42,7 @@ pub(super) enum Extent {
 /// The requests of `scenario` must have the times at which they were sent. Returns `None` if it has no
 /// system, has deviations or no suspected request, or if `extent` does not apply to it.
 pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Candidate> {
-    if scenario.system.is_none() || !scenario.deviations.is_empty() {
+    if !scenario.traits.boots() || !scenario.deviations.is_empty() {
         return None;
     }
 

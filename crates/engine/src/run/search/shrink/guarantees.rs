@@ -15,7 +15,7 @@ pub(super) fn keeps_guarantees(scenario: &Scenario, candidate: &Scenario) -> boo
     candidate.network.order == scenario.network.order
         && is_no_slower(candidate.disk.sync, scenario.disk.sync)
         && keeps_better_links(scenario, candidate)
-        && (!scenario.has_steps() || suits_hosts(candidate.network.latency))
+        && (!scenario.traits.has_steps || suits_hosts(candidate.network.latency))
         && keeps_shape(scenario, candidate)
         && (!has_serial_requests(scenario) || has_serial_requests(candidate))
 }

@@ -27,7 +27,7 @@ pub(super) struct Attempt {
 
 /// Returns the attempts for a scenario. Copies come first, because a named loss ties the run to its seed.
 pub(super) fn list_attempts(scenario: &Scenario) -> Vec<Attempt> {
-    let seed_count = if scenario.program.is_some() { 1 } else { SEEDS_FOR_COPIES };
+    let seed_count = if scenario.traits.is_costly() { 1 } else { SEEDS_FOR_COPIES };
     let mut attempts = Vec::new();
     for step in 0..seed_count {
         attempts.push(Attempt { effect: Effect::Duplication, seed: scenario.seed.wrapping_add(step) });

@@ -159,7 +159,7 @@ impl Scope {
 pub(super) fn plan_for(scenario: &Scenario, scope: Scope) -> &'static [PlanStep] {
     match scope {
         Scope::OnlyFaults => FOR_BOUNDS,
-        Scope::Everything if scenario.program.is_some() => FOR_PROGRAMS,
+        Scope::Everything if scenario.traits.is_costly() => FOR_PROGRAMS,
         Scope::Everything => FOR_RUST_NODES,
     }
 }

@@ -97,7 +97,7 @@ impl Symptom {
     /// For a run without faults, this shows that the failure needs them.
     pub(super) fn is_absent_from(&self, scenario: &Scenario, summary: &Summary) -> bool {
         let Some(identity) = identify_failure(scenario, summary) else { return true };
-        scenario.system.is_some() && summary.verdict == Verdict::Fail && identity != self.identity
+        scenario.traits.has_checks && summary.verdict == Verdict::Fail && identity != self.identity
     }
 
     /// Runs a scenario with the event limit for candidates.
@@ -130,7 +130,7 @@ impl Symptom {
         let mut played_faults = None;
         let summary = if extent == RunExtent::UntilFinalRequests {
             protocol.run_until_final_requests(&self.with_event_limit(candidate))
-        } else if candidate.program.is_none() {
+        } else if !candidate.traits.is_costly() {
             self.run(protocol, candidate)
         } else if anchors.is_empty() {
             protocol.run(&self.with_event_limit(candidate), None, Some(&mut recorder))
@@ -233,7 +233,7 @@ pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
 /// Returns whether a node has sent to one that is absent, and so may wait for it forever.
 /// A system file says itself which of its nodes the others can do without.
 pub fn lacks_receivers(scenario: &Scenario, summary: &Summary) -> bool {
-    summary.counters.to_absent > 0 && scenario.system.is_none()
+    summary.counters.to_absent > 0 && !scenario.traits.knows_spare_nodes
 }
 
 fn has_acknowledged(summary: &Summary) -> bool {

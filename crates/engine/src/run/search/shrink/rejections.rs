@@ -55,7 +55,9 @@ impl Outline {
     /// Returns `None` unless the candidate has a system, a time limit, and a request or a fault.
     fn of(candidate: &Candidate) -> Option<Outline> {
         let Candidate { scenario, anchors } = candidate;
-        scenario.system.as_ref()?;
+        if !scenario.traits.boots() {
+            return None;
+        }
         let starts = start_times(scenario);
         let first = *starts.iter().min()?;
         let last = *starts.iter().max()?;

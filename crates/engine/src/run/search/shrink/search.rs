@@ -134,10 +134,10 @@ impl<'a> Search<'a> {
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
         // The evidence names operations by their indices in the run. This maps them to those in the scenario.
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
-        let is_program = scenario.program.is_some();
+        let is_costly = scenario.traits.is_costly();
         // The record says what became of each request. The runs of candidates have one only for programs, so
         // for nodes in Rust no request of the original record is kept either.
-        let observed = if is_program { &run_indices[..] } else { &[] };
+        let observed = if is_costly { &run_indices[..] } else { &[] };
         let record = record.select(observed.iter().copied());
         let clues = Clues::from_run(self.protocol, summary, |index| positions.get(&index).copied())
             .with_record(record.clone());
@@ -163,7 +163,7 @@ impl<'a> Search<'a> {
             trials: Trials::new(self.protocol, symptom, fault_free, scenario, summary, required_failures),
             controls: Controls::new(self.protocol, symptom, reference, original, fault_free),
             // Compared with a run of an external program, one of the reference costs nothing.
-            strict_controls: if is_program { vec![Control::Solvable] } else { Vec::new() },
+            strict_controls: if is_costly { vec![Control::Solvable] } else { Vec::new() },
             accepted: vec![Checkpoint { shrinker: shrinker.clone(), lost_after_wipes: lost.clone() }],
             shrinker,
             naming: match self.start {
@@ -289,7 +289,7 @@ impl SearchState<'_> {
         // any change, and their faults follow anchors instead.
         let Search { protocol, is_repeatable, .. } = self.search;
         let smallest = self.shrinker.smallest().clone();
-        if !is_repeatable || smallest.system.is_some() || protocol.locate_clients() == Clients::Programs {
+        if !is_repeatable || smallest.traits.boots() || protocol.locate_clients() == Clients::Programs {
             return ControlFlow::Break(End::FixedPoint);
         }
         if self.shrinker.scope == Scope::OnlyFaults {
@@ -415,7 +415,7 @@ impl SearchState<'_> {
         running: &mut RunningCandidates<'_, '_>,
         keep_going: &mut dyn FnMut(&Scenario) -> bool,
     ) -> ControlFlow<()> {
-        if self.shrinker.smallest().program.is_none() {
+        if !self.shrinker.smallest().traits.is_costly() {
             self.trials.run_all(&batch);
             return ControlFlow::Continue(());
         }
@@ -485,7 +485,7 @@ impl SearchState<'_> {
             // `NeedsFaults` is checked at once for a candidate without faults. Its own run is the control,
             // and no later candidate could get the faults back.
             let is_strict = self.strict_controls.contains(&control)
-                || (loses_all_requests && scenario.program.is_none())
+                || (loses_all_requests && !scenario.traits.is_costly())
                 || (control == Control::NeedsFaults && !has_faults(scenario));
             if is_strict && !self.controls.is_met(control, subject) {
                 return false;
@@ -499,12 +499,12 @@ impl SearchState<'_> {
     /// A batch looks no further ahead than the streak of equal decisions is long, plus a head start for
     /// programs. Filling all threads would waste most runs, since a wrong prediction voids the rest.
     fn predict_candidates(&self) -> Vec<(u64, Candidate)> {
-        let is_program = self.shrinker.smallest().program.is_some();
-        let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
+        let is_costly = self.shrinker.smallest().traits.is_costly();
+        let head_start = if is_costly { PROGRAM_HEAD_START } else { 0 };
         let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
 
         // Most candidates of a program are rejected.
-        let expects_acceptance = self.streak.is_accepting && (!is_program || self.streak.length >= 2);
+        let expects_acceptance = self.streak.is_accepting && (!is_costly || self.streak.length >= 2);
         let mut lookahead = self.shrinker.clone();
         let mut batch = Vec::new();
         while let Some(candidate) = &lookahead.candidate {
@@ -556,7 +556,7 @@ impl SearchState<'_> {
         let (first_summary, _) = &runs[0];
         let (last_summary, _) = &runs[runs.len() - 1];
         let digests = [first_summary.digest, last_summary.digest];
-        if digests[0] != digests[1] && subject.scenario.program.is_none() {
+        if digests[0] != digests[1] && subject.scenario.traits.is_transparent {
             return Err(SearchError::NotDeterministic(digests));
         }
         if let Some(run) = runs.into_iter().find(|(run, _)| self.symptom.is_shown_by(subject.scenario, run)) {
@@ -587,7 +587,8 @@ impl SearchState<'_> {
     ) -> Option<Control> {
         // Nodes in Rust run twice, to compare digests. A program runs once if the caller has found it
         // repeatable, and otherwise gets two chances to fail.
-        let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
+        let run_count =
+            if !subject.scenario.traits.is_transparent && self.search.is_repeatable { 1 } else { 2 };
         let mut tasks: Vec<_> = controls.iter().copied().map(Task::Control).collect();
         tasks.extend((0..run_count).map(Task::Run));
 
@@ -623,7 +624,7 @@ impl SearchState<'_> {
         timeline.packets = self.search.packet_reader.map(|new_reader| new_reader());
 
         // The second run of a built-in protocol is needed only for its digest.
-        let summary = if index > 0 && scenario.program.is_none() {
+        let summary = if index > 0 && scenario.traits.is_transparent {
             protocol.run(scenario, None, None)
         } else {
             run_with_stories(protocol, scenario, Some(&mut timeline))

@@ -115,7 +115,7 @@ impl Setting {
     /// Returns the removal of the fault with this index, if that is worth trying.
     fn removal(scenario: &Scenario, index: usize) -> Option<Setting> {
         // These many candidates would cost a program more time than all others.
-        let has_removals = is_small(scenario) && scenario.faults.len() > 1 && scenario.program.is_none();
+        let has_removals = is_small(scenario) && scenario.faults.len() > 1 && !scenario.traits.is_costly();
         if has_removals && index < scenario.faults.len() { Some(Setting::FaultRemoval(index)) } else { None }
     }
 
@@ -132,7 +132,7 @@ impl Setting {
             Setting::Network => shrink_network_and_profile(scenario),
             Setting::Variation => crate::run::search::variation::list_simpler(scenario),
             Setting::Disk => shrink_disk(scenario),
-            Setting::ClusterShape if scenario.system.is_some() => shrink_system(scenario),
+            Setting::ClusterShape if scenario.traits.knows_spare_nodes => shrink_system(scenario),
             Setting::ClusterShape => shrink_cluster_shape(scenario),
             Setting::AllGaps => shrink_all_gaps(scenario),
             Setting::Gap(index) => shrink_gap(scenario, index),

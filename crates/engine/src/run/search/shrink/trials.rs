@@ -146,7 +146,7 @@ impl CandidateRunner<'_> {
         // A scenario that has passed as the fault-free control of another needs no run. A system runs all the
         // same, because later candidates need its probe.
         let has_passed_as_control =
-            scenario.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
+            !scenario.traits.boots() && lock(self.fault_free).get(&key) == Some(&true);
         let is_unfair = (self.is_connected && !is_connected(scenario))
             || (self.is_tolerated && !is_tolerated(self.protocol, scenario));
         if has_passed_as_control || is_unfair {
@@ -184,14 +184,13 @@ impl CandidateRunner<'_> {
 }
 
 /// Returns how far candidates must be run to show the failure. One that is certain before the load ends does
-/// not need the check of recovery. Programs and hosts have checks of their own.
+/// not need the check of recovery.
 fn choose_extent(failing: &Scenario, summary: &Summary) -> RunExtent {
-    let is_of_nodes = failing.program.is_none() && !failing.is_of_hosts();
     // The check of the order comes last, but its evidence is the last update.
     let is_early = summary.verdict == Verdict::Fail
         && summary.worst_kind() != Some(ProblemKind::OrderDependence)
         && summary.evidence().is_some_and(|evidence| evidence.certain_at < summary.storm_end);
-    if is_of_nodes && is_early { RunExtent::UntilFinalRequests } else { RunExtent::Whole }
+    if is_early && !failing.traits.ends_its_runs { RunExtent::UntilFinalRequests } else { RunExtent::Whole }
 }
 
 /// Returns a time to settle that is enough to show the failure, or `None` if it may need the whole time.
@@ -199,7 +198,7 @@ fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
     // The checks of a system judge it when it has settled. A failure of nodes in Rust that more time may cure
     // needs the whole settling, too.
     let is_of_check = summary.worst_kind() == Some(ProblemKind::Check);
-    if is_of_check || (is_only_late(summary) && failing.program.is_none()) {
+    if is_of_check || (is_only_late(summary) && !failing.traits.is_costly()) {
         return None;
     }
 
@@ -217,7 +216,7 @@ fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
     }
 
     // A system keeps its whole time: even without final requests it settles during its checks, and may fail.
-    if failing.system.is_none() && is_independent_of_settling(summary) { Some(Span::ZERO) } else { None }
+    if !failing.traits.has_checks && is_independent_of_settling(summary) { Some(Span::ZERO) } else { None }
 }
 
 /// Returns whether a run has failed regardless of what happens while the cluster settles.

@@ -11,6 +11,7 @@ use rumormill_harness::panics::catch_node_panic;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::file_support::has_files;
+use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_node::node::wall_clock::take_wall_clock_read;
 
 use super::{FollowerCounts, Screening, Walk, Walker};
@@ -133,7 +134,7 @@ struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
 impl<N: Node<Workload: Workload>> WalkSetup<N> {
     /// Splits the operations of a setup into listed ones, which stay, drawn ones and final reads.
     /// Each walk sends the drawn requests and the final reads at times of its own.
-    pub(crate) fn new(scenario: &Scenario, mut setup: Setup<N>) -> WalkSetup<N> {
+    pub(crate) fn new(scenario: &Scenario, mut setup: Setup<N>, roles: Option<&RoleLayout>) -> WalkSetup<N> {
         let operations = &mut setup.operations;
         let final_reads = operations.split_off(operations.partition_point(|next| next.phase == Phase::Storm));
         let drawn = if scenario.operations.is_some() { Vec::new() } else { std::mem::take(operations) };
@@ -152,7 +153,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
                 .collect(),
             drawn,
             final_reads,
-            excused: list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>()),
+            excused: list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles(roles)),
         }
     }
 
@@ -285,7 +286,7 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
 
         // Without a drawn load the judge may have nothing to check, and the invariants decide.
         let has_drawn_load = !self.stepped.shared.drawn.is_empty();
-        if verdict == Verdict::Unknown && !has_drawn_load && N::invariants().can_fail() {
+        if verdict == Verdict::Unknown && !has_drawn_load && sim.can_break_invariant() {
             return Verdict::Pass;
         }
         verdict

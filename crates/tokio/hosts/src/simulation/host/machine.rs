@@ -240,13 +240,8 @@ impl Machine {
         self.run.system_causes.borrow_mut().closings.note_sent(from, to, segment.as_packet(), now);
     }
 
-    fn find_kernel(&self) -> Option<StreamKernel<Packet, Timer>> {
-        Some(StreamKernel {
-            stack: self.stack.clone(),
-            timer: Timer::Streams,
-            as_segment: |packet| Some(&mut packet.0),
-            to_message: Packet::new,
-        })
+    fn find_kernel(&self) -> Option<StreamKernel<Timer>> {
+        Some(StreamKernel { stack: self.stack.clone(), timer: Timer::Streams })
     }
 
     fn is_about_to_wake(&self, now: Time) -> bool {
@@ -337,7 +332,7 @@ impl Machine {
 }
 
 fn list_roles(config: &Config) -> RoleLayout {
-    let Session { test, outline, machines, .. } = &*Session::find(&config.test);
+    let Session { test, outline, machines, .. } = &*config.session;
     let is_script = test.script.is_some();
     // A script has one seed, so a random loss could spare an unsynced write for good.
     let loss = if is_script { DataLoss::AllUnsynced } else { DataLoss::SomeUnsynced };
@@ -371,8 +366,10 @@ impl Node for Machine {
     const AMBIENT: Ambient = SEEDED_ON_DEMAND;
     const FILES: Files = Files::STRICT;
     const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
-    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
-        Some(with_release_observer(to_kernel_finder(Self::find_kernel), Self::note_sent));
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(with_release_observer(
+        to_kernel_finder::<Self>(Self::find_kernel, |packet| Some(&mut packet.0), Packet::new),
+        Self::note_sent,
+    ));
 
     type Workload = Steps;
     type Config = Config;

@@ -17,7 +17,8 @@ use rumormill_node::time::{Span, Time};
 use rumormill_steps::judge::workload::Event;
 use rumormill_steps::outline::Outline;
 use rumormill_steps::plan::{RoleKind, Start};
-use rumormill_steps::process::progress::{Duty, Progress, RunSlot};
+use rumormill_steps::process::progress::{Duty, Progress};
+use rumormill_steps::session::link::{Link, RunSlot};
 use rumormill_steps::session::remedy::Remedy;
 use serde::{Deserialize, Serialize};
 
@@ -41,9 +42,8 @@ use crate::simulation::session::{Machines, Session};
 pub(super) const MAX_BRIEF_LAG: Span = Span::from_millis(1);
 
 /// The settings of the protocol in a scenario.
-#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(crate) struct Config {
-    pub(crate) test: String,
     /// Whether it is one of the first runs, which have no faults.
     pub(crate) is_calm: bool,
     /// Whether hundreds of steps may be open on a host.
@@ -72,6 +72,8 @@ pub(crate) struct Config {
     pub(crate) drops_at_kill: bool,
     /// The faults that the test allowed. Only a retest reads them.
     pub(crate) network_faults: Vec<String>,
+    #[serde(skip)]
+    pub(crate) session: Link<Session>,
     #[serde(skip)]
     pub(crate) run: RunSlot<Run>,
 }
@@ -120,7 +122,7 @@ impl Run {
         start_monitor();
         route_system_calls_with(route_system_call);
 
-        let session = Session::find(&config.test);
+        let session = config.session.to_arc();
         let _muted = Muted::begin();
         let mut sim = session.test.to_sim();
         if Outline::of(&sim.plan) != session.outline || Machines::of(&sim) != session.machines {

@@ -1,18 +1,9 @@
-//! Warns of a pass that has tried little, and says what makes a slow test faster.
+//! Says what makes a slow test faster.
 
 use rumormill_engine::IS_OPTIMISED;
-use rumormill_harness::allowance::Allowance;
 use rumormill_harness::thread_pool::lock;
-use rumormill_steps::testing::strategy::test_search::TestSearch;
 
 use crate::simulation::session::Session;
-
-/// Returns the lines of the warning, if it is due. Each begins with a line break.
-pub(super) fn warn_of_low_coverage(session: &Session, search: &TestSearch, allowance: Allowance) -> String {
-    let warning = search.warn_of_low_coverage();
-    // A budget of cases makes the same runs however fast they are.
-    if warning.is_empty() || !allowance.is_timed() { warning } else { warning + &describe_slowness(session) }
-}
 
 /// Returns the rows that say where the time goes, and what this build lacks. Each begins with a line break.
 pub(super) fn describe_slowness(session: &Session) -> String {

@@ -6,7 +6,7 @@ use rumormill_engine::run::search::cures::with_steady_clocks;
 use rumormill_engine::run::search::reduction::Reduction;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::forgiven::Forgivable;
-use rumormill_steps::testing::strategy::test_search::TestSearch;
+use rumormill_steps::testing::search::Search;
 use rumormill_steps::testing::test_failure;
 
 use super::scenarios::forbid_clock_errors;
@@ -17,7 +17,7 @@ const ADVICE: &str =
     "look for a deadline or an expiry on the wall clock. A lease that refuses for that reason is harmless";
 
 /// Returns the lines of the warning, if it is due. Each begins with a line break.
-pub(super) fn warn_of_clock_errors(session: &Session, search: &TestSearch) -> String {
+pub(super) fn warn_of_clock_errors(session: &Session, search: &Search<'_>) -> String {
     let example =
         search.list_examples(Forgivable::ClockError).iter().find_map(|run| illustrate(session, run));
     example.map(|run| format!("\nwarning: {run}\n  cause   {ADVICE}")).unwrap_or_default()

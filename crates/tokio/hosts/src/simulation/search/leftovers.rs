@@ -6,12 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::of;
 use rumormill_engine::workload::Verdict;
 
 use super::scenarios::to_calm;
 use crate::Test;
-use crate::simulation::host::machine::Machine;
+use crate::simulation::host::subject::open_session;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Refusal;
 use crate::simulation::session::sharing::real_paths::{RealEntry, Record, View};
@@ -105,8 +104,8 @@ fn run_probe(session: &Session, hidden: impl Iterator<Item = PathBuf>) -> (Verdi
     let mut test = Test { name: format!("{}-probe", session.test.name), ..session.test.clone() };
     test.leftovers.extend(hidden);
 
-    let probe = Session::open(test);
-    let verdict = of::<Machine>().run_for(&to_calm(&probe, 0), &[]).verdict;
+    let probe = open_session(test);
+    let verdict = probe.protocol().run_for(&to_calm(&probe, 0), &[]).verdict;
     (verdict, probe.sharing.real_paths.list_records())
 }
 

@@ -4,17 +4,16 @@
 //! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
 //! runs are limited by their events, and a test that cannot afford one says so.
 
+use rumormill_engine::run::Summary;
 use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::{Summary, of};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::Allowance;
 use rumormill_node::time::Span;
-use rumormill_steps::testing::strategy::test_search::TestSearch;
+use rumormill_steps::testing::search::Search;
 
 use super::has_reached_event_limit;
 use super::scenarios::{to_idle, to_very_long_outage};
-use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::{Budget, NetworkFault};
 
@@ -64,7 +63,7 @@ impl OutageResult {
 /// Makes runs until their share of the budget is used up. The error is the first one that fails.
 pub(super) fn try_outages(
     session: &Session,
-    search: &TestSearch,
+    search: &Search<'_>,
     budget: Budget,
 ) -> Result<OutageResult, Box<FailingRun>> {
     if !session.outline.faults.contains(&NetworkFault::LongOutage) {
@@ -82,7 +81,7 @@ pub(super) fn try_outages(
     for (number, seconds) in (0..).zip(lengths.into_iter().cycle()) {
         let seed = session.seed().wrapping_add(number);
         let scenario = to_very_long_outage(session, Span::from_secs(seconds), seed);
-        let Some(summary) = try_run(search, scenario, max_events, allowance)? else { break };
+        let Some(summary) = try_run(session, search, scenario, max_events, allowance)? else { break };
         if summary.verdict == Verdict::Pass {
             outage_result = OutageResult::Survived;
         } else if outage_result == OutageResult::TooCostly {
@@ -118,14 +117,16 @@ fn to_overtime(budget: Budget) -> Budget {
 /// `max_events`. The error is that run, if it fails.
 fn list_affordable_lengths(
     session: &Session,
-    search: &TestSearch,
+    search: &Search<'_>,
     max_events: u64,
     allowance: Allowance,
 ) -> Result<Vec<u64>, Box<FailingRun>> {
     // Hosts that exceed this limit cannot afford even the shortest length.
     let max_idle_events = max_events * IDLE_SECONDS / LENGTHS[0];
     let scenario = to_idle(session, Span::from_secs(IDLE_SECONDS));
-    let Some(idle) = try_run(search, scenario, max_idle_events, allowance)? else { return Ok(Vec::new()) };
+    let Some(idle) = try_run(session, search, scenario, max_idle_events, allowance)? else {
+        return Ok(Vec::new());
+    };
 
     let is_affordable = |seconds: &u64| idle.counters.events * seconds <= max_events * IDLE_SECONDS;
     Ok(LENGTHS.into_iter().filter(is_affordable).collect())
@@ -133,13 +134,16 @@ fn list_affordable_lengths(
 
 /// Makes and counts a run. Returns `None` if its events or the time were used up first.
 fn try_run(
-    search: &TestSearch,
+    session: &Session,
+    search: &Search<'_>,
     scenario: Scenario,
     max_events: u64,
     allowance: Allowance,
 ) -> Result<Option<Summary>, Box<FailingRun>> {
     let limited = Scenario { max_events, ..scenario.clone() };
-    let Some(summary) = allowance.spend(|| of::<Machine>().run_for(&limited, &[])) else { return Ok(None) };
+    let Some(summary) = allowance.spend(|| session.protocol().run_for(&limited, &[])) else {
+        return Ok(None);
+    };
     if has_reached_event_limit(&summary.problems) {
         return Ok(None);
     }

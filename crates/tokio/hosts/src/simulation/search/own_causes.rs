@@ -3,14 +3,12 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use rumormill_engine::run::of;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
 
 use super::report::TestError;
 use super::scenarios::with_flag;
-use crate::simulation::host::machine::Machine;
 use crate::simulation::os::outside_threads::count_timed_sleeps;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::{Hint, Refusal};
@@ -50,7 +48,7 @@ fn try_destructors_at_kill(session: &Session, scenario: &Scenario) -> Option<Tes
         return None;
     }
 
-    let verdict = of::<Machine>().run_for(&with_flag(scenario, "drops_at_kill"), &[]).verdict;
+    let verdict = session.protocol().run_for(&with_flag(scenario, "drops_at_kill"), &[]).verdict;
     if session.stop.take_if_local().is_some() {
         return None;
     }
@@ -59,14 +57,14 @@ fn try_destructors_at_kill(session: &Session, scenario: &Scenario) -> Option<Tes
     // destructors, after it has not set it with them.
     let is_reopening_cured = has_failed_reopening && !session.has_failed_reopening.load(Ordering::Relaxed);
     if is_reopening_cured {
-        of::<Machine>().run_for(scenario, &[]);
+        session.protocol().run_for(scenario, &[]);
         if session.has_failed_reopening.load(Ordering::Relaxed) {
             return Some(TestError::FailedReopening);
         }
     }
 
     let is_cured = verdict != Verdict::Fail;
-    if is_cured && of::<Machine>().run_for(scenario, &[]).verdict == Verdict::Fail {
+    if is_cured && session.protocol().run_for(scenario, &[]).verdict == Verdict::Fail {
         session.add_hint(Hint::Destructors);
     }
     None
@@ -81,7 +79,7 @@ fn find_wait_for_outside_thread(session: &Session, scenario: &Scenario) -> Optio
         return None;
     }
 
-    let verdict = handoffs.run_patiently(|| of::<Machine>().run_for(scenario, &[])).verdict;
+    let verdict = handoffs.run_patiently(|| session.protocol().run_for(scenario, &[])).verdict;
     match host {
         Some(host) if verdict != Verdict::Fail && !session.test.allows_unrepeatable_runs => {
             let callers = handoffs.list_first_callers();

@@ -2,27 +2,26 @@
 
 use std::ops::{ControlFlow, Range};
 
-use rumormill_engine::run::of;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::thread_pool::run_in_order;
-use rumormill_steps::testing::strategy::test_search::{SearchEnd, run_quietly};
+use rumormill_steps::testing::driver::{self, TestKind as _, find_lack, search_runs};
+use rumormill_steps::testing::search::{SearchEnd, run_quietly};
 
 use super::long_outages::try_outages;
-use super::report::{Lack, Report, TestError};
-use super::{examine_unknown, find_lack, new_search, scenarios, search_runs, to_lost_failure};
-use crate::simulation::host::machine::Machine;
-use crate::simulation::session::Session;
+use super::report::{Report, TestError};
+use super::{new_search, scenarios, to_lost_failure};
+use crate::simulation::host::subject::open_session;
 use crate::{Budget, Test};
 
 /// Returns the digests of runs with faults and these seeds, which are made on so many threads.
 pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<String> {
-    let session = Session::open(test);
+    let session = open_session(test);
     let mut digests = Vec::new();
     run_in_order(
         seeds,
         &mut vec![(); thread_count],
         |(), seed| {
-            Some(of::<Machine>().run(
+            Some(session.protocol().run(
                 &scenarios::to_comparable(&scenarios::to_stormy(&session, seed)),
                 None,
                 None,
@@ -41,23 +40,25 @@ pub fn digest_runs(test: Test, seeds: Range<u64>, thread_count: usize) -> Vec<St
 /// # Panics
 /// If the search proves nothing, or its failure does not repeat. So `None` stands for a pass.
 pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
-    let session = Session::open(test);
+    let session = open_session(test);
     let result = run_quietly(|| {
         let search = new_search(&session);
-        let run = match search_runs(&session, &search, Allowance::start(budget))
-            .ok_or(TestError::Lack(Lack::Time))?
-        {
+        let run = match search_runs(&*session, &search, Allowance::start(budget))? {
             SearchEnd::Fail(run) => run,
-            SearchEnd::TooFewVerdicts(scenario) => return Err(examine_unknown(&session, &search, &scenario)),
+            SearchEnd::TooFewVerdicts(scenario, excess) => {
+                return Err(session.explain_unknown(&search, &scenario, &excess));
+            }
             // A failure in a long outage counts even if the search has proved too little.
-            SearchEnd::Pass => match (find_lack(&session), try_outages(&session, &search, budget)) {
-                (_, Err(run)) => run,
-                (Some(lack), Ok(_)) => return Err(TestError::Lack(lack)),
-                (None, Ok(_)) => return Ok(None),
-            },
+            SearchEnd::Pass => {
+                match (find_lack(&*session, &search), try_outages(&session, &search, budget)) {
+                    (_, Err(run)) => run,
+                    (Some(lack), Ok(_)) => return Err(driver::TestError::Lack(lack).into()),
+                    (None, Ok(_)) => return Ok(None),
+                }
+            }
         };
 
-        let summary = of::<Machine>().run_for(&run.scenario, &[]);
+        let summary = session.protocol().run_for(&run.scenario, &[]);
         let problem = summary.problems.first().ok_or_else(|| to_lost_failure(&session))?;
         Ok(Some(problem.text.clone()))
     });
@@ -66,8 +67,8 @@ pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
 
 /// Makes one run without faults, and returns its refusal or its problem, if any.
 pub fn run_calmly(test: Test) -> Option<String> {
-    let session = Session::open(test);
-    let summary = run_quietly(|| of::<Machine>().run_for(&scenarios::to_calm(&session, 0), &[]));
+    let session = open_session(test);
+    let summary = run_quietly(|| session.protocol().run_for(&scenarios::to_calm(&session, 0), &[]));
     let result = summary.problems.first().map_or(Ok(()), |it| Err(TestError::Failure(it.text.clone())));
     Report::conclude(&session, result).err().map(|report| report.to_string())
 }

@@ -1,6 +1,5 @@
 //! Finds the call that would excuse a failure. It is advised only if the run passes with it.
 
-use rumormill_engine::run::of;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::FaultKind;
@@ -8,14 +7,13 @@ use rumormill_harness::thread_pool::lock;
 use rumormill_steps::session::remedy::{Remedy, find_failure};
 
 use super::scenarios::has_syncing_roles;
-use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
 
 /// Adds a hint for each remedy that cures the failure of a run.
 pub(super) fn advise(session: &Session, scenario: &Scenario) {
     let of_failure =
-        find_failure(session, of::<Machine>(), scenario).and_then(|failure| failure.find_remedy());
+        find_failure(session, session.protocol(), scenario).and_then(|failure| failure.find_remedy());
 
     // If nothing that a closure waits for can have been lost, a timeout would only hide a deadlock.
     let of_failure = of_failure.filter(|remedy| *remedy != Remedy::Timeout || may_lose_packets(scenario));
@@ -24,7 +22,7 @@ pub(super) fn advise(session: &Session, scenario: &Scenario) {
     // What the hosts notice in these runs does not belong to the failure.
     let mut hints = std::mem::take(&mut *lock(&session.hints));
     for remedy in [of_failure, of_syncs].into_iter().flatten() {
-        if remedy.cures(of::<Machine>(), scenario) {
+        if remedy.cures(session.protocol(), scenario) {
             hints.insert(Hint::Remedy(remedy));
         }
     }

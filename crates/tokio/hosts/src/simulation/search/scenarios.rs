@@ -3,28 +3,37 @@
 //! A hunt measures how long a failover takes. Most tests of hosts have none, and their timeouts are unknown,
 //! so the seeds have several paces instead.
 
+use std::collections::BTreeMap;
+
 use rumormill_engine::run::search::plan::Scenarios;
 use rumormill_engine::run::search::plan::focused_runs::FocusedRuns;
+use rumormill_engine::run::search::protocol;
 use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
-use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::hosts::HOST_WORKLOAD;
-use rumormill_engine::scenario::variation::with_random_rare_paths;
+use rumormill_engine::scenario::document::Raw;
+use rumormill_engine::scenario::traits::HOST_PROTOCOL;
+use rumormill_engine::scenario::variation::{RARE_PATHS, set_setting, with_random_rare_paths};
+use rumormill_engine::sim::fault::{self, FaultKind, Nemesis, NemesisKind};
+use rumormill_engine::sim::network::{Latency, LinkOverride};
+use rumormill_engine::workload::Workload as _;
 use rumormill_harness::variables::SEEDS_PER_CYCLE;
-use rumormill_node::time::Span;
+use rumormill_node::time::{Span, Time};
 use rumormill_steps::fault::FaultSet as _;
-use rumormill_steps::judge::workload::REQUEST_TIMEOUT;
-use rumormill_steps::process::progress::RunSlot;
+use rumormill_steps::judge::workload::{REQUEST_TIMEOUT, Settings, Steps};
 use rumormill_tokio::host_runtime::MAX_LAG;
-use serde_json::{Value, json};
+use serde::Deserialize;
 
+use crate::Fault;
 use crate::script::MAX_TIME_LIMIT;
-use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::Config;
 use crate::simulation::session::Session;
-use crate::{Fault, NetworkFault};
 
-pub(super) const PROTOCOL: &str = rumormill_engine::scenario::hosts::HOST_PROTOCOL;
+/// The search may choose the whole load and the pace of the faults.
+pub(super) const OPEN_SETTINGS: OpenSettings =
+    OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
+
+/// It is bounded, so that only a fault makes a packet slow.
+const LATENCY: Latency = Latency::Uniform { min: Span::from_nanos(100_000), max: Span::from_millis(6) };
 
 /// The usual times between two faults, in milliseconds. Only the last pace has long outages.
 const PACES: [u64; 4] = [1_000, 100, 300, 3_000];
@@ -83,50 +92,34 @@ const VERY_LONG_OUTAGE_STEPS: f64 = 100.0;
 /// The number of events at which a run fails. Long waits end at an eighth of it.
 pub(super) const MAX_EVENTS: u64 = 2_000_000;
 
-/// Returns a scenario without a nemesis. Its latency is bounded, so that only a fault makes a packet slow.
-fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
+/// Returns a scenario without a nemesis.
+fn to_scenario(session: &Session, load: &Settings) -> Scenario {
     let Session { test, outline, start_date, .. } = session;
-    let config = Config {
-        test: test.name.clone(),
-        is_calm: false,
-        is_crowded: false,
-        max_lag: None,
-        remedy: None,
-        has_whole_reads: false,
-        has_plain_order: false,
-        syncing_roles: session.planned_syncing_roles.get().cloned().unwrap_or_default(),
-        skips_single_yields: false,
-        drops_at_kill: test.drops_at_kill,
-        network_faults: outline.faults.iter().map(|fault| fault.as_kind().to_owned()).collect(),
-        run: RunSlot::default(),
-    };
-    let mut json = json!({
-        "name": test.name,
-        "nodes": outline.hosts.len(),
-        "protocol": { PROTOCOL: config },
-        "network": { "latency": { "uniform": { "min": "100us", "max": "6ms" } } },
-        "workload": { HOST_WORKLOAD: { "test": test.name, "rate": rate, "time_limit": time_limit } },
-        "warmup": Span::from(outline.warmup),
-        "timeout": REQUEST_TIMEOUT,
-        "max_events": MAX_EVENTS,
-        "start_date": start_date,
-    });
-    if session.idle_cost() == IdleCost::High {
-        json["settle"] = json!(COSTLY_SETTLE);
-    }
-    json
-}
+    let mut config = Config::default();
+    config.syncing_roles = session.planned_syncing_roles.get().cloned().unwrap_or_default();
+    config.drops_at_kill = test.drops_at_kill;
+    config.network_faults = outline.name_network_faults();
 
-fn to_scenario(json: &Value) -> Scenario {
-    read(of::<Machine>(), "the test", &json.to_string()).unwrap_or_else(|error| panic!("{error}"))
+    let mut scenario =
+        Scenario::with_defaults(&test.name, outline.hosts.len() as u32, HOST_PROTOCOL, Steps::NAME);
+    scenario.protocol.config = Raw::of_config(&config);
+    scenario.workload.config = Raw::of_config(load);
+    scenario.network.latency = LATENCY;
+    scenario.warmup = outline.warmup.into();
+    scenario.timeout = REQUEST_TIMEOUT;
+    scenario.max_events = MAX_EVENTS;
+    scenario.start_date = Some(*start_date);
+    if session.idle_cost() == IdleCost::High {
+        scenario.settle = COSTLY_SETTLE;
+    }
+    protocol::check(session.protocol(), "the test", &scenario).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Returns one of the first runs.
 pub(super) fn to_calm(session: &Session, seed: u64) -> Scenario {
     let rate = CALM_RATES[seed as usize % CALM_RATES.len()];
-    let mut json = to_json(session, rate as f64, Span::from_millis(1_000 * CALM_STEPS / rate));
-    json["protocol"][PROTOCOL]["is_calm"] = json!(true);
-    with_calm_paths(json, seed)
+    let load = Settings::with_load(rate as f64, Span::from_millis(1_000 * CALM_STEPS / rate));
+    with_calm_paths(with_flag(&to_scenario(session, &load), "is_calm"), seed)
 }
 
 /// Returns the very first run, whose end shows what idle time costs.
@@ -134,15 +127,10 @@ pub(super) fn to_measuring(session: &Session, seed: u64) -> Scenario {
     Scenario { settle: MEASURING_SETTLE, ..to_calm(session, seed) }
 }
 
-/// Returns the further run of a case, besides those that the engine draws.
-pub(super) fn draw_further_run(usual: &Scenario, seed: u64) -> Option<Scenario> {
-    to_faultless(&Session::find(&usual.name), seed)
-}
-
 /// Returns the run without faults that belongs to a case, if it has one.
 ///
 /// The first case of a cycle is small, and finds the shallowest bugs. A long run would only delay the next.
-fn to_faultless(session: &Session, seed: u64) -> Option<Scenario> {
+pub(super) fn to_faultless(session: &Session, seed: u64) -> Option<Scenario> {
     if let Some(size) = choose_crowd(session, seed) {
         return Some(to_crowded(session, size, seed));
     }
@@ -167,9 +155,9 @@ fn to_faultless(session: &Session, seed: u64) -> Option<Scenario> {
 
 /// Returns a long run without faults.
 fn to_long_calm(session: &Session, (rate, seconds): (f64, u64), seed: u64) -> Scenario {
-    let mut json = to_json(session, rate, Span::from_secs(seconds));
-    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(!seed.is_multiple_of(2));
-    with_calm_paths(json, seed)
+    let has_bursts = !seed.is_multiple_of(2);
+    let load = Settings { has_bursts, ..Settings::with_load(rate, Span::from_secs(seconds)) };
+    with_calm_paths(to_scenario(session, &load), seed)
 }
 
 /// Returns the size of the crowd that a case has, if it has one. Unless hosts are costly, the first case has
@@ -187,19 +175,19 @@ fn choose_crowd(session: &Session, seed: u64) -> Option<usize> {
 /// Returns a run without faults, in which so many steps begin at one instant.
 fn to_crowded(session: &Session, size: usize, seed: u64) -> Scenario {
     let (rate, length) = CROWDED_LOAD;
-    let mut json = to_json(session, rate, length);
-    json["workload"][HOST_WORKLOAD]["crowd"] = json!(size);
-    json["protocol"][PROTOCOL]["is_crowded"] = json!(true);
-    with_calm_paths(json, seed)
+    let load = Settings { crowd: Some(size), ..Settings::with_load(rate, length) };
+    with_calm_paths(with_flag(&to_scenario(session, &load), "is_crowded"), seed)
 }
 
 /// Returns the run of a script before its first command. No packet is faster than a command.
 pub(super) fn to_script(session: &Session) -> Scenario {
-    let mut json = to_json(session, 0.0, Span::from_millis(1));
-    json["operations"] = json!([]);
-    json["warmup"] = json!(Span::ZERO);
-    json["timeout"] = json!(Span::from(MAX_TIME_LIMIT));
-    Scenario { seed: session.seed(), ..to_scenario(&json) }
+    Scenario {
+        seed: session.seed(),
+        operations: Some(Vec::new()),
+        warmup: Span::ZERO,
+        timeout: MAX_TIME_LIMIT.into(),
+        ..to_scenario(session, &Settings::with_load(0.0, Span::from_millis(1)))
+    }
 }
 
 /// Returns a run in which steps begin together, and tasks stop midway until several more have arrived.
@@ -210,46 +198,46 @@ pub(super) fn to_colliding(session: &Session, seed: u64) -> Scenario {
     };
     let to_span = |steps: f64| Span::from_millis((1_000.0 * steps / rate) as u64);
 
-    let mut json = to_json(session, rate, to_span(step_count));
-    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
-    json["protocol"][PROTOCOL]["max_lag"] = json!(to_span(STEPS_PER_LAG));
-    json["protocol"][PROTOCOL]["@rare_paths"] = json!({ "slow tasks": LAG_CHANCE });
-    Scenario { seed, ..to_scenario(&json) }
+    let load = Settings { has_bursts: true, ..Settings::with_load(rate, to_span(step_count)) };
+    let mut scenario = Scenario { seed, ..to_scenario(session, &load) };
+    set_setting(&mut scenario.protocol, "max_lag", to_span(STEPS_PER_LAG));
+    with_rare_paths(scenario, &[("slow tasks", LAG_CHANCE)])
 }
 
 /// Returns a run of this length without steps and faults.
 pub(super) fn to_idle(session: &Session, length: Span) -> Scenario {
-    Scenario { settle: COSTLY_SETTLE, ..to_scenario(&to_json(session, 0.0, length)) }
+    Scenario { settle: COSTLY_SETTLE, ..to_scenario(session, &Settings::with_load(0.0, length)) }
 }
 
 /// Returns a run of this length, most of which is one partition, kill or pause.
 pub(super) fn to_very_long_outage(session: &Session, length: Span, seed: u64) -> Scenario {
-    let mut json = to_json(session, VERY_LONG_OUTAGE_STEPS / length.as_secs_f64(), length);
-    json["nemesis"] = json!({ "kinds": [NetworkFault::LongOutage.as_kind()] });
-    Scenario { seed, ..to_scenario(&json) }
+    let load = Settings::with_load(VERY_LONG_OUTAGE_STEPS / length.as_secs_f64(), length);
+    let nemesis = Nemesis { kinds: vec![NemesisKind::LongOutage], ..Nemesis::default() };
+    Scenario { seed, nemesis: Some(nemesis), ..to_scenario(session, &load) }
 }
 
-fn with_calm_paths(mut json: Value, seed: u64) -> Scenario {
+fn with_calm_paths(scenario: Scenario, seed: u64) -> Scenario {
     // The path "small buffers" is left out, because it slows a connection down as a fault does.
     let chance = if seed.is_multiple_of(2) { 0.0 } else { 0.25 };
-    json["protocol"][PROTOCOL]["@rare_paths"] = json!({ "slow tasks": chance, "split segments": chance });
-    Scenario { seed, ..to_scenario(&json) }
+    with_rare_paths(Scenario { seed, ..scenario }, &[("slow tasks", chance), ("split segments", chance)])
 }
 
-fn to_value(scenario: &Scenario) -> Value {
-    serde_json::from_str(&scenario.to_concise_json()).expect("a scenario is JSON")
+/// Returns a scenario whose rare paths have these chances. The search then draws no others.
+fn with_rare_paths(mut scenario: Scenario, chances: &[(&str, f64)]) -> Scenario {
+    set_setting(&mut scenario.protocol, RARE_PATHS, BTreeMap::from_iter(chances.iter().copied()));
+    scenario
 }
 
 /// Returns the same run, which fails at an unknown outcome that only a wrong clock explains.
 pub(super) fn forbid_clock_errors(scenario: &Scenario) -> Scenario {
-    let mut json = to_value(scenario);
-    json["workload"][HOST_WORKLOAD]["forbids_clock_errors"] = json!(true);
-    to_scenario(&json)
+    let mut strict = scenario.clone();
+    set_setting(&mut strict.workload, "forbids_clock_errors", true);
+    strict
 }
 
 /// Returns whether some hosts of a run may have faults only because they sync files.
 pub(super) fn has_syncing_roles(scenario: &Scenario) -> bool {
-    !to_value(scenario)["protocol"][PROTOCOL]["syncing_roles"].is_null()
+    !scenario.protocol_config::<Config>().syncing_roles.is_empty()
 }
 
 /// Returns the same run, in which each read takes all that has arrived.
@@ -259,9 +247,9 @@ pub(super) fn without_short_reads(scenario: &Scenario) -> Scenario {
 
 /// Returns the same run, in which a flag of [`Config`] is set.
 pub(super) fn with_flag(scenario: &Scenario, name: &str) -> Scenario {
-    let mut json = to_value(scenario);
-    json["protocol"][PROTOCOL][name] = json!(true);
-    to_scenario(&json)
+    let mut changed = scenario.clone();
+    set_setting(&mut changed.protocol, name, true);
+    changed
 }
 
 /// Returns the same run in a form that parallel runs cannot change, so that its repetitions can be compared.
@@ -271,7 +259,7 @@ pub(super) fn to_comparable(scenario: &Scenario) -> Scenario {
 
 /// Returns whether a run comes from [`without_short_reads`].
 pub(super) fn has_whole_reads(scenario: &Scenario) -> bool {
-    to_value(scenario)["protocol"][PROTOCOL]["has_whole_reads"] == true
+    scenario.protocol_config::<Config>().has_whole_reads
 }
 
 /// Returns a run with random faults. That of costly hosts is short.
@@ -280,63 +268,49 @@ pub(super) fn to_stormy(session: &Session, seed: u64) -> Scenario {
         IdleCost::Low => PACES[0],
         IdleCost::High => PACES[1],
     };
-    with_random_rare_paths(Scenario { seed, ..to_scenario(&to_paced(session, pace)) })
+    with_random_rare_paths(Scenario { seed, ..to_paced(session, pace) })
 }
 
-/// Returns the JSON of a run whose faults have this interval. Its rate and its length follow from that.
-fn to_paced(session: &Session, interval_millis: u64) -> Value {
+/// Returns a run whose faults have this interval. Its rate and its length follow from that.
+fn to_paced(session: &Session, interval_millis: u64) -> Scenario {
     let interval = Span::from_millis(interval_millis);
     let rate = STEPS_PER_INTERVAL / interval.as_secs_f64();
-    let mut json = to_json(session, rate, Span::from_millis(INTERVALS_PER_RUN * interval_millis));
-    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(true);
-    json["protocol"][PROTOCOL]["max_lag"] = json!(MAX_LAG);
+    let length = Span::from_millis(INTERVALS_PER_RUN * interval_millis);
+    let mut scenario =
+        to_scenario(session, &Settings { has_bursts: true, ..Settings::with_load(rate, length) });
+    set_setting(&mut scenario.protocol, "max_lag", MAX_LAG);
 
     let mut kinds = list_nemesis_kinds(session, interval_millis);
     if !kinds.is_empty() {
-        kinds.extend(["swarm", "reactive"]);
-        json["nemesis"] = json!({ "kinds": kinds, "interval": interval });
+        kinds.extend([NemesisKind::Swarm, NemesisKind::Reactive]);
+        scenario.nemesis = Some(Nemesis { kinds, interval, ..Nemesis::default() });
     }
-    json
+    scenario
 }
 
 /// Returns the kinds of faults that the test allows, and that a nemesis with this interval can cause.
 /// Only the last of the [`PACES`] has long outages, and a single host has no faults of the network.
-fn list_nemesis_kinds(session: &Session, interval_millis: u64) -> Vec<&'static str> {
+fn list_nemesis_kinds(session: &Session, interval_millis: u64) -> Vec<NemesisKind> {
     let outline = &session.outline;
-    let mut network_faults = outline.faults.clone();
-    if Some(&interval_millis) != PACES.last() {
-        network_faults.remove(&NetworkFault::LongOutage);
-    }
-    // No nemesis draws this one, which follows from other faults.
-    network_faults.remove(&NetworkFault::LostReset);
-    if outline.hosts.len() == 1 {
-        network_faults.clear();
-    }
-
-    let host_faults = Fault::ALL.into_iter().filter(|fault| session.allows(*fault));
-    let mut kinds: Vec<_> = network_faults.iter().map(|fault| fault.as_kind()).collect();
-    kinds.extend(host_faults.map(Fault::as_kind));
+    let mut kinds = if outline.hosts.len() > 1 { outline.list_network_kinds() } else { Vec::new() };
+    kinds.retain(|kind| *kind != NemesisKind::LongOutage || Some(&interval_millis) == PACES.last());
+    kinds.extend(Fault::ALL.into_iter().filter(|fault| session.allows(*fault)).filter_map(Fault::to_kind));
     kinds
 }
 
 /// Returns the same runs without the disturbances of tasks and streams, which leaves more time for faults.
-fn to_plain(session: &Session, mut json: Value) -> Scenario {
-    let config = &mut json["protocol"][PROTOCOL];
-    config["has_plain_order"] = json!(true);
-    config["has_whole_reads"] = json!(true);
+fn to_plain(session: &Session, scenario: &Scenario) -> Scenario {
+    let plain = without_short_reads(&with_flag(scenario, "has_plain_order"));
     // The other rare paths are those of a disk that fails.
-    if !session.allows(Fault::FailingDisk) {
-        config["@rare_paths"] = json!({});
-    }
-    to_scenario(&json)
+    if session.allows(Fault::FailingDisk) { plain } else { with_rare_paths(plain, &[]) }
 }
 
 /// Returns what the runs with one kind of fault are made from. No flood or lag excuses their errors.
 fn to_one_kind_base(session: &Session) -> Scenario {
-    let mut json = to_paced(session, PACES[0]);
-    json["workload"][HOST_WORKLOAD]["has_bursts"] = json!(false);
-    json["protocol"][PROTOCOL]["max_lag"] = Value::Null;
-    to_plain(session, json)
+    let mut scenario = to_paced(session, PACES[0]);
+    set_setting(&mut scenario.workload, "has_bursts", false);
+    set_setting(&mut scenario.protocol, "max_lag", None::<Span>);
+    to_plain(session, &scenario)
 }
 
 fn list_paces(idle_cost: IdleCost) -> &'static [u64] {
@@ -348,7 +322,7 @@ fn list_paces(idle_cost: IdleCost) -> &'static [u64] {
 
 /// Returns the run with faults at the first pace.
 pub(super) fn to_usual(session: &Session) -> Scenario {
-    to_scenario(&to_paced(session, list_paces(session.idle_cost())[0]))
+    to_paced(session, list_paces(session.idle_cost())[0])
 }
 
 /// Returns what the search draws from.
@@ -360,12 +334,12 @@ pub(super) fn to_plan(session: &Session) -> Scenarios {
     };
     let mut variants = Vec::new();
     for interval in list_paces(idle_cost) {
-        let json = to_paced(session, *interval);
-        variants.push(to_scenario(&json));
-        variants.extend(std::iter::repeat_n(to_plain(session, json), plain_count));
+        let paced = to_paced(session, *interval);
+        let plain = to_plain(session, &paced);
+        variants.push(paced);
+        variants.extend(std::iter::repeat_n(plain, plain_count));
     }
 
-    let open = OpenSettings { rate: true, time_limit: true, interval: true, delay: true, size: false };
     // Hosts have runs without faults of their own.
     let stormy = to_one_kind_base(session);
     let focused = FocusedRuns { calm: None, stormy, recovery_time: session.outline.recovery_time.into() };
@@ -373,8 +347,32 @@ pub(super) fn to_plan(session: &Session) -> Scenarios {
         focused,
         usual: variants[0].clone(),
         variants,
-        open,
+        open: OPEN_SETTINGS,
         idle_cost,
         clients: session.outline.list_clients(),
+    }
+}
+
+/// Converts a run that was saved up to engine 12, whose runs with faults had long lags without saying so.
+///
+/// Their latency could also be unbounded. That becomes a fault, because it may make a right step time out.
+pub(super) fn upgrade_engine_12(saved: &mut Scenario) {
+    #[derive(Deserialize)]
+    struct OldConfig {
+        latency: Option<String>,
+        #[serde(default)]
+        is_calm: bool,
+        max_lag: Option<Span>,
+    }
+
+    let Ok(old) = serde_json::from_str::<OldConfig>(&saved.protocol.config.0) else { return };
+    if old.latency.as_deref() != Some("unbounded") || old.is_calm {
+        return;
+    }
+
+    set_setting(&mut saved.protocol, "max_lag", old.max_lag.unwrap_or(MAX_LAG));
+    if let latency @ Latency::Exponential { .. } = saved.network.latency {
+        let link = LinkOverride { latency: Some(latency), ..LinkOverride::default() };
+        saved.faults.insert(0, fault::Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(link) });
     }
 }

@@ -3,9 +3,9 @@
 
 use std::any::Any;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::of;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::catch_node_panic;
@@ -19,8 +19,9 @@ use rumormill_steps::judge::delivery::find_broken_promise;
 use rumormill_steps::judge::workload::Request;
 use rumormill_steps::plan::RoleKind;
 use rumormill_steps::testing::cluster::{Cluster, Sent};
-use rumormill_steps::testing::strategy::test_search::run_quietly;
+use rumormill_steps::testing::search::run_quietly;
 use rumormill_steps::testing::test_failure::explain;
+use rumormill_steps::testing::to_cluster_builder;
 
 use super::own_causes::{describe_revision, find_own_cause};
 use super::report::{Report, TestError};
@@ -30,6 +31,7 @@ use crate::script::{Command, HostCall, ScriptPlan, ScriptState};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::Run;
 use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, START};
+use crate::simulation::host::subject::{open_session, to_subject};
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
 use crate::simulation::session::Session;
@@ -73,7 +75,7 @@ pub fn check_script(
 fn check_plan(test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
     let mut notes = describe_setup(&test);
 
-    let session = Session::open(Test { script: Some(plan.clone()), ..test.clone() });
+    let session = open_session(Test { script: Some(plan.clone()), ..test.clone() });
     let result = run_uncaptured(|| run_quietly(|| run_and_report(&session)));
     if let Some(Test { leftovers, drops_at_kill, .. }) = revise_test(&session, &result) {
         drop(session);
@@ -106,12 +108,13 @@ fn describe_setup(test: &Test) -> Vec<String> {
 }
 
 /// Makes the run of a script. The error is the report of any end but a pass.
-fn run_and_report(session: &Session) -> Result<(), TestError> {
+fn run_and_report(session: &Arc<Session>) -> Result<(), TestError> {
     let started_at = Instant::now();
     let scenario = to_script(session);
     let mut driver = None;
     let outcome = catch_node_panic(|| {
-        let cluster = Cluster::from_scenario(&scenario.to_concise_json()).once().start();
+        let cluster =
+            to_cluster_builder(to_subject(Arc::downgrade(session)), scenario.clone()).once().start();
         driver.insert(Driver::new(cluster)).run_script()
     });
 
@@ -158,9 +161,9 @@ fn report_failure(
         return error;
     }
 
-    let summary = of::<Machine>().run_for(&scenario, &[]);
+    let summary = session.protocol().run_for(&scenario, &[]);
     if summary.verdict == Verdict::Fail && *lock(&session.findings.first_failure) == first_failure {
-        TestError::Failure(explain(of::<Machine>(), &scenario, &summary) + &waiting_rows)
+        TestError::Failure(explain(session.protocol(), &scenario, &summary) + &waiting_rows)
     } else {
         TestError::UnrepeatedScript(text)
     }

@@ -1,28 +1,22 @@
-//! Saves failing runs at once, shrinks them for a limited time, and reports them.
+//! The time for which a failure of hosts is shrunk, and its last simplification.
 
 use std::cell::Cell;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::of;
 use rumormill_engine::run::search::known_failures::KnownFailure;
-use rumormill_engine::run::search::reduction::{FailingRun, Reduction, ReductionStage};
+use rumormill_engine::run::search::reduction::{Reduction, ReductionStage, StageLimit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
 use rumormill_steps::testing::examination::{Examination, ReportedFailure};
 
-use super::own_causes::find_own_cause;
 use super::remedies::advise;
-use super::report::{Lack, TestError};
 use super::scenarios::{has_whole_reads, without_short_reads};
-use super::{has_reached_event_limit, to_lost_failure};
-use crate::simulation::host::machine::Machine;
 use crate::simulation::session::Session;
 use crate::simulation::session::refusal::Hint;
 
 /// Maximum real time for which a failure is shrunk in one start of its test.
-const SHRINK_TIME: Duration = Duration::from_secs(15);
+pub(super) const SHRINK_TIME: Duration = Duration::from_secs(15);
 /// The same for the run of a warning.
 const WARNING_SHRINK_TIME: Duration = Duration::from_secs(3);
 
@@ -44,11 +38,6 @@ struct TimeLimit<'a> {
 }
 
 impl TimeLimit<'_> {
-    fn start(session: &Session, time: Duration) -> TimeLimit<'_> {
-        let max_batches = session.test.max_shrink_batches;
-        TimeLimit { session, started_at: Instant::now(), time, max_batches, batch_count: Cell::new(0) }
-    }
-
     /// Returns whether a stage may begin a further batch of runs, and counts it.
     fn admit(&self, stage: ReductionStage) -> bool {
         match stage {
@@ -83,54 +72,31 @@ impl TimeLimit<'_> {
     }
 }
 
-/// Saves, shrinks and reports a run that has failed.
-pub(super) fn examine_failure(session: &Session, failing: &FailingRun) -> TestError {
-    if let Some(error) = find_own_cause(session, &failing.scenario) {
-        return error;
-    }
-
-    // The limit on events is no failure, because a right system may be that busy, too.
-    if has_reached_event_limit(&failing.summary.problems) {
-        return TestError::Lack(Lack::Events);
-    }
-
-    let limit = TimeLimit::start(session, SHRINK_TIME);
-    let title = format!("`{}` with the seed {}", session.test.name, session.seed());
-    let admit = |stage| limit.admit(stage);
-    let Some(mut examination) = Examination::new(of::<Machine>(), failing, Some(&title), &admit) else {
-        return to_lost_failure(session);
-    };
-
-    remove_short_reads(&mut examination.reduction, &limit);
-    let known = to_known(session, &examination);
-    TestError::Found(ReportedFailure { known, report: report(session, examination) })
-}
-
-/// Goes on with a saved failure whose shrinking was cut short. Returns `None` for any other.
-pub(super) fn report_unfinished(session: &Session, path: &Path, text: &str) -> Option<String> {
-    let limit = TimeLimit::start(session, SHRINK_TIME);
-    let mut examination = Examination::resume(of::<Machine>(), path, text, &|stage| limit.admit(stage))?;
-    remove_short_reads(&mut examination.reduction, &limit);
-    Some(report(session, examination))
+/// Begins to shrink a run for this time, and returns a function that says whether a stage may go on.
+pub(super) fn start_limit(session: &Session, time: Duration) -> impl Fn(ReductionStage) -> bool {
+    let max_batches = session.test.max_shrink_batches;
+    let limit =
+        TimeLimit { session, started_at: Instant::now(), time, max_batches, batch_count: Cell::new(0) };
+    move |stage| limit.admit(stage)
 }
 
 /// Shrinks the run of a warning. Returns `None` if it does not fail.
-pub(super) fn shrink_briefly(session: &Session, scenario: &Scenario) -> Option<Reduction<'static>> {
-    let limit = TimeLimit::start(session, WARNING_SHRINK_TIME);
-    let mut reduction = Reduction::confirm(of::<Machine>(), scenario, Verdict::Fail)?;
-    reduction.reduce(None, &|stage| limit.admit(stage));
-    remove_short_reads(&mut reduction, &limit);
+pub(super) fn shrink_briefly<'a>(session: &'a Session, scenario: &Scenario) -> Option<Reduction<'a>> {
+    let limit = start_limit(session, WARNING_SHRINK_TIME);
+    let mut reduction = Reduction::confirm(session.protocol(), scenario, Verdict::Fail)?;
+    reduction.reduce(None, &limit);
+    remove_short_reads(session, &mut reduction, &limit);
     Some(reduction)
 }
 
 /// Ends a reduction, by removing the short reads if its run fails without them, too.
-fn remove_short_reads(reduction: &mut Reduction<'_>, limit: &TimeLimit<'_>) {
-    if limit.has_overtime_left() {
+fn remove_short_reads(session: &Session, reduction: &mut Reduction<'_>, limit: StageLimit<'_>) {
+    if limit(ReductionStage::Cleanup) {
         reduction.try_simpler(without_short_reads(reduction.scenario()));
     }
 
     // A limit or a refusal of a smaller run ends only the shrinking.
-    limit.session.stop.take_if_local();
+    session.stop.take_if_local();
 }
 
 /// Examines a failure for the search after it. What the hosts notice in that run does not belong to it.
@@ -143,9 +109,15 @@ fn to_known(session: &Session, examination: &Examination<'_>) -> KnownFailure {
 }
 
 /// Saves a run, gives the session its remedies, and returns its report.
-fn report(session: &Session, examination: Examination<'_>) -> String {
+pub(super) fn report(
+    session: &Session,
+    mut examination: Examination<'_>,
+    limit: StageLimit<'_>,
+) -> ReportedFailure {
+    remove_short_reads(session, &mut examination.reduction, limit);
+    let known = to_known(session, &examination);
     let smallest = examination.reduction.scenario().clone();
-    let text = examination.report();
+    let report = examination.report();
     advise(session, &smallest);
     session.stop.take_if_local();
 
@@ -154,5 +126,5 @@ fn report(session: &Session, examination: Examination<'_>) -> String {
     if !has_whole_reads(&smallest) {
         lock(&session.hints).remove(&Hint::SharedState);
     }
-    text
+    ReportedFailure { report, known }
 }

@@ -51,7 +51,7 @@ const MAX_EXAMPLES: usize = 4;
 
 /// How a storm counts in a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StormVerdict {
+pub(crate) enum StormVerdict {
     Passes,
     Fails,
     Unknown(UnknownCause),
@@ -60,10 +60,10 @@ pub(super) enum StormVerdict {
 }
 
 /// The case of a seed after its run.
-pub(super) struct JudgedCase {
-    pub(super) scenario: Scenario,
-    pub(super) verdict: StormVerdict,
-    pub(super) failing_walk: Option<FailingWalk>,
+pub(crate) struct JudgedCase {
+    pub(crate) scenario: Scenario,
+    pub(crate) verdict: StormVerdict,
+    pub(crate) failing_walk: Option<FailingWalk>,
     /// The summary of its run, if that has failed.
     failure: Option<Box<Summary>>,
     /// The number of further runs that it stands for.
@@ -81,7 +81,7 @@ pub(super) struct JudgedCase {
 
 impl JudgedCase {
     /// Runs and judges the case that the plan has for a seed. `given` is the scenario as the user wrote it.
-    pub(super) fn run(protocol: &dyn Protocol, plan: &Plan, given: &Scenario, seed: u64) -> JudgedCase {
+    pub(crate) fn run(protocol: &dyn Protocol, plan: &Plan<'_>, given: &Scenario, seed: u64) -> JudgedCase {
         let _quiet = QuietThread::begin();
         let drawn = plan.draw(seed);
 
@@ -106,7 +106,7 @@ impl JudgedCase {
         let mut case = JudgedCase::new(protocol, scenario, &summary, addition);
         case.forgive_loss_to_wipes(protocol, given, &summary);
         if let Some(standstill) = drawn.standstill.filter(|_| case.verdict == StormVerdict::Passes) {
-            case.warnings.push(standstill.to_warning(&given.advise_tolerates(1)));
+            case.warnings.push(standstill.to_warning(&given.traits.wording.advise_tolerates(1)));
         }
         case.add_warnings(earlier_warnings);
 
@@ -123,7 +123,7 @@ impl JudgedCase {
 
     /// Leaves the case without a verdict if the nemesis draws wipes, and these have destroyed every copy of
     /// what its run has lost. No node can prevent that.
-    pub(super) fn forgive_loss_to_wipes(
+    pub(crate) fn forgive_loss_to_wipes(
         &mut self,
         protocol: &dyn Protocol,
         given: &Scenario,
@@ -138,7 +138,7 @@ impl JudgedCase {
 
     /// Returns the case that consists of one run.
     /// Unless that has passed, further runs write out its faults, and find the cause of a missing verdict.
-    pub(super) fn new(
+    pub(crate) fn new(
         protocol: &dyn Protocol,
         scenario: Scenario,
         summary: &Summary,
@@ -162,7 +162,7 @@ impl JudgedCase {
 
     /// Like [`new`](JudgedCase::new), but makes no further run. So it does not write out the faults, and does
     /// not look for the cause of a missing verdict.
-    pub(super) fn from_summary(scenario: Scenario, summary: &Summary, addition: Addition) -> JudgedCase {
+    pub(crate) fn from_summary(scenario: Scenario, summary: &Summary, addition: Addition) -> JudgedCase {
         let mut warnings = list_counted_in_search(&scenario, summary, addition);
         reword_for_test(&mut warnings);
         let verdict = match summary.verdict {
@@ -190,7 +190,7 @@ impl JudgedCase {
     }
 
     /// Adds a run that does not count as a case of its own. If that fails, it replaces this one.
-    pub(super) fn add_extra_run(&mut self, other: JudgedCase) {
+    pub(crate) fn add_extra_run(&mut self, other: JudgedCase) {
         if other.verdict == StormVerdict::Fails {
             *self = other;
             return;
@@ -212,7 +212,7 @@ impl JudgedCase {
     }
 
     /// Returns its run if that has failed. The error is the scenario of any other case.
-    pub(super) fn into_failing_run(self) -> Result<FailingRun, Box<Scenario>> {
+    pub(crate) fn into_failing_run(self) -> Result<FailingRun, Box<Scenario>> {
         // A failure that was forgiven still has its summary.
         if self.verdict == StormVerdict::Fails
             && let Some(summary) = self.failure
@@ -223,44 +223,44 @@ impl JudgedCase {
     }
 
     /// Returns whether the test fails because of it.
-    pub(super) fn ends_test(&self) -> bool {
+    pub(crate) fn ends_test(&self) -> bool {
         matches!(self.verdict, StormVerdict::Fails | StormVerdict::TooFewVerdicts(..))
     }
 }
 
 /// The cases of a test so far.
 #[derive(Debug, Default)]
-pub(super) struct Cases {
-    pub(super) tally: Tally,
+pub(crate) struct Cases {
+    pub(crate) tally: Tally,
     /// The part of the tally that the search has drawn. The rule for verdicts applies to it.
     drawn: UnknownCount,
-    pub(super) walk_count: u64,
+    pub(crate) walk_count: u64,
     fault_count: u64,
     /// The number of runs with a fault in the cases that the search has drawn.
     runs_with_faults: u64,
-    pub(super) totals: RunTotals,
+    pub(crate) totals: RunTotals,
     /// The number of all cases. The tally may begin anew.
-    pub(super) count: u64,
+    pub(crate) count: u64,
     /// Whether the search has made the runs that belong to each pass.
-    pub(super) has_runs_of_pass: bool,
+    pub(crate) has_runs_of_pass: bool,
     /// The first small walk of the search and its first whole run, until their determinism has been checked.
-    pub(super) unchecked_walk: Option<Scenario>,
-    pub(super) unchecked_run: Option<Scenario>,
+    pub(crate) unchecked_walk: Option<Scenario>,
+    pub(crate) unchecked_run: Option<Scenario>,
     /// The warning that two runs with one seed have sent other bytes.
-    pub(super) bytes_warning: Option<String>,
+    pub(crate) bytes_warning: Option<String>,
     /// The warning that a long case was abandoned.
-    pub(super) abandonment_warning: Option<String>,
+    pub(crate) abandonment_warning: Option<String>,
     /// The first runs that were forgiven each of the things which a pass illustrates.
-    pub(super) examples: Vec<(Forgivable, Scenario)>,
+    pub(crate) examples: Vec<(Forgivable, Scenario)>,
     /// The name of a test whose end only the end of its strategy shows. Its warnings are printed then.
-    pub(super) unreported_name: Option<String>,
+    pub(crate) unreported_name: Option<String>,
 }
 
 impl Cases {
     /// Counts a case of the search. If it shows that too few cases have a verdict, it gets the verdict
     /// `TooFewVerdicts`, and the count begins anew. That needs a minimum of cases, so that it rarely happens
     /// by chance.
-    pub(super) fn add(&mut self, case: &mut JudgedCase) {
+    pub(crate) fn add(&mut self, case: &mut JudgedCase) {
         self.add_to_tally(case);
         self.drawn.runs += 1;
         self.runs_with_faults += case.runs_with_faults;
@@ -287,7 +287,7 @@ impl Cases {
 
     /// Counts a case, but not for the rule for verdicts. Runs before or after the search need that, because
     /// passes without faults would make up for storms that prove nothing.
-    pub(super) fn add_to_tally(&mut self, case: &JudgedCase) {
+    pub(crate) fn add_to_tally(&mut self, case: &JudgedCase) {
         let (verdict, unknown_cause) = match case.verdict {
             StormVerdict::Passes => (Verdict::Pass, UnknownCause::Other),
             StormVerdict::Fails => (Verdict::Fail, UnknownCause::Other),
@@ -304,7 +304,7 @@ impl Cases {
     }
 
     /// Counts a case that the budget does not include. Its runs are not among the cases of the tally.
-    pub(super) fn add_further_run(&mut self, case: &JudgedCase) {
+    pub(crate) fn add_further_run(&mut self, case: &JudgedCase) {
         self.walk_count += 1;
         self.add_totals(case);
     }
@@ -322,20 +322,20 @@ impl Cases {
     }
 
     /// Returns whether the search has made the runs that it needs on any machine, however slow or busy.
-    pub(super) fn has_least_runs(&self) -> bool {
+    pub(crate) fn has_least_runs(&self) -> bool {
         self.runs_with_faults >= LEAST_RUNS_WITH_FAULTS || self.drawn.runs >= MAX_LEAST_CASES
     }
 
     /// Returns whether the search has drawn any case, and not too many of its cases lack a verdict.
-    pub(super) fn may_pass(&self) -> bool {
+    pub(crate) fn may_pass(&self) -> bool {
         self.drawn.runs > 0 && self.drawn.find_excess().is_none()
     }
 
     /// Returns the line that warns of a pass which has tried little, if that is due. It begins with a line
     /// break. It counts faults and requests, because one run may have a hundred times as many as another.
-    pub(super) fn warn_of_low_coverage(&self, given: &Scenario) -> String {
+    pub(crate) fn warn_of_low_coverage(&self, given: &Scenario) -> String {
         let request_count = self.totals.request_count;
-        let request_noun = if given.has_steps() { "steps" } else { "requests" };
+        let request_noun = if given.traits.has_steps { "steps" } else { "requests" };
         let counts = [
             (given.nemesis.is_some(), self.fault_count, ENOUGH_FAULTS, "faults"),
             (request_count > 0, request_count, ENOUGH_REQUESTS, request_noun),
@@ -355,7 +355,7 @@ impl Cases {
     }
 
     /// Returns the lines with its warnings and the `others`, and with what was forgiven.
-    pub(super) fn describe_caveats(&self, others: &[String]) -> String {
+    pub(crate) fn describe_caveats(&self, others: &[String]) -> String {
         let others = [self.bytes_warning.as_slice(), self.abandonment_warning.as_slice(), others].concat();
         describe_caveats(&self.tally, "case", &others)
     }

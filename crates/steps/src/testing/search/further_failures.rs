@@ -4,20 +4,15 @@ use std::ops::ControlFlow;
 
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::batch::Batch;
-use rumormill_harness::further_failures::{FURTHER_SEARCH_DIVISOR, describe_finished, join_reports};
+use rumormill_harness::further_failures::FURTHER_SEARCH_DIVISOR;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::core_count;
 use rumormill_harness::variables::draw_first_seed;
 
-use super::Storms;
-use crate::testing::examination::ReportedFailure;
+use super::Search;
 use rumormill_engine::base::rng::Key;
 use rumormill_engine::run::search::known_failures::{KnownFailure, isolate_further_failure};
 use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_harness::secret_variables::print_masked_note;
-
-/// Maximum number of failures that one test shrinks. Each may take many seconds.
-const MAX_FAILURES: usize = 4;
 
 /// Maximum number of cases in the search for one further failure, however large the budget is.
 const MAX_FURTHER_CASES: u64 = 20;
@@ -33,28 +28,10 @@ enum FurtherCase {
     Further(Box<FailingRun>),
 }
 
-/// Returns the reports of the `first` failure of a test, and of those that `report_next` finds after it.
-/// Each is printed before the next search, because that may take long, or end the process.
-pub fn collect_reports(
-    test_name: &str,
-    first: ReportedFailure,
-    mut report_next: impl FnMut(&[KnownFailure]) -> Option<ReportedFailure>,
-) -> String {
-    let mut reports = vec![first.report];
-    let mut known = vec![first.known];
-    while known.len() < MAX_FAILURES {
-        print_masked_note(&describe_finished(test_name, &reports[reports.len() - 1]));
-        let Some(next) = report_next(&known) else { break };
-        reports.push(next.report);
-        known.push(next.known);
-    }
-    join_reports(&reports)
-}
-
-impl Storms {
+impl Search<'_> {
     /// Searches for a run that no `known` failure explains, with a part of the `whole` budget.
     /// It applies no rule for a pass, because the test has already failed.
-    pub(super) fn search_further(&self, known: &[KnownFailure], whole: Allowance) -> Option<FailingRun> {
+    pub(crate) fn search_further(&self, known: &[KnownFailure], whole: Allowance) -> Option<FailingRun> {
         let key = Key::new(known.last()?.seed, "further").with(known.len() as u64);
         let mut batch = Batch::new(draw_first_seed(Some(key.stream().next_word() as u32)), core_count());
 
@@ -81,7 +58,7 @@ impl Storms {
     fn run_further_case(&self, known: &[KnownFailure], seed: u64) -> FurtherCase {
         let _quiet = QuietThread::begin();
         let Ok(failing) = self.run_case(seed).into_failing_run() else { return FurtherCase::NoFailure };
-        match isolate_further_failure(self.template.protocol, known, failing) {
+        match isolate_further_failure(self.protocol, known, failing) {
             Some(further) => FurtherCase::Further(Box::new(further)),
             None => FurtherCase::Known,
         }

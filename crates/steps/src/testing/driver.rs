@@ -1,0 +1,299 @@
+//! Takes every test of scenarios, nodes and hosts through its stages: a replay, or else its saved failures,
+//! its first runs, the search, and the rules for a pass. After a failure, it looks for further ones.
+//!
+//! A rule that holds for tests is written here. A [`TestKind`] supplies only what differs.
+
+use rumormill_engine::run::judging::summary::is_failure;
+use rumormill_engine::run::search::cures::find_cure_of_unserved;
+use rumormill_engine::run::search::known_failures::{KnownFailure, isolate_further_failure};
+use rumormill_engine::run::search::reduction::{FailingRun, ReductionStage, StageLimit};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
+use rumormill_harness::allowance::{Allowance, Budget};
+use rumormill_harness::further_failures::{FURTHER_SEARCH_DIVISOR, describe_finished};
+use rumormill_harness::panics::QuietThread;
+use rumormill_harness::secret_variables::print_masked_note;
+use rumormill_harness::thread_pool::{lock, run_on_worker};
+use rumormill_node::base::text::{format_count, printable};
+
+use super::examination::{Examination, ReportedFailure, limit_by_budget};
+use super::replay::TestMode;
+use super::search::{Search, SearchEnd};
+use super::test_failure::{describe_unknown, format_row};
+use crate::session::lack::{NoVerdict, StepLack};
+use crate::session::{ChannelPromise, Session};
+
+mod fitting;
+mod outcome;
+mod saved;
+
+pub(super) use outcome::describe_pass;
+pub use outcome::{Conclusion, Lack, Pass, TestError};
+
+/// Maximum number of failures that one test shrinks. Each may take many seconds.
+const MAX_FAILURES: usize = 4;
+
+const OWN_RUN: &str =
+    "in the scenario's own run, to which its bounds apply. Remove a bound that is out of date";
+
+/// A test of a scenario, of nodes, or of hosts.
+pub trait TestKind: Sync {
+    /// Why it does not pass.
+    type Error: From<TestError> + Send;
+
+    /// Returns what its runs share, if a closure describes them. Such a test begins with its saved failures,
+    /// because nothing else can run them.
+    fn session(&self) -> Option<&dyn Session>;
+
+    /// Returns the cycle of seeds with which its search begins, or `None` for a random one.
+    fn choose_cycle(&self) -> Option<u32>;
+
+    /// Returns the words with which notes name the test while it shrinks this run.
+    fn to_title(&self, failing: &Scenario) -> String;
+
+    /// Returns the allowance that also ends when something other than the budget is used up.
+    fn restrict(&self, allowance: Allowance) -> Allowance {
+        allowance
+    }
+
+    /// Gives a saved run what the test demands and excuses today.
+    fn update_saved_run(&self, _: &Search<'_>, _: &mut Scenario) {}
+
+    /// Makes the runs before the search, which then has a plan. Returns one that fails.
+    fn make_first_runs(
+        &self,
+        search: &Search<'_>,
+        allowance: Allowance,
+    ) -> Result<Option<FailingRun>, Self::Error> {
+        Ok(search.measure_nodes(allowance))
+    }
+
+    /// Returns an error if something other than the code under test has made a run fail.
+    fn check_cause(&self, _: &FailingRun) -> Result<(), Self::Error> {
+        Ok(())
+    }
+
+    /// Begins to shrink a failure, and returns a function that says whether a stage may go on.
+    fn limit_shrinking(&self, allowance: Allowance) -> impl Fn(ReductionStage) -> bool {
+        limit_by_budget(allowance)
+    }
+
+    /// Saves a failure that has been shrunk, and returns its report.
+    fn report(
+        &self,
+        search: &Search<'_>,
+        examination: Examination<'_>,
+        _: StageLimit<'_>,
+    ) -> Result<ReportedFailure, Self::Error> {
+        let smallest = examination.reduction.scenario().clone();
+        let known = examination.to_known();
+        Ok(ReportedFailure { known, report: examination.report() + &self.advise(search, &smallest)? })
+    }
+
+    /// Returns the last rows of the report on a failing run, such as the calls that would excuse it.
+    fn advise(&self, _: &Search<'_>, _: &Scenario) -> Result<String, Self::Error> {
+        Ok(String::new())
+    }
+
+    /// Returns the error for a run that has failed, but not when it was repeated.
+    fn explain_lost_failure(&self, failing: &FailingRun) -> Self::Error;
+
+    /// Returns the error of a search in which too many runs are like this one, which has no verdict.
+    /// `excess` says how many they are.
+    fn explain_unknown(&self, search: &Search<'_>, scenario: &Scenario, _excess: &str) -> Self::Error {
+        TestError::Lack(find_lack_of_verdicts(self.session(), search, scenario)).into()
+    }
+
+    /// Makes the runs after a search that has passed, and applies the test's own rules for a pass.
+    fn conclude(&self, search: &Search<'_>, allowance: Allowance) -> Result<Conclusion, Self::Error>;
+
+    /// Calls `work` with the test that goes on after a failure, which no longer checks these promises.
+    /// The judge names only one promise of a run, so that one would hide the others.
+    fn go_on<R>(
+        &self,
+        search: &Search<'_>,
+        _waived: &[ChannelPromise],
+        work: impl FnOnce(&Self, &Search<'_>) -> R,
+    ) -> R {
+        work(self, search)
+    }
+}
+
+/// Takes a test through its stages, up to the first that fails. Returns the note of its pass, or `None` if it
+/// is skipped for the replay of another test.
+///
+/// # Panics
+/// If the search checks that the nodes are deterministic, and they are not.
+pub fn check<T: TestKind>(test: &T, search: &Search<'_>, budget: Budget) -> Result<Option<String>, T::Error> {
+    if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
+        return Err(TestError::Lack(Lack::Budget).into());
+    }
+    if saved::replay_if_requested(test, search)? == TestMode::Skip {
+        return Ok(None);
+    }
+
+    let _folder_lock = saved::lock_folder(test, search);
+    run_on_worker(|| run_stages(test, search, test.restrict(Allowance::start(budget)))).map(Some)
+}
+
+fn run_stages<T: TestKind>(test: &T, search: &Search<'_>, allowance: Allowance) -> Result<String, T::Error> {
+    let retests = saved::retest_all(test, search, allowance)?;
+    check_bounds(test, search, allowance)?;
+
+    match search_runs(test, search, allowance)? {
+        SearchEnd::Pass => {}
+        SearchEnd::Fail(failing) => return Err(report_failures(test, search, &failing, allowance)),
+        SearchEnd::TooFewVerdicts(scenario, excess) => {
+            return Err(test.explain_unknown(search, &scenario, &excess));
+        }
+    }
+    if let Some(lack) = find_lack(test, search) {
+        return Err(TestError::Lack(lack).into());
+    }
+
+    match test.conclude(search, allowance)? {
+        Conclusion::Pass(pass) => Ok(describe_pass(search, &pass, retests)),
+        Conclusion::Failure(failing) => Err(report_failures(test, search, &failing, allowance)),
+    }
+}
+
+/// Makes the scenario's own run, if that has bounds.
+pub(super) fn check_bounds<T: TestKind>(
+    test: &T,
+    search: &Search<'_>,
+    allowance: Allowance,
+) -> Result<(), T::Error> {
+    let Some(scenario) = &search.bounded else { return Ok(()) };
+    let _quiet = QuietThread::begin();
+
+    let summary = search.protocol.run_without_digest(scenario);
+    if summary.verdict == Verdict::Unknown {
+        return Err(TestError::UncheckedBounds(describe_unknown(search.protocol, scenario)).into());
+    }
+    if !is_failure(scenario, &summary) {
+        return Ok(());
+    }
+
+    let failure = examine(test, search, &FailingRun::new(scenario.clone(), summary), allowance)?;
+    Err(TestError::Failures(vec![failure.report + &format_row("found", OWN_RUN)]).into())
+}
+
+/// Makes the first runs, and then searches for as long as the budget allows.
+pub fn search_runs<T: TestKind>(
+    test: &T,
+    search: &Search<'_>,
+    allowance: Allowance,
+) -> Result<SearchEnd, T::Error> {
+    if let Some(failing) = test.make_first_runs(search, allowance)? {
+        return Ok(SearchEnd::Fail(Box::new(failing)));
+    }
+
+    // Steps that succeed in retests or without faults would make up for a search in which none does.
+    if let Some(session) = test.session() {
+        lock(&session.findings().counts).forget_steps();
+    }
+    Ok(search.run(allowance, test.choose_cycle()))
+}
+
+/// Returns why the runs so far prove nothing, although none has failed.
+pub fn find_lack(test: &impl TestKind, search: &Search<'_>) -> Option<Lack> {
+    let unexercised = lock(&search.cases).totals.claims.describe_unexercised();
+    unexercised.map(Lack::Claim).or_else(|| StepLack::find(test.session()?).map(Lack::Steps))
+}
+
+/// Returns why too many runs are like this one, which has no verdict.
+pub fn find_lack_of_verdicts(
+    session: Option<&dyn Session>,
+    search: &Search<'_>,
+    scenario: &Scenario,
+) -> Lack {
+    let _quiet = QuietThread::begin();
+    let problems = search.protocol.run_for(scenario, &[]).problems;
+    let cause = match problems.first() {
+        _ if scenario.traits.has_steps => NoVerdict::of(&problems).to_string(),
+        Some(problem) => printable(&problem.text),
+        None => "no request was acknowledged".to_owned(),
+    };
+    let cure = find_cure_of_unserved(search.protocol, scenario);
+    Lack::Verdicts { cause, tried: describe_runs(session, search), cure }
+}
+
+/// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
+pub fn describe_runs(session: Option<&dyn Session>, search: &Search<'_>) -> String {
+    let steps = session.map_or_default(|session| lock(&session.findings().counts).describe());
+    format_count(search.count_runs(), "run") + &steps
+}
+
+/// Returns the error with the report of a run that has failed, and those of any further bugs.
+/// Each report is printed before the next search, because that may take long, or end the process.
+fn report_failures<T: TestKind>(
+    test: &T,
+    search: &Search<'_>,
+    failing: &FailingRun,
+    allowance: Allowance,
+) -> T::Error {
+    let first = match examine(test, search, failing, allowance) {
+        Ok(first) => first,
+        Err(error) => return error,
+    };
+
+    let mut reports = vec![first.report];
+    let mut known = vec![first.known];
+    let mut waived = Vec::from_iter(find_broken_promise(test));
+    while known.len() < MAX_FAILURES {
+        print_masked_note(&describe_finished(&printable(&search.given.name), &reports[reports.len() - 1]));
+        let further = test.go_on(search, &waived, |test, search| {
+            Some((report_further_failure(test, search, &known, allowance)?, find_broken_promise(test)))
+        });
+        let Some((failure, promise)) = further else { break };
+
+        reports.push(failure.report);
+        known.push(failure.known);
+        waived.extend(promise);
+    }
+    TestError::Failures(reports).into()
+}
+
+/// Searches with a part of the budget for a failure that no `known` one explains. An error ends only that
+/// search, because the test has already failed.
+fn report_further_failure<T: TestKind>(
+    test: &T,
+    search: &Search<'_>,
+    known: &[KnownFailure],
+    allowance: Allowance,
+) -> Option<ReportedFailure> {
+    let _quiet = QuietThread::begin();
+    let early = test.make_first_runs(search, allowance.start_part(FURTHER_SEARCH_DIVISOR)).ok()?;
+    let early = early.and_then(|run| isolate_further_failure(search.protocol, known, run));
+    let failing = early.or_else(|| search.search_further(known, allowance))?;
+    examine(test, search, &failing, allowance).ok()
+}
+
+/// Returns the promise that the latest run of a test has broken.
+fn find_broken_promise(test: &impl TestKind) -> Option<ChannelPromise> {
+    lock(&test.session()?.findings().deliveries).last_broken
+}
+
+/// Saves, shrinks and reports a run that has failed.
+fn examine<T: TestKind>(
+    test: &T,
+    search: &Search<'_>,
+    failing: &FailingRun,
+    allowance: Allowance,
+) -> Result<ReportedFailure, T::Error> {
+    let _quiet = QuietThread::begin();
+    test.check_cause(failing)?;
+
+    let limit = test.limit_shrinking(allowance);
+    let title = test.to_title(&failing.scenario);
+    let Some(examination) = Examination::new(search.protocol, failing, Some(&title), &limit) else {
+        search.assert_deterministic(&failing.scenario);
+        return Err(test.explain_lost_failure(failing));
+    };
+    search.assert_deterministic(examination.reduction.scenario());
+
+    let choices = search.explain_choices(&failing.scenario);
+    let mut failure = test.report(search, examination, &limit)?;
+    failure.report.extend(choices.iter().map(|note| format_row("note", note)));
+    Ok(failure)
+}
