@@ -6,7 +6,7 @@ use super::{Outcome, command};
 /// The arguments that select each build.
 ///
 /// A check of the engine takes long, so the list leaves out what tests build anyway, and without warnings:
-/// `commands` in the tests of new crates, and the default features in `examples/libraries`.
+/// `commands` in the tests of new crates, and `proptest` in `examples/libraries`.
 const BUILDS: [&str; 4] = [
     // What a node ships with.
     "--package rumormill-node",
