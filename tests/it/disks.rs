@@ -12,7 +12,7 @@ use rumormill::solo::Solo;
 use rumormill::workload::Verdict;
 use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, Value};
-use rumormill_engine::watch::transcript::{Transcript, Window};
+use rumormill_diagram::transcript::{Transcript, Window};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use support::{choose_cases, choose_size};

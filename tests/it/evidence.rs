@@ -11,7 +11,7 @@ use rumormill::workload::evidence::Proof;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::workload::{Entry, EntryOf, HistoryIndex, Outcome, Phase, Problem, Reason, RunContext};
 use rumormill::{Members, NodeId, Value};
-use rumormill_engine::run::summarize;
+use rumormill_search::summarize;
 use serde::{Deserialize, Serialize};
 use support::run_text;
 
@@ -162,7 +162,6 @@ fn evidence_names_the_node_and_the_time_and_numbers_operations_as_traces_do() {
 #[cfg(unix)]
 mod programs {
     use serde_json::{Value as Json, json};
-
     use support::{BASIC_TRACING, Workspace, choose_cases, skip_without};
 
     /// Echoes, but n1 answers wrongly, or exits if the program has an argument.

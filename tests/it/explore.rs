@@ -16,11 +16,11 @@ use rumormill::sim::deviations::{Deviation, Sent};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Verdict, Workload};
-use rumormill_engine::run::explore::{Explorer, PARTS, Size, base};
-use rumormill_engine::run::{DrawnSchedule, Judgement, RepeatedRuns};
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::sim::InjectionPoint;
 use rumormill_protocols::flood::Flood;
+use rumormill_search::explore::{Explorer, PARTS, Size, base};
+use rumormill_search::{DrawnSchedule, Judgement, RepeatedRuns};
 use support::few_or_many;
 
 mod command;
@@ -49,7 +49,7 @@ impl Protocol for Recorder {
     }
 }
 
-impl rumormill_engine::run::search::protocol::Subject for Recorder {
+impl rumormill_search::protocol::Subject for Recorder {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         self.inner.in_full(scenario, document)
     }

@@ -12,9 +12,9 @@ use rumormill::prelude::*;
 use rumormill::run::{of, read};
 use rumormill::solo::Solo;
 use rumormill::workload::echo::{Echo, Request, Response};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_engine::sim::fault::FaultKind;
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use serde_json::json;
 
 /// A node that performs the commands in its setting at each start, and those in each request.

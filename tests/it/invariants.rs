@@ -11,11 +11,11 @@ use rumormill::shrink::{Reason, Shrinker, shrink};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
 use rumormill::workload::counter::{PnCounter, Request, Response};
-use rumormill_engine::run::search::passing_runs::run_with_timeline;
-use rumormill_engine::run::search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_harness::panics::QuietPanics;
+use rumormill_search::passing_runs::run_with_timeline;
+use rumormill_search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

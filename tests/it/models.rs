@@ -10,7 +10,7 @@ use rumormill::time::Time;
 use rumormill::workload::model::{Linearizable, Model};
 use rumormill::workload::{Entry, HistoryIndex, Outcome, Phase, Reason, RunContext, Verdict};
 use rumormill::{Members, NodeId, Value};
-use rumormill_engine::run::summarize;
+use rumormill_search::summarize;
 use serde::{Deserialize, Serialize};
 use support::{choose_size, run_text};
 

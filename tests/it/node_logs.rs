@@ -14,9 +14,9 @@ use rumormill::solo::Solo;
 use rumormill::time::Time;
 use rumormill::workload::echo::{Echo, Request, Response};
 use rumormill_cli::export::{Exporter, Format, Part};
-use rumormill_cli::recording::Recorder;
-use rumormill_engine::watch::transcript::{Transcript, Window};
+use rumormill_diagram::transcript::{Transcript, Window};
 use rumormill_node::stdio::Stdio;
+use rumormill_programs::recording::Recorder;
 use support::{CommandOutput, Workspace, choose_cases, example};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -300,8 +300,9 @@ fn the_page_of_an_hour_of_membership_is_small() {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn a_page_has_the_end_of_a_long_log_before_its_failure() {
-    use base64::Engine as _;
     use std::io::Read as _;
+
+    use base64::Engine as _;
 
     if skip_without(&["python3", BASIC_TRACING]) {
         return;

@@ -8,10 +8,10 @@ use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::broadcast::{Request, Response};
 use rumormill::workload::{ReadOrWrite, counter};
-use rumormill_cli::recording::{Recorder, UpdateKind};
-use rumormill_engine::watch::transcript::Window;
+use rumormill_diagram::transcript::Window;
 use rumormill_node::value::Value;
 use rumormill_node::wire::Payload;
+use rumormill_programs::recording::{Recorder, UpdateKind};
 
 const NODE: NodeId = NodeId(0);
 const CLIENT: ClientId = ClientId(0);

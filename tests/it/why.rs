@@ -5,7 +5,7 @@ use expect_test::expect;
 use rumormill::rng::Reseed;
 use rumormill::run::{explicit, of, read};
 use rumormill::time::{Span, Time};
-use rumormill_engine::watch::transcript::{Transcript, Window};
+use rumormill_diagram::transcript::{Transcript, Window};
 use rumormill_protocols::flood::Flood;
 use support::Workspace;
 

@@ -3,7 +3,7 @@
 use expect_test::expect;
 use rumormill::Value;
 use rumormill::run::{of, read};
-use rumormill_engine::watch::sequence_diagram::SequenceDiagram;
+use rumormill_diagram::sequence_diagram::SequenceDiagram;
 use rumormill_protocols::flood::Flood;
 use support::{BASIC_TRACING, Workspace, root, skip_without};
 

@@ -119,7 +119,7 @@ fn an_outage_names_the_silent_leader_before_its_followers() {
 fn a_node_that_has_never_answered_is_counted_as_forgiven() {
     let summary = run(json!({ "dead": [1] }), 0);
     assert_eq!(
-        rumormill_engine::run::judging::summary::count_forgiven(&summary).describe(),
+        rumormill_search::judging::summary::count_forgiven(&summary).describe(),
         ["1 missing final answer"]
     );
 }

@@ -8,11 +8,11 @@ use rumormill::workload::load::Load;
 use rumormill::workload::{
     EntryOf, Judged, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict, Workload,
 };
-use rumormill_engine::run::search::plan::mix::Strategy;
-use rumormill_engine::run::search::plan::{Case, Plan};
-use rumormill_engine::run::search::walks::OpenSettings;
 use rumormill_node::id::Members;
 use rumormill_node::rng::Key;
+use rumormill_search::plan::mix::Strategy;
+use rumormill_search::plan::{Case, Plan};
+use rumormill_search::walks::OpenSettings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::run_text;

@@ -10,9 +10,9 @@ use rumormill::strategy::{Budget, storms};
 use rumormill::workload::Verdict;
 use rumormill::workload::g_set::{GSet, Request, Response};
 use rumormill::{NodeId, ValueSet};
-use rumormill_engine::run::search::plan::loads::find_open_settings;
-use rumormill_engine::run::search::plan::{Plan, run_scripts};
 use rumormill_engine::scenario::document::Document;
+use rumormill_search::plan::loads::find_open_settings;
+use rumormill_search::plan::{Plan, run_scripts};
 use serde_json::{Value, json};
 use support::{CommandOutput, Workspace, assert_says, choose_cases, fixed_command};
 

@@ -6,8 +6,8 @@ use rumormill::node::{Call, Context, Invariants, Node};
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
-use rumormill_engine::run::judging::patience::find_chosen_settle;
 use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_search::judging::patience::find_chosen_settle;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

@@ -13,9 +13,9 @@ use rumormill::time::{Span, Time};
 use rumormill::workload::Verdict;
 use rumormill::workload::broadcast::{Broadcast, Event, Request, Response};
 use rumormill::{NodeId, Value, ValueSet};
-use rumormill_engine::run::Judgement;
-use rumormill_engine::run::search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
 use rumormill_harness::panics::QuietPanics;
+use rumormill_search::Judgement;
+use rumormill_search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

@@ -211,7 +211,7 @@ fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
     let mut shrinker = Shrinker::new(failing);
     shrink(&mut shrinker, 2, |candidate| reason.is_reproduced_by(flood, candidate), |_| true);
 
-    let calm = rumormill_engine::run::shrink::without_faults(shrinker.smallest());
+    let calm = rumormill_search::shrink::without_faults(shrinker.smallest());
     assert_eq!(flood.run(&calm, None, None).verdict, Verdict::Pass, "{calm:?}");
 }
 

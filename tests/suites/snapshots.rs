@@ -5,7 +5,6 @@ use rumormill::protocol::gossip::Gossip;
 use rumormill::rng::Reseed;
 use rumormill::run::{Protocol, of, read};
 use rumormill::scenario::Scenario;
-use rumormill_engine::run::search::protocol::snapshot_cache::SnapshotCache;
 use rumormill_engine::sim::{Setup, Sim};
 use rumormill_protocols::flood::Flood;
 use rumormill_protocols::heartbeat::Heartbeat;
@@ -13,6 +12,7 @@ use rumormill_protocols::plumtree::Plumtree;
 use rumormill_protocols::push_pull::PushPull;
 use rumormill_protocols::relay::Relay;
 use rumormill_protocols::swim::Swim;
+use rumormill_search::protocol::snapshot_cache::SnapshotCache;
 
 /// Compares runs that continue from a copy with runs from the start, at times in the order of a search.
 fn assert_same_with_copies<N: Node<Workload: Workload>>(protocol: &str, workload: &str, profile: &str) {

@@ -8,11 +8,10 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::path::Path;
 use std::process::{Command, ExitCode};
 
+use row::{Row, Verdict, Way};
 use rumormill::{NodeId, cli, protocol};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use row::{Row, Verdict, Way};
 
 mod link;
 mod queue;

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use Behaviour::*;
 use rumormill::prelude::*;
 use rumormill::workload::g_set::{GSet, Request, Response};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Config, PRIMARY, to_hash};
-use Behaviour::*;
 
 /// The one way in which a set differs from the plain one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Hash, Serialize, Deserialize, JsonSchema)]

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use Behaviour::*;
 use rumormill::prelude::*;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Config, PRIMARY, to_hash};
-use Behaviour::*;
 
 const LEASE: Span = Span::from_millis(500);
 /// Time for which a lease holds writes back. It outlasts the lease if clocks drift by up to 5 %.

@@ -13,15 +13,15 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::text::{escape_invisible, printable};
+use rumormill_programs::report::ci_log::escape_commands;
+use rumormill_programs::traffic::describe_unfinished_traffic;
 
 use crate::failure::{Exit, Failure};
 use crate::interrupt;
 use crate::registry::Protocols;
-use crate::report::ci_log::escape_commands;
 use crate::report::commands::program_path;
 use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
 use crate::report::{ColourMode, RawFields};
-use crate::results::traffic::describe_unfinished_traffic;
 
 mod check;
 mod ci;
@@ -240,7 +240,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     }
 
     #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "programs"))]
-    if let Some(client) = crate::process::http_client::HttpClient::from_arguments(&words) {
+    if let Some(client) = rumormill_programs::process::http_client::HttpClient::from_arguments(&words) {
         let result = client.serve(out).map_err(|error| Failure::io("the HTTP client", &error));
         return end_command(result.map(|()| 0), out);
     }
@@ -297,7 +297,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
 
     #[cfg(all(unix, feature = "programs"))]
     if args.count_stops {
-        print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
+        print_note(&serde_json::json!(rumormill_programs::process::STOP_COUNTS).to_string());
     }
     end_command(result, out)
 }

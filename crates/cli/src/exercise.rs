@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::run::judging::summary::programs::ProgramFailure;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_node::base::text::format_count;
+use rumormill_search::judging::summary::programs::ProgramFailure;
 
 use crate::failure::Failure;
 
@@ -16,6 +16,7 @@ mod conduct;
 mod formula;
 mod forwarding;
 mod mistakes;
+pub(crate) mod program;
 mod randomness;
 mod responses;
 mod samples;

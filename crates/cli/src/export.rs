@@ -4,9 +4,9 @@
 
 use std::io::{self, Write};
 
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::sim::{Observer, TraceEvent};
 use rumormill_engine::watch::event_fields::EventFields;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_node::time::Time;
 use rumormill_node::value::Value;
 

@@ -13,12 +13,12 @@ use std::time::{Duration, Instant};
 
 use rumormill_harness::thread_pool::STACK_BYTES;
 use rumormill_node::base::id::labels::with_shown_labels;
+use rumormill_programs::cancellation;
+use rumormill_programs::clock::now;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use crate::cancellation;
 use crate::failure::{Exit, Failure};
-use crate::results::progress::now;
 
 /// A cancellation flag, set by a signal.
 #[derive(Clone, Debug)]

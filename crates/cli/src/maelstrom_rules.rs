@@ -1,6 +1,5 @@
 //! Where Maelstrom judges differently than we do, for the reports of runs and of recorded histories.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::sim::Counters;
 use rumormill_engine::workload::broadcast::Broadcast;
 use rumormill_engine::workload::counter::{GCounter, PnCounter};
@@ -9,6 +8,7 @@ use rumormill_engine::workload::g_set::GSet;
 use rumormill_engine::workload::kafka::Kafka;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{ReadOrWrite, Verdict, Workload as _};
+use rumormill_search::Summary;
 
 /// Returns whether a node has answered a client that Maelstrom disconnects after a timeout. Maelstrom then
 /// ignores all further output of the node, even if a pause or a kill has caused the delay.

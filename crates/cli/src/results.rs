@@ -13,7 +13,6 @@ pub(crate) mod seed_stats;
 pub(crate) mod step_coverage;
 pub(crate) mod stress;
 pub(crate) mod tally;
-pub(crate) mod traffic;
 
 /// Returns the exit code of a command with this verdict.
 pub(crate) fn exit_code(verdict: Verdict) -> u8 {

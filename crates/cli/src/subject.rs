@@ -4,20 +4,20 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::{Protocol, Summary};
 use rumormill_engine::scenario::Date;
 use rumormill_engine::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 use rumormill_node::base::hash::stable_hash;
 use rumormill_node::node::ambient::AmbientKind;
 #[cfg(all(unix, feature = "programs"))]
 use rumormill_node::time::Time;
+use rumormill_programs::deployment::Deployment;
+#[cfg(all(unix, feature = "programs"))]
+use rumormill_programs::process::ProgramPool;
+use rumormill_search::{Protocol, Summary};
 
-use crate::deployment::Deployment;
 #[cfg(all(unix, feature = "programs"))]
 use crate::failure::Exit;
 use crate::failure::Failure;
-#[cfg(all(unix, feature = "programs"))]
-use crate::process::ProgramPool;
 
 pub(crate) mod variables;
 
@@ -118,7 +118,7 @@ impl Subject {
 pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
     #[cfg(all(unix, feature = "programs"))]
     if let Some(problem) = summary.problems.first().filter(|_| summary.ended == Time::ZERO)
-        && crate::process::is_start_failure(problem)
+        && rumormill_programs::process::is_start_failure(problem)
     {
         let mut text = problem.text.clone();
         for quote in &summary.programs.quotes {

@@ -115,7 +115,7 @@ fn of_this_project(place: &str) -> Option<&str> {
     let (file, _) = place.rsplit_once(':')?;
     let file =
         file.strip_prefix(env!("CARGO_MANIFEST_DIR")).map_or(file, |file| file.trim_start_matches('/'));
-    ["crates/engine/", "crates/node/", "src/", "benches/"]
+    ["crates/engine/", "crates/node/", "crates/search/", "src/", "benches/"]
         .iter()
         .any(|folder| file.starts_with(folder))
         .then_some(file)

@@ -21,7 +21,6 @@
 use std::process::{Command, ExitCode};
 
 use rumormill_engine::protocol::gossip::{self, Gossip};
-use rumormill_engine::run::{of, read};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::network::{Latency, NetworkConfig};
 use rumormill_engine::sim::queue::Queue;
@@ -35,6 +34,7 @@ use rumormill_node::ratio::Chance;
 use rumormill_node::time::{Span, Time};
 use rumormill_node::value::Value;
 use rumormill_protocols::flood::{self, Flood};
+use rumormill_search::{of, read};
 
 mod bare;
 mod cpu;

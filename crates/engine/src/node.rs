@@ -3,7 +3,7 @@
 
 pub mod inspection;
 pub mod service;
-pub(crate) mod torn_writes;
+pub mod torn_writes;
 
 pub use rumormill_node::node::{
     Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Files,

@@ -302,14 +302,13 @@ fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
 
 #[cfg(test)]
 mod tests {
-    use test_size::choose_cases;
-
-    use super::*;
-    use expect_test::expect;
-
     use Direction::{Pull, Push};
     use Interest::{Blind, Feedback};
     use Removal::{Coin, Counter};
+    use expect_test::expect;
+    use test_size::choose_cases;
+
+    use super::*;
 
     fn mongering(
         sites: u32,

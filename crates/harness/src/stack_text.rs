@@ -8,11 +8,13 @@ use std::path::Path;
 
 /// The folders of the simulator's packages below `crates/`, with their crates. Elsewhere, the folder of a
 /// package is taken to be named after it. Frames in `tokio/` count as tokio's, so reports omit them.
-const OWN_PACKAGES: [(&str, &str); 7] = [
+const OWN_PACKAGES: [(&str, &str); 9] = [
+    ("diagram", "rumormill_diagram"),
     ("engine", "rumormill_engine"),
     ("harness", "rumormill_harness"),
     ("node", "rumormill_node"),
     ("replicas", "rumormill_replicas"),
+    ("search", "rumormill_search"),
     ("steps", "rumormill_steps"),
     ("tokio/ambient", "rumormill_ambient"),
     ("tokio/hosts", "rumormill_hosts"),

@@ -33,7 +33,6 @@ mod proc_calls;
 pub(crate) mod unix_sockets;
 
 pub use disk_calls::Mount;
-
 use disk_calls::{DiskCall, Handled};
 use disks::StandIns;
 use host::SharedHost;

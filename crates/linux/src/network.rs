@@ -45,15 +45,14 @@ mod ports;
 mod socket;
 mod streams;
 
+use activity::{SimulatorEnd, SocketActivity};
 pub(crate) use caller::SocketCaller;
 pub(crate) use calls::SocketOutcome;
+use groups::{Membership, is_group_address};
 pub use names::LookupFault;
 pub use orphans::OrphanedSockets;
-pub use tcp::{ConnectionFault, DataCut};
-
-use activity::{SimulatorEnd, SocketActivity};
-use groups::{Membership, is_group_address};
 use socket::{Socket, SocketState};
+pub use tcp::{ConnectionFault, DataCut};
 
 /// Distance between a node's first ephemeral ports before and after a restart.
 const PORTS_PER_INCARNATION: u32 = 2_003;

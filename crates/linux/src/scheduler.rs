@@ -46,11 +46,10 @@ mod watches;
 
 pub(crate) use attempts::{end_call, time_out};
 pub(crate) use jobs::defer_turn_if_stopped;
-pub(crate) use readiness::{note_signals, retry_call};
-pub(crate) use real_ids::attempt_with_real_ids;
-
 use notes::Notes;
 use queues::{Action, Scheduler, ThreadId};
+pub(crate) use readiness::{note_signals, retry_call};
+pub(crate) use real_ids::attempt_with_real_ids;
 
 /// A node's first process and its descendants. All threads but the running one are stopped.
 #[derive(Debug)]

@@ -14,14 +14,11 @@ mod manual;
 mod row;
 mod syscall;
 
-pub(crate) use filter::{encode_disk_filter, encode_write_filter};
-pub use filter::{trap_environment_calls, trap_file_calls, trap_socket_calls};
-pub(crate) use row::{Awaited, Clock, IdInput, IdKind, IdOutput, InTemplate, Mask, Timeout};
-pub(crate) use syscall::{CallPath, Syscall};
-
 use Data::{Buffer, Message, Messages, Vector};
 use Owner::*;
 use StatLayout::{Stat, Statx};
+pub(crate) use filter::{encode_disk_filter, encode_write_filter};
+pub use filter::{trap_environment_calls, trap_file_calls, trap_socket_calls};
 use row::Awaited::{
     self as Waits, Completion, Connection, Copy, Epoll, Futex, Lock, Object, Peer, Poll, Queue, Room, Select,
     Signal, Time,
@@ -36,7 +33,9 @@ use row::IdOutput::{
 };
 use row::InTemplate::{Harmless, HarmlessIf, OpensSharedFile};
 use row::Timeout::{Countdown, Deadline, Millis, Sleep, Span};
+pub(crate) use row::{Awaited, Clock, IdInput, IdKind, IdOutput, InTemplate, Mask, Timeout};
 use row::{PathIndices, Row, call};
+pub(crate) use syscall::{CallPath, Syscall};
 
 /// The rows, by ascending number. [`Row`] explains the columns; numbers in them are indices of arguments.
 ///

@@ -26,12 +26,11 @@ mod probing;
 mod table;
 
 pub use config::Config;
-pub use message::Message;
-pub use table::{News, Status};
-
 use gossip::PiggybackQueue;
+pub use message::Message;
 use probing::{ForwardedProbe, ForwardedProbes, Probe, ProbeRound};
 use table::{FIRST_INCARNATION, MemberEntry, MemberTable};
+pub use table::{News, Status};
 
 /// The timers of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

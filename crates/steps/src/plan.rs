@@ -9,10 +9,10 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::run::judging::lost_requests;
 use rumormill_node::NodeId;
 use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
 use rumormill_node::ratio::Rate;
+use rumormill_search::judging::lost_requests;
 
 use crate::names::{assert_plain, intern};
 use crate::session::ChannelPromise;

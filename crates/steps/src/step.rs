@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::rc::Rc;
 
-use rumormill_engine::run::judging::claims::Attempts;
 use rumormill_engine::workload::HistoryIndex;
 use rumormill_node::rng::{Key, Stream};
+use rumormill_search::judging::claims::Attempts;
 
 use crate::call_counts::watch_calls;
 use crate::judge::workload::{Event, Execution, Reading, TimedCall};

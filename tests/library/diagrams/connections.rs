@@ -7,9 +7,9 @@ use expect_test::{expect, expect_file};
 use rumormill::NodeId;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill_cli::packets::new_transcript;
-use rumormill_engine::watch::transcript::Window;
+use rumormill_diagram::transcript::Window;
 use rumormill_node::wire::JsonBody;
+use rumormill_programs::packets::new_transcript;
 use support::root;
 
 const CLIENT: usize = 0;

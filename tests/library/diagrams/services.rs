@@ -7,9 +7,9 @@ use rumormill::id::ClientId;
 use rumormill::sim::{Envelope, Observer as _, PacketHost, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::{Evidence, ReadOrWrite};
-use rumormill_cli::packets::new_timeline;
-use rumormill_engine::watch::selection::{Focus, Row, Shape, Timeline};
+use rumormill_diagram::selection::{Focus, Row, Shape, Timeline};
 use rumormill_node::wire::JsonBody;
+use rumormill_programs::packets::new_timeline;
 use serde_json::json;
 
 use super::connections::Connection;

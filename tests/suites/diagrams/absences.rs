@@ -8,11 +8,11 @@ use rumormill::node::{Call, Context, Invariants, Node};
 use rumormill::run::{Protocol, of, read};
 use rumormill::time::Span;
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
-use rumormill_engine::run::search::passing_runs::run_with_timeline;
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_protocols::counter::GCounter;
 use rumormill_protocols::swim::Swim;
+use rumormill_search::passing_runs::run_with_timeline;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

@@ -6,9 +6,9 @@ use rumormill::run::{of, read};
 use rumormill::time::Span;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::{NodeId, Value};
-use rumormill_engine::run::search::passing_runs::run_with_timeline;
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_search::passing_runs::run_with_timeline;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 

@@ -7,7 +7,7 @@ use rumormill::node::{Call, Context, Node};
 use rumormill::run::{of, read};
 use rumormill::time::Span;
 use rumormill::workload::convergence::{Convergence, Request, Response, Update};
-use rumormill_engine::watch::selection::{Focus, Shape, Timeline};
+use rumormill_diagram::selection::{Focus, Shape, Timeline};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

@@ -7,8 +7,8 @@ use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
 use rumormill::workload::{Evidence, ReadOrWrite};
 use rumormill::{NodeId, Value};
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_node::wire::JsonBody;
 use serde_json::{Value as Json, json};
 

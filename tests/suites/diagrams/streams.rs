@@ -4,7 +4,7 @@ use expect_test::expect;
 use rumormill::NodeId;
 use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
 use rumormill::time::Time;
-use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_diagram::selection::{Focus, Timeline};
 use rumormill_node::wire::JsonBody;
 use serde_json::json;
 

@@ -6,8 +6,8 @@ use rumormill::NodeId;
 use rumormill::run::{Protocol, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::Time;
+use rumormill_diagram::selection::{Focus, LaneState, Mark, Row, Shape, Timeline};
 use rumormill_engine::sim::MultiObserver;
-use rumormill_engine::watch::selection::{Focus, LaneState, Mark, Row, Shape, Timeline};
 use serde_json::{Value as Json, json};
 use support::few_or_many;
 

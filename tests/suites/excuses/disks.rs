@@ -7,8 +7,8 @@ use rumormill::prelude::*;
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::g_set::{GSet, Request, Response};
-use rumormill_engine::run::search::retest::{AnsweredRun, Effort, TrialVerdict, retest};
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
+use rumormill_search::retest::{AnsweredRun, Effort, TrialVerdict, retest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use support::run_text;
@@ -147,7 +147,7 @@ fn a_node_may_stop_until_ten_seconds_after_the_fault() {
         let summary = run(&json!({ "panics": delay }), &full);
         assert_passes(&summary);
         assert_eq!(
-            rumormill_engine::run::judging::summary::count_forgiven(&summary).describe(),
+            rumormill_search::judging::summary::count_forgiven(&summary).describe(),
             ["1 exit because of a fault"]
         );
     }
@@ -229,7 +229,7 @@ fn invariants_decide_a_run_without_a_load_despite_a_late_power_loss() {
     scenario["operations"] = json!([]);
     let summary = run_text::<Ticker>(&scenario.to_string());
     assert_passes(&summary);
-    assert_eq!(rumormill_engine::run::judging::rare_paths::rare_path_uses(&summary)[0].taken_count, 1);
+    assert_eq!(rumormill_search::judging::rare_paths::rare_path_uses(&summary)[0].taken_count, 1);
 }
 
 #[test]

@@ -7,10 +7,10 @@ use rumormill::node::RequestOf;
 use rumormill::prelude::*;
 use rumormill::run::{Protocol, Summary, of};
 use rumormill::workload::Verdict;
-use rumormill_engine::run::judging::patience::is_only_late;
 use rumormill_protocols::caspaxos::CasPaxos;
 use rumormill_protocols::counter::PnCounter;
 use rumormill_protocols::g_set::GSet;
+use rumormill_search::judging::patience::is_only_late;
 use serde_json::{Value as Json, json};
 use support::{built_ins, choose_size, fault_tolerant_settings, run_for};
 

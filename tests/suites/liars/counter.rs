@@ -8,7 +8,7 @@ use rumormill::run::{of, read};
 use rumormill::time::Span;
 use rumormill::workload::counter::{Event, PnCounter, Request, Response, Slot};
 use rumormill::workload::{Metric, Verdict};
-use rumormill_engine::run::no_disk_left;
+use rumormill_search::no_disk_left;
 use serde::{Deserialize, Serialize};
 use support::{few_or_many, run_text};
 

@@ -16,7 +16,7 @@ use rumormill::workload::{
     Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
     Workload, lin_kv,
 };
-use rumormill_engine::run::summarize;
+use rumormill_search::summarize;
 use support::choose_size;
 
 use super::Liar;

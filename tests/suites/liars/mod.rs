@@ -10,8 +10,8 @@ use rumormill::run::{Summary, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::shrink::End;
 use rumormill::workload::{Metric, Problem, Verdict, Workload};
-use rumormill_engine::run::search::explicit::ExplicitRecorder;
-use rumormill_engine::run::search::shrink::search::Search;
+use rumormill_search::explicit::ExplicitRecorder;
+use rumormill_search::shrink::search::Search;
 use serde::{Deserialize, Serialize};
 use support::{choose_size, run_text};
 

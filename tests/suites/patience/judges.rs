@@ -10,7 +10,7 @@ use rumormill::workload::Verdict;
 use rumormill::workload::counter::{self, GCounter};
 use rumormill::workload::g_set::{self, GSet};
 use rumormill::workload::kafka::{self, Kafka};
-use rumormill_engine::run::{Judgement, no_disk_left};
+use rumormill_search::{Judgement, no_disk_left};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use support::run_text;

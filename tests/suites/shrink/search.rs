@@ -11,14 +11,14 @@ use rumormill::shrink::End;
 use rumormill::sim::Digest;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
-use rumormill_engine::run::search::explicit::ExplicitRecorder;
-use rumormill_engine::run::search::protocol::wrapped::{Wrapped, wrap};
-use rumormill_engine::run::search::shrink::search::{Search, Shrunk};
-use rumormill_engine::run::shrink::{Reference, without_faults};
-use rumormill_engine::run::{DrawnSchedule, RepeatedRuns};
 use rumormill_engine::scenario::document::Document;
 use rumormill_protocols::flood::Flood;
 use rumormill_protocols::swim::Swim;
+use rumormill_search::explicit::ExplicitRecorder;
+use rumormill_search::protocol::wrapped::{Wrapped, wrap};
+use rumormill_search::shrink::search::{Search, Shrunk};
+use rumormill_search::shrink::{Reference, without_faults};
+use rumormill_search::{DrawnSchedule, RepeatedRuns};
 use serde_json::{Value as Json, json};
 use support::{Workspace, assert_says, choose_cases};
 
@@ -60,7 +60,7 @@ fn request_count(scenario: &Scenario) -> usize {
 /// Returns the first storm in which flooding without retries loses a value.
 fn lossy_flood() -> Scenario {
     let mut storms = (0..100).map(|seed| storm(of::<Flood>(), r#""flood": { "retry": null }"#, 5, seed));
-    storms.find(|storm| protocol.run_without_digest(storm).verdict == Verdict::Fail).unwrap()
+    storms.find(|storm| of::<Flood>().run_without_digest(storm).verdict == Verdict::Fail).unwrap()
 }
 
 #[test]

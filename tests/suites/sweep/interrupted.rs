@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use rustix::process::Signal;
-
 use support::{Workspace, choose_cases, fixed_command, send_signal};
 
 use super::{run, sweep, workspace};

@@ -1,9 +1,9 @@
 //! The built-in protocols, and what tests of all of them need to know.
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::workload::{FaultClass, Workload};
 use rumormill_node::node::Node;
 use rumormill_protocols::{Registry, add_built_ins};
+use rumormill_search::Protocol;
 
 /// The built-in scenarios that take many seconds without the optimiser.
 pub const LARGE_SCENARIOS: [&str; 3] = ["failure-detector", "mesh", "thousand-nodes"];

@@ -1,10 +1,10 @@
 //! Runs scenarios and parses command lines in the process of the test, without starting the program.
 
-use rumormill_engine::run::{Protocol, Summary, of, read, run_with_stories};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::workload::Workload;
 use rumormill_node::node::Node;
+use rumormill_search::{Protocol, Summary, of, read, run_with_stories};
 
 use crate::built_in;
 

@@ -9,12 +9,12 @@ use rumormill::rng::{Key, Stream};
 use rumormill::sim::{Observer as _, PacketHost, TraceEvent};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, ReadOrWrite};
-use rumormill_cli::packets::{new_timeline, new_transcript};
+use rumormill_diagram::selection::Focus;
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::sim::MultiObserver;
-use rumormill_engine::watch::selection::Focus;
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
-use rumormill_engine::watch::transcript::Window;
 use rumormill_node::wire::JsonBody;
+use rumormill_programs::packets::{new_timeline, new_transcript};
 
 use super::hostile::one;
 use super::targets::Input;

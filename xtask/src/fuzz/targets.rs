@@ -9,17 +9,17 @@ use rumormill::scenario::Scenario;
 use rumormill::time::{Span, Time};
 use rumormill_cli::picture::run::{RunDescription, page};
 use rumormill_cli::picture::{RunView, TimeRange};
-use rumormill_cli::recording::spread::Spread;
-use rumormill_cli::recording::{Recorder, Recording};
 use rumormill_cli::report::{ColourMode, Overridden, Report};
+use rumormill_diagram::sequence_diagram::SequenceDiagram;
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::sim::MultiObserver;
-use rumormill_engine::watch::sequence_diagram::SequenceDiagram;
 use rumormill_engine::watch::trace::{FORMAT, Header, Tracer};
 use rumormill_engine::watch::trace_reader;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_node::stdio::Stdio;
 use rumormill_node::value::Value;
+use rumormill_programs::recording::spread::Spread;
+use rumormill_programs::recording::{Recorder, Recording};
 
 use super::connections::read_damaged;
 use super::hostile::{mutated, one, value};
@@ -246,7 +246,7 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
 
     let json = report.json(None);
     serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("a report is JSON");
-    let mut transcript = rumormill_cli::packets::new_transcript(Vec::new(), Window::ALL);
+    let mut transcript = rumormill_programs::packets::new_transcript(Vec::new(), Window::ALL);
     trace_reader::replay_trace(&trace[..], &mut transcript).unwrap_or_else(|error| panic!("{error}"));
 
     let written = serde_json::to_string(&explicit(protocol, scenario)).expect("a scenario can be written");

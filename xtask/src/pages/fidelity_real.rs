@@ -11,8 +11,8 @@ use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
 use rumormill::time::Span;
 use rumormill::workload::{Metric, Verdict};
-use rumormill_cli::process::{Guard, Logs, Program, Wire};
 use rumormill_cli::registry::ProtocolEntry;
+use rumormill_programs::process::{Guard, Logs, Program, Wire};
 
 use super::{Generated, Scale, committed, section};
 
@@ -141,7 +141,8 @@ impl Row {
         let one = |seed| {
             let scenario = self.scenario(seed, scale);
             let setup = judge.setup(&scenario);
-            let ended = rumormill_cli::process::run(setup, judge, &program, &AtomicBool::new(false), None);
+            let ended =
+                rumormill_programs::process::run(setup, judge, &program, &AtomicBool::new(false), None);
             let ended = ended.expect("the program can be started");
             judge.judged(&scenario, ended.seen, ended.problems, Span::ZERO)
         };

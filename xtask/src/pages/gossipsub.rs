@@ -4,8 +4,9 @@ pub mod experiments;
 
 use std::fmt::Write as _;
 
-use super::{Generated, PUBLISHED_FIGURES, Scale};
 use experiments::{Comparison, WAKU_SIZES, ethereum, simsub, vac, waku, whiteblock};
+
+use super::{Generated, PUBLISHED_FIGURES, Scale};
 
 const INTRODUCTION: &str = "\
 ## GossipSub

@@ -10,10 +10,10 @@ use rumormill::time::Span;
 use rumormill_engine::base::figure::Metric;
 use rumormill_protocols::heartbeat::Heartbeat;
 use rumormill_protocols::swim::{Config, Swim};
+use two_nodes::two_nodes;
 
 use super::seeded_runs::{mean, runs, shuffled};
 use super::{Generated, PUBLISHED_FIGURES, Scale};
-use two_nodes::two_nodes;
 
 /// The load and the detection time of SWIM do not depend on the size of the cluster.
 fn swim_scales(scale: Scale, page: &mut String) {

@@ -4,6 +4,7 @@ pub mod failures;
 
 use std::fmt::Write as _;
 
+use failures::after_failures;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::Summary;
 use rumormill_protocols::plumtree::Plumtree;
@@ -11,7 +12,6 @@ use rumormill_protocols::push_pull::PushPull;
 
 use super::seeded_runs::{mean, runs};
 use super::{Generated, PUBLISHED_FIGURES, Scale};
-use failures::after_failures;
 
 /// Broadcasts among 10,000 nodes, without repairs.
 fn scenario(protocol: &str, more: &str, time_limit: u32, scale: Scale) -> String {

@@ -7,10 +7,10 @@ use std::sync::atomic::Ordering::Relaxed;
 use rumormill::protocol::all;
 use rumormill::run::Protocol;
 use rumormill::scenario::Scenario;
-use rumormill_engine::run::search::explicit::ExplicitRecorder;
-use rumormill_engine::run::search::shrink::search::Search;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::format_thousands;
+use rumormill_search::explicit::ExplicitRecorder;
+use rumormill_search::shrink::search::Search;
 
 mod counted;
 mod failures;

@@ -3,15 +3,6 @@
 //!
 //! Each result decides which run follows. Spare jobs make the likely ones ahead, which changes no result.
 
-use rumormill_engine::run::search::lookahead::with_lookahead;
-use rumormill_engine::run::search::plan as shared;
-use rumormill_engine::run::search::plan::loads::Load;
-use rumormill_engine::run::search::plan::pace::{Cost, Pace, RequestLog};
-use rumormill_engine::run::search::plan::trials::{
-    CALM_LOADS, CALM_SECONDS, Calibration, Observation, Outage, Redundancy, TrialEnd, TrialRunner,
-    choose_outage,
-};
-use rumormill_engine::run::search::walks::OpenSettings;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::machine::ClockStep;
 use rumormill_engine::sim::fault::scope::FaultScope;
@@ -21,6 +12,16 @@ use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::core_count;
 use rumormill_node::id::{NodeId, NodeSet};
 use rumormill_node::time::{Offset, Span, Time};
+use rumormill_programs::deployment::Deployment;
+use rumormill_search::lookahead::with_lookahead;
+use rumormill_search::plan as shared;
+use rumormill_search::plan::loads::Load;
+use rumormill_search::plan::pace::{Cost, Pace, RequestLog};
+use rumormill_search::plan::trials::{
+    CALM_LOADS, CALM_SECONDS, Calibration, Observation, Outage, Redundancy, TrialEnd, TrialRunner,
+    choose_outage,
+};
+use rumormill_search::walks::OpenSettings;
 
 use super::hunt_setup::Hunt;
 use super::measured_run::MeasuredRun;
@@ -28,7 +29,6 @@ use super::plan::Plan;
 use super::settings::Settings;
 use super::settings::event_budget::EventBudget;
 use super::strategy_parts::planner::Measurements;
-use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::results::progress::StatusLine;
 

@@ -12,10 +12,10 @@ use rumormill_engine::watch::trace::RESULT;
 use rumormill_engine::watch::trace_reader::comparison::is_annotation;
 use rumormill_engine::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace};
 use rumormill_node::base::text::printable;
+use rumormill_programs::encoding;
 use tempfile::TempDir;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::encoding;
 use crate::failure::Failure;
 
 /// Number of equal events that are shown before the difference.

@@ -7,6 +7,8 @@ use std::sync::Mutex;
 use std::time::Instant;
 
 use rumormill_harness::thread_pool::lock;
+use rumormill_programs::cancellation::{has_cancelled, with_deadline};
+use rumormill_programs::clock::now;
 
 use super::calibration::calibrate;
 use super::findings::drawable::Drawable;
@@ -18,11 +20,9 @@ use super::measured_run::repetition::Repetition;
 use super::plan::Plan;
 use super::runner::{Batch, BatchEnd, StopReason};
 use super::stored_hunt;
-use crate::cancellation::{has_cancelled, with_deadline};
 use crate::failure::Failure;
 use crate::report::short::describe_progress;
 use crate::results::hunt_result::HuntResult;
-use crate::results::progress::now;
 use crate::sweep::manifest::format_seeds;
 
 mod journal;

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_programs::report::node_logs::LogSettings;
 
 use super::known::Sorter;
 use super::runner::Batch;
@@ -12,7 +13,6 @@ use super::settings::Settings;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
-use crate::report::node_logs::LogSettings;
 use crate::results::hunt_result::HuntResult;
 use crate::results::tally::Cause;
 use crate::subject::Subject;

@@ -3,27 +3,27 @@
 //! Whether a failure needs the faults of an entry is decided by a run without them. The failures of that
 //! run are sorted in the same way, so it also finds what the known failure has hidden.
 
-use rumormill_engine::run::judging::fault_effects::{FaultCoverage, fault_coverage};
-use rumormill_engine::run::judging::summary::programs::{WrongWrites, list_wrong_writes};
-use rumormill_engine::run::judging::summary::{find_unmasked, has_judged, identify_failure, synopsis};
-use rumormill_engine::run::judging::warnings::{WarningKind, add_warnings};
-use rumormill_engine::run::{Summary, explicit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::Fault;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_node::base::text::printable;
+use rumormill_programs::cancellation::is_past_deadline;
+use rumormill_programs::deployment::{KnownFailure, REQUESTS};
+use rumormill_programs::report::failures::{
+    is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
+};
+use rumormill_search::judging::fault_effects::{FaultCoverage, fault_coverage};
+use rumormill_search::judging::summary::programs::{WrongWrites, list_wrong_writes};
+use rumormill_search::judging::summary::{find_unmasked, has_judged, identify_failure, synopsis};
+use rumormill_search::judging::warnings::{WarningKind, add_warnings};
+use rumormill_search::{Summary, explicit};
 
 use super::needs::{Control, CrashSubstitute};
 use super::save::with_identity;
 use super::scenario_run::ScenarioRun;
 use super::settings::event_budget::EventBudget;
 use super::settings::{Settings, kinds};
-use crate::cancellation::is_past_deadline;
-use crate::deployment::{KnownFailure, REQUESTS};
-use crate::report::failures::{
-    is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
-};
 use crate::report::outcome::{find_cause, to_outcome};
 use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::results::reach::list_effective_groups;

@@ -2,15 +2,6 @@
 
 use std::sync::Arc;
 
-use rumormill_engine::run::judging::claims::Claims;
-use rumormill_engine::run::judging::warnings::groups::{Addition, list_counted_in_search};
-use rumormill_engine::run::judging::warnings::{WarningTopic, is_about_differing_runs};
-use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario, move_requests};
-use rumormill_engine::run::search::plan::mix::Strategy;
-use rumormill_engine::run::search::plan::pace::RequestLog;
-use rumormill_engine::run::search::protocol::warm_up::warn_of_discarded_run;
-use rumormill_engine::run::search::unknown_runs::{UnknownCause, lacks_drawn_faults};
-use rumormill_engine::run::{RunOptions, Summary};
 use rumormill_engine::scenario::{DEFAULT_MAX_EVENTS, Scenario};
 use rumormill_engine::sim::reactive::steering::Steering;
 use rumormill_engine::sim::script::driver::{SharedDriver, lock_driver};
@@ -20,6 +11,16 @@ use rumormill_harness::abandonment::with_abandonment;
 use rumormill_node::id::NodeId;
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::time::Time;
+use rumormill_programs::cancellation::has_cancelled;
+use rumormill_search::explicit::{ExplicitRecorder, ExplicitScenario, move_requests};
+use rumormill_search::judging::claims::Claims;
+use rumormill_search::judging::warnings::groups::{Addition, list_counted_in_search};
+use rumormill_search::judging::warnings::{WarningTopic, is_about_differing_runs};
+use rumormill_search::plan::mix::Strategy;
+use rumormill_search::plan::pace::RequestLog;
+use rumormill_search::protocol::warm_up::warn_of_discarded_run;
+use rumormill_search::unknown_runs::{UnknownCause, lacks_drawn_faults};
+use rumormill_search::{RunOptions, Summary};
 
 use crate::campaign::findings::FailedRun;
 use crate::campaign::findings::failing_run::ObservedRun;
@@ -31,7 +32,6 @@ use crate::campaign::settings::NodeKind;
 use crate::campaign::settings::event_budget::is_used_up;
 use crate::campaign::strategies::stress;
 use crate::campaign::strategy_parts::PlannedRun;
-use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
 use crate::report::outcome::to_outcome;
 use crate::results::reach::{Reach, ReachCounter};
@@ -210,7 +210,7 @@ impl MeasuredRun {
         reach.claims = Claims::of_run(scenario, summary);
 
         #[cfg(all(unix, feature = "programs"))]
-        let spins = summary.problems.iter().any(crate::process::is_spin);
+        let spins = summary.problems.iter().any(rumormill_programs::process::is_spin);
         #[cfg(not(all(unix, feature = "programs")))]
         let spins = false;
         let is_too_small = match outcome.verdict {

@@ -5,16 +5,16 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan as shared;
-use rumormill_engine::run::search::plan::deal::Deal;
-use rumormill_engine::run::search::unknown_runs::is_lost_to_wipes;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
 use rumormill_engine::sim::script::Rest;
 use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::base::hash::stable_hash;
+use rumormill_search::Protocol;
+use rumormill_search::plan as shared;
+use rumormill_search::plan::deal::Deal;
+use rumormill_search::unknown_runs::is_lost_to_wipes;
 
 use super::hunt_setup::Hunt;
 use super::settings::{NodeKind, Settings};

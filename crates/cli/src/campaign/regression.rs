@@ -7,33 +7,33 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rumormill_engine::run::judging::warnings::WarningTopic;
-use rumormill_engine::run::judging::warnings::groups::list_relevant;
-use rumormill_engine::run::search::passing_runs::add_neighbours;
-use rumormill_engine::run::search::retest::{
-    AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, RunCount, Trial, TrialVerdict, expect_pass, retest,
-};
-use rumormill_engine::run::{Protocol, Summary};
+use rumormill_diagram::selection::Timeline;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::system::SystemChoices;
 use rumormill_engine::sim::Observer;
-use rumormill_engine::watch::selection::Timeline;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::hash::IndexSet;
+use rumormill_programs::clock::now;
+use rumormill_programs::packets::new_timeline;
+use rumormill_programs::test_mode::extend_in_tests;
+use rumormill_search::judging::warnings::WarningTopic;
+use rumormill_search::judging::warnings::groups::list_relevant;
+use rumormill_search::passing_runs::add_neighbours;
+use rumormill_search::retest::{
+    AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, RunCount, Trial, TrialVerdict, expect_pass, retest,
+};
+use rumormill_search::{Protocol, Summary};
 
 use super::save::{save_failing_scenario, with_identity};
 use super::saved_requests::find_unserved_type;
 use super::tracing;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
-use crate::packets::new_timeline;
 use crate::report::outcome::to_outcome;
-use crate::results::progress::now;
 use crate::results::tally::Tally;
 use crate::subject::{Subject, require_start};
-use crate::test_mode::extend_in_tests;
 
 mod progress;
 

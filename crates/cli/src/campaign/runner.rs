@@ -11,10 +11,11 @@ use std::time::{Duration, Instant};
 
 use rumormill_harness::abandonment::with_abandonment;
 use rumormill_harness::thread_pool::{core_count, run_in_order};
+use rumormill_programs::cancellation::{IS_REQUESTED, has_cancelled};
+use rumormill_programs::clock::now;
 
-use crate::cancellation::{IS_REQUESTED, has_cancelled};
 use crate::failure::Failure;
-use crate::results::progress::{ProgressBar, ProgressOutput, now};
+use crate::results::progress::{ProgressBar, ProgressOutput};
 
 /// The conditions under which a batch ends before its last run.
 #[derive(Clone, Copy, Debug, Default)]

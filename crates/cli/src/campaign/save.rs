@@ -5,10 +5,6 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::search::anchors::find_anchors;
-use rumormill_engine::run::search::finding::to_found_run;
-use rumormill_engine::run::search::unknown_runs::UNKNOWN_FOLDER;
-use rumormill_engine::run::{Protocol, Summary, explicit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::expect::Expect;
@@ -18,11 +14,15 @@ use rumormill_engine::scenario::saved_program::SavedProgram;
 use rumormill_engine::sim::ENGINE;
 use rumormill_engine::sim::script::AnchoredFault;
 use rumormill_engine::workload::Verdict;
+use rumormill_programs::deployment::REQUESTS;
+use rumormill_programs::output_files::choose_path;
+use rumormill_search::anchors::find_anchors;
+use rumormill_search::finding::to_found_run;
+use rumormill_search::unknown_runs::UNKNOWN_FOLDER;
+use rumormill_search::{Protocol, Summary, explicit};
 
 use crate::atomic_file;
-use crate::deployment::REQUESTS;
 use crate::failure::Failure;
-use crate::output_files::choose_path;
 use crate::report::commands::to_public_option;
 use crate::subject::Subject;
 

@@ -3,16 +3,16 @@
 //! A saved failure lists its requests, but is judged by today's checks, which may need a new final request or
 //! a new name of a request. With an unchanged load, it stays as it is.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::shrink::without_faults;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, Raw};
 use rumormill_engine::sim::{Observer, TraceEvent};
 use rumormill_node::base::hash::{IndexMap, IndexSet};
 use rumormill_node::time::Time;
+use rumormill_programs::deployment::REQUESTS;
+use rumormill_search::Protocol;
+use rumormill_search::shrink::without_faults;
 use serde_json::{Map, Value};
 
-use crate::deployment::REQUESTS;
 use crate::subject::Subject;
 
 /// Number of requests that the load prints as a sample, if a file does not say how many it was saved with.

@@ -1,7 +1,7 @@
 //! A run that has ended, and its size.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::Scenario;
+use rumormill_search::Summary;
 
 /// A scenario with the summary of its run.
 #[derive(Clone)]

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
+use rumormill_programs::clock::now;
 
 use super::known::{SortedRun, Sorter};
 use super::runner::{Batch, BatchEnd, Deadlines};
 use super::scenario_run::ScenarioRun;
 use crate::failure::Failure;
 use crate::report::{Overridden, Report};
-use crate::results::progress::now;
 use crate::results::seed_stats::{FAULT_EVENTS, SeedOutcome};
 use crate::results::tally::{RunOutcome, SeedResults};
 use crate::subject::require_start;

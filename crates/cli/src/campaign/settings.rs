@@ -3,7 +3,6 @@
 //! A setting is `None` while it is open. It takes the first value of these: the option, the file, the
 //! calibration of a hunt, the default. Only this module knows that order.
 
-use rumormill_engine::run::judging::patience::find_chosen_settle;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::saved_program::DiskModel;
 use rumormill_engine::scenario::{Scenario, maelstrom_timeout};
@@ -12,10 +11,11 @@ use rumormill_engine::sim::network::Profile;
 use rumormill_engine::workload::load::ClientAssignment;
 use rumormill_node::base::byte_size::ByteSize;
 use rumormill_node::time::Span;
+use rumormill_programs::deployment::{DEFAULT_SETTLE, Deployment};
+use rumormill_search::judging::patience::find_chosen_settle;
 use serde_json::Value;
 
 use super::save::has_key;
-use crate::deployment::{DEFAULT_SETTLE, Deployment};
 use crate::registry::command;
 
 mod document;

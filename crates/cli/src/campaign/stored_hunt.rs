@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::text::file_names::from_os;
+use rumormill_programs::output_files::choose_path_for;
 
 use super::save::FOLDER;
 use crate::atomic_file;
 use crate::failure::Failure;
-use crate::output_files::choose_path_for;
 use crate::results::hunt_result::{Finding, HuntResult, UnknownRun};
 
 /// The file of the result in a folder.

@@ -4,9 +4,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::search::plan::deal::Turn;
-use rumormill_engine::run::search::walks::FailingWalk;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::system::to_driver;
 use rumormill_engine::scenario::variation::with_random_rare_paths;
@@ -21,6 +18,9 @@ use rumormill_engine::workload::forgiven::Forgiven;
 use rumormill_node::id::NodeId;
 use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
+use rumormill_search::Summary;
+use rumormill_search::plan::deal::Turn;
+use rumormill_search::walks::FailingWalk;
 
 use super::settings::NodeKind;
 use crate::results::step_coverage::StepFault;

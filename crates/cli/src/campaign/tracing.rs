@@ -4,27 +4,27 @@ use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use rumormill_engine::run::execution::trace_header::new_tracer;
-use rumormill_engine::run::judging::warnings::warn_of_differing_runs;
-use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
-use rumormill_engine::run::search::passing_runs::{add_neighbours, run_with_timeline};
-use rumormill_engine::run::search::quotes::RunQuotes;
-use rumormill_engine::run::search::unknown_runs::has_too_little_to_judge;
-use rumormill_engine::run::{Protocol, Summary, run_with_stories};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::{Digest, MultiObserver, Observer};
-use rumormill_engine::watch::selection::{Focus, Timeline};
 use rumormill_engine::watch::trace::Tracer;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::id::labels::NodeLabels;
 use rumormill_node::time::Time;
+use rumormill_programs::packets::{new_focused_timeline, new_recorder, new_timeline};
+use rumormill_programs::recording::{Recorder, Recording};
+use rumormill_search::execution::trace_header::new_tracer;
+use rumormill_search::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
+use rumormill_search::judging::warnings::warn_of_differing_runs;
+use rumormill_search::passing_runs::{add_neighbours, run_with_timeline};
+use rumormill_search::quotes::RunQuotes;
+use rumormill_search::unknown_runs::has_too_little_to_judge;
+use rumormill_search::{Protocol, Summary, run_with_stories};
 
 use crate::atomic_file::Draft;
 use crate::failure::Failure;
 use crate::interrupt::{Interrupt, WorkerOutput};
-use crate::packets::{new_focused_timeline, new_recorder, new_timeline};
-use crate::recording::{Recorder, Recording};
 use crate::report::{Overridden, Report, ReportSummary};
 
 /// What to record of a run.

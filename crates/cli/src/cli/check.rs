@@ -8,12 +8,12 @@ use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_node::base::text::file_names::to_path;
 use rumormill_node::base::text::printable;
+use rumormill_programs::deployment::{self, FILE_NAME};
 
 use super::load::{Overrides, load, load_document, read_scenario};
 use super::tested_program::note_unused;
 use super::{CliResult, Failure, print, system_file};
 use crate::campaign::save::with_program;
-use crate::deployment::{self, FILE_NAME};
 use crate::registry::{Protocols, schema};
 
 const EXAMPLES: &str = "\

@@ -8,15 +8,15 @@ use std::time::Duration;
 
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::text::format_count;
+use rumormill_programs::clock::now;
+use rumormill_programs::output_files::Format;
 
 use super::output_paths::{Output, ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{CliResult, Exit, Failure, program};
-use crate::output_files::Format;
 use crate::report::Report;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
-use crate::results::progress::now;
 use crate::results::tally::KnownTally;
 
 pub(super) mod github;
@@ -219,7 +219,7 @@ impl CiArgs {
         check_conflicts(reserved, &[Output::new("--junit", Format::Junit, path)])?;
         path.map_or(Ok(()), prepare_path)?;
 
-        let is_wanted = path.is_some() || crate::report::ci_log::is_running_actions();
+        let is_wanted = path.is_some() || rumormill_programs::report::ci_log::is_running_actions();
         let mut suite = Suite { name: command_name.to_owned(), is_wanted, ..Suite::default() };
         let result = command(&mut suite);
         let result = program::resource_failure().map_or(result, Err);

@@ -6,6 +6,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use rumormill_node::base::text::format_count;
+use rumormill_programs::output_files::Format;
 
 use super::experiment::{ExportAll, command_for_charts};
 use super::output_paths::{Output, stored_files};
@@ -13,7 +14,6 @@ use super::page::{Html, write_picture_file};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
-use crate::output_files::Format;
 use crate::picture::compare::{ComparisonPage, drawing, page, sentence};
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;

@@ -3,18 +3,18 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::broadcast::Broadcast;
+use rumormill_programs::process::erase_workload;
+use rumormill_search::Protocol;
 
 use super::program::start_errors::{REAL_TIME_HINT, spawn_failure};
 use super::program::{ExternalProgramArgs, ProgramSyntax};
 use super::{CliResult, Failure, print};
+use crate::exercise::program::{run_in_real_time, run_in_virtual_time};
 use crate::exercise::{Attempt, Exercise, FailedTrial, Grade, Grader, Solution, Trial};
 use crate::interrupt::Interrupt;
-use crate::process::erase_workload;
-use crate::process::exercise::{run_in_real_time, run_in_virtual_time};
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::results::exit_code;
 
@@ -109,7 +109,7 @@ fn gossip() -> &'static dyn Protocol {
 }
 
 fn read_scenario(trial: &Trial) -> Result<Scenario, Failure> {
-    rumormill_engine::run::read(gossip(), "the exercise", &trial.to_scenario()).map_err(Failure::internal)
+    rumormill_search::read(gossip(), "the exercise", &trial.to_scenario()).map_err(Failure::internal)
 }
 
 fn in_virtual_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
@@ -119,7 +119,7 @@ fn in_virtual_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
     Ok(Box::new(move |trial| {
         // This finds out whether the program can run in virtual time.
         let with_program = pool.as_protocol(gossip(), erase_workload::<Broadcast>());
-        rumormill_engine::run::read(with_program, "the exercise", &trial.to_scenario())
+        rumormill_search::read(with_program, "the exercise", &trial.to_scenario())
             .map_err(|error| Failure::usage(format!("{}\n{REAL_TIME_HINT}", error.text)))?;
 
         let scenario = read_scenario(trial)?;

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use rumormill_node::base::text::file_names::from_os;
 use rumormill_node::time::Span;
+use rumormill_programs::output_files::Format;
 
 use super::output_paths::{Output, ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{Failure, shell_word};
-use crate::output_files::Format;
 use crate::report::commands::to_public_option;
 use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;

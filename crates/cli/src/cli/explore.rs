@@ -10,16 +10,19 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::explicit;
-use rumormill_engine::run::explore::{
-    Bounds, Class, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base,
-};
-use rumormill_engine::run::search::protocol::missing_durable::check_durable_to_explore;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::ENGINE;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::id::NodeSet;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::clock::now;
+use rumormill_programs::report::node_logs::LogSettings;
+use rumormill_programs::test_mode::extend_in_tests;
+use rumormill_search::explicit;
+use rumormill_search::explore::{
+    Bounds, Class, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base,
+};
+use rumormill_search::protocol::missing_durable::check_durable_to_explore;
 
 use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario};
@@ -33,13 +36,11 @@ use super::{CliResult, Failure, print};
 use crate::campaign::runner::seeds_from;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
-use crate::report::node_logs::LogSettings;
 use crate::report::terminal::Terminal;
-use crate::results::progress::{ProgressBar, now};
+use crate::results::progress::ProgressBar;
 use crate::sweep::folder::{self, Folder, FolderState};
 use crate::sweep::shard::Shard;
 use crate::sweep::sweep as run_in_parallel;
-use crate::test_mode::extend_in_tests;
 
 mod brief;
 mod left_out;
@@ -48,10 +49,9 @@ mod report;
 mod seeds;
 mod storage;
 
-pub(super) use storage::{Shards, merge_shards};
-
 use report::LevelDurations;
 use storage::StoredPart;
+pub(super) use storage::{Shards, merge_shards};
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, group = clap::ArgGroup::new("many_seeds").args(["seeds", "for"]).multiple(true))]

@@ -10,6 +10,7 @@ use rumormill_epidemic::{Mode, NoAnswer, Sender, Setting, formula};
 use rumormill_node::base::text::format_count;
 use rumormill_node::base::topology::Topology;
 use rumormill_node::ratio::Chance;
+use rumormill_programs::output_files::Format;
 use serde::Serialize;
 
 use super::output_paths::{Output, check_conflicts};
@@ -17,7 +18,6 @@ use super::page::write_picture_file;
 use super::probability_format::{self, count_or_dash, describe_loss, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
 use crate::interrupt::Interrupt;
-use crate::output_files::Format;
 use crate::picture::rumour::{FORMULA_SERIES, FanoutSeries, sizes_with_answer};
 use crate::report;
 

@@ -6,8 +6,9 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command;
 
+use rumormill_programs::process;
+
 use super::{CliResult, Failure};
-use crate::process;
 
 #[derive(clap::Parser)]
 pub(super) struct Args {

@@ -7,14 +7,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
+use rumormill_diagram::sequence_diagram::terminal::DiagramStyle;
 use rumormill_engine::IS_OPTIMISED;
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::cures::list_cures;
-use rumormill_engine::run::search::plan::deal::SEEDS_PER_SHARD;
 use rumormill_engine::sim::fault::NemesisKind;
-use rumormill_engine::watch::sequence_diagram::terminal::DiagramStyle;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::file_names::{from_os, to_path};
+use rumormill_programs::cancellation::with_deadline;
+use rumormill_programs::clock::now;
+use rumormill_programs::report::node_logs::LogSettings;
+use rumormill_programs::traffic::describe_unfinished_traffic;
+use rumormill_search::Protocol;
+use rumormill_search::cures::list_cures;
+use rumormill_search::plan::deal::SEEDS_PER_SHARD;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::NOT_DETERMINISTIC;
@@ -34,19 +38,16 @@ use crate::campaign::hunt_setup::{Hunt, TimeLimits};
 use crate::campaign::runner::{Batch, is_endless, seeds_from};
 use crate::campaign::save::EarlyFolder;
 use crate::campaign::settings::{NodeKind, Settings, kinds};
-use crate::cancellation::with_deadline;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
-use crate::report::node_logs::LogSettings;
 use crate::report::short::{
     describe_cost, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_subject,
     format_hunt, list_advice_rows, list_silence_rows,
 };
 use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::results::hunt_result::{HuntResult, Obstacle};
-use crate::results::progress::{StatusLine, now};
+use crate::results::progress::StatusLine;
 use crate::results::tally::Cause;
-use crate::results::traffic::describe_unfinished_traffic;
 use crate::sweep::shard::Shard;
 
 /// Height of the diagram of the first failure of programs, in lines.

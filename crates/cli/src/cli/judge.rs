@@ -4,16 +4,16 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::watch::transcript::Window;
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::txn::config::Config as TxnConfig;
 use rumormill_node::base::text::file_names::from_os;
 use rumormill_node::value::Value;
+use rumormill_programs::recording::Recorder;
 
 use super::page::{Annotations, Html, RunPage};
 use super::{CliResult, Failure, output_paths, print, shell_words, text_file};
 use crate::history::{History, MAX_BYTES, Rename, Settings, WorkloadKind, check_size, normalize_numbers};
-use crate::recording::Recorder;
 use crate::report::commands::program_path;
 use crate::report::short::HistoryReport;
 use crate::report::terminal::{Row, Terminal};

@@ -5,10 +5,6 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::judging::warnings::DATE_WITHOUT_EFFECT;
-use rumormill_engine::run::search::protocol::missing_durable::check_durable;
-use rumormill_engine::run::search::protocol::role_names::{show_role_names, with_role_names};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, ScenarioError, nearest};
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
@@ -27,11 +23,15 @@ use rumormill_node::base::text::file_names::{from_os, to_path};
 use rumormill_node::base::text::truncate_chars;
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::time::Span;
+use rumormill_programs::encoding;
+use rumormill_search::Protocol;
+use rumormill_search::judging::warnings::DATE_WITHOUT_EFFECT;
+use rumormill_search::protocol::missing_durable::check_durable;
+use rumormill_search::protocol::role_names::{show_role_names, with_role_names};
 
 use super::output_paths::ReservedFile;
 use super::{Exit, Failure, shell_words, system_file, tested_program};
 use crate::campaign::save::has_key;
-use crate::encoding;
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
 use crate::report::commands::{format_run_command, program_path};

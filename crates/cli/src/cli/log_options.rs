@@ -5,11 +5,11 @@ use std::borrow::Cow;
 use std::path::PathBuf;
 
 use rumormill_engine::watch::log_sink::LineKind;
+use rumormill_programs::report::node_logs::{LogSettings, LoggedRuns};
 
 use super::Failure;
 use super::tested_program::note_unused;
 use crate::registry::Protocols;
-use crate::report::node_logs::{LogSettings, LoggedRuns};
 
 const LOGS: &str = "Logs of the nodes";
 

@@ -4,10 +4,11 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use rumormill_programs::output_files::{Format, is_empty_or_own};
+
 use super::Failure;
 use crate::atomic_file::stdout_or_stderr;
 use crate::campaign::tracing::STDOUT;
-use crate::output_files::{Format, is_empty_or_own};
 use crate::sweep::folder::FILES;
 
 /// A file that must not be overwritten, with a description for the error.

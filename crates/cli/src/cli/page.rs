@@ -3,24 +3,24 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rumormill_engine::run::search::passing_runs::add_neighbours;
-use rumormill_engine::run::{Protocol, run_with_stories};
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::topology::Topology;
 use rumormill_node::id::{Members, NodeSet};
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::output_files::Format;
+use rumormill_programs::packets::new_recorder;
+use rumormill_programs::recording::Recording;
+use rumormill_programs::recording::spread::Spread;
+use rumormill_search::passing_runs::add_neighbours;
+use rumormill_search::{Protocol, run_with_stories};
 
 use super::Failure;
 use super::output_paths::Output;
 use crate::atomic_file;
-use crate::output_files::Format;
-use crate::packets::new_recorder;
 use crate::picture::run::{RunDescription, page, svg_file};
 use crate::picture::{RunView, TimeRange};
-use crate::recording::Recording;
-use crate::recording::spread::Spread;
 use crate::report::{Overridden, Report, ReportSummary};
 
 /// The option `--html`, which many commands share.

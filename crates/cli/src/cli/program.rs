@@ -11,12 +11,12 @@ use clap::builder::Resettable;
 use rumormill_engine::scenario::Date;
 use rumormill_engine::scenario::saved_program::{SavedDisk, SavedProgram};
 use rumormill_node::base::text::file_names::from_os;
+use rumormill_programs::cancellation::{self, Shortage};
+use rumormill_programs::deployment::{Deployment, FILE_NAME};
 
 use super::program_support::{self, CAN_RUN_PROGRAMS};
 use super::system_file::HERE;
 use super::{Exit, Failure, PROGRAM, shell_words};
-use crate::cancellation::{self, Shortage};
-use crate::deployment::{Deployment, FILE_NAME};
 use crate::registry::Protocols;
 use crate::report::commands::to_public_option;
 

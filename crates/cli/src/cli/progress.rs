@@ -5,10 +5,11 @@ use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
 use rumormill_harness::thread_pool::lock;
+use rumormill_programs::clock::now;
+use rumormill_programs::test_mode;
 
 use super::{print_note, supports_ansi};
-use crate::results::progress::{ProgressOutput, format_seconds, now};
-use crate::test_mode;
+use crate::results::progress::{ProgressOutput, format_seconds};
 
 /// Time between two lines in a log.
 const LOG_INTERVAL: Duration = Duration::from_secs(15);

@@ -10,18 +10,20 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use rumormill_engine::run::search::outdated::{explain_outdated, explain_unknown_setting};
-use rumormill_engine::run::search::retest::{Effort, TrialVerdict};
+use rumormill_diagram::selection::Timeline;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::saved_program::SavedProgram;
-use rumormill_engine::watch::selection::Timeline;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_harness::thread_pool::{core_count, lock};
 use rumormill_node::base::text::file_names::{from_os, to_path};
 use rumormill_node::base::text::printable;
+use rumormill_programs::clock::now;
+use rumormill_programs::report::node_logs::{LogSettings, LoggedRuns};
+use rumormill_search::outdated::{explain_outdated, explain_unknown_setting};
+use rumormill_search::retest::{Effort, TrialVerdict};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
@@ -41,11 +43,10 @@ use crate::campaign::save::sanitize_file_name;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
-use crate::report::node_logs::{LogSettings, LoggedRuns};
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
-use crate::results::progress::{ProgressOutput, now};
+use crate::results::progress::ProgressOutput;
 
 mod files;
 mod report;

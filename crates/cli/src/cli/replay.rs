@@ -4,18 +4,19 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::base::json_difference::Extent;
-use rumormill_engine::run::{Summary, run_with_stories};
 use rumormill_engine::sim::ENGINE;
 use rumormill_engine::watch::states::StateComparison;
 use rumormill_engine::watch::trace_reader::{Header, TraceReader, header, replay_trace};
-use rumormill_engine::watch::transcript::Window;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::file_names::to_path;
 use rumormill_node::base::text::printable;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
+use rumormill_programs::packets::new_transcript;
+use rumormill_search::{Summary, run_with_stories};
 
 use super::load::LoadedScenario;
 use super::node_option::{find_in_scenario, find_in_trace};
@@ -29,7 +30,6 @@ use crate::campaign::difference::{
 };
 use crate::campaign::tracing::NOT_JUDGED;
 use crate::interrupt::{Interrupt, WorkerOutput};
-use crate::packets::new_transcript;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::report::{Report, ReportSummary};

@@ -4,10 +4,12 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::watch::transcript::Window;
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::QuietPanics;
+use rumormill_programs::clock::now;
+use rumormill_programs::output_files::Format;
+use rumormill_search::Summary;
 
 use super::determinism_check::{
     NOT_DETERMINISTIC, describe_same_runs, find_nondeterminism, format_difference, format_difference_as_json,
@@ -20,12 +22,10 @@ use super::tested_program::{RunArgs, program_arguments};
 use super::{CliResult, Failure, format_row, print, regress};
 use crate::campaign::tracing::{self, RecordOptions, TracedRun};
 use crate::interrupt::Interrupt;
-use crate::output_files::Format;
 use crate::registry::Protocols;
 use crate::report::short::{Findings, list_quote_rows};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
-use crate::results::progress::now;
 use crate::subject::variables::describe_difference;
 
 #[cfg(all(unix, feature = "programs"))]

@@ -8,6 +8,7 @@ use rumormill_engine::sim::fault::tcp::TCP_KINDS;
 use rumormill_engine::sim::network::Profile;
 use rumormill_engine::workload::load::ClientAssignment;
 use rumormill_node::time::Span;
+use rumormill_programs::deployment::{ALL_KINDS, Deployment, REQUESTS};
 use serde_json::{Value, json};
 
 use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol, unknown_workload};
@@ -18,7 +19,6 @@ use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
     Settings, TransactionSettings,
 };
-use crate::deployment::{ALL_KINDS, Deployment, REQUESTS};
 use crate::registry::{Protocols, command};
 use crate::sweep::short_form::ShortForm;
 

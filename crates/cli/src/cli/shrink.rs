@@ -4,11 +4,13 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::shrink::position::SearchPosition;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::file_names::{from_os, to_path};
 use rumormill_node::base::text::{format_count, printable};
+use rumormill_programs::clock::now;
+use rumormill_programs::output_files::Format;
+use rumormill_search::Protocol;
+use rumormill_search::shrink::position::SearchPosition;
 
 use super::output_paths::{Output, check_conflicts};
 use super::page::{Annotations, Html, rerun_for_page};
@@ -20,13 +22,11 @@ use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{Destination, SearchEnd, SearchLimits, ShrinkResult, search};
 use crate::campaign::scenario_run::ScenarioRun;
 use crate::interrupt::Interrupt;
-use crate::output_files::Format;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::verbose::paragraph;
 use crate::report::{Overridden, Report};
-use crate::results::progress::now;
 
 const EXAMPLES: &str = "\
 Examples:

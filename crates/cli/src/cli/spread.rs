@@ -14,6 +14,7 @@ use rumormill_epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answ
 use rumormill_node::base::text::format_count;
 use rumormill_node::base::topology::Topology;
 use rumormill_node::ratio::Chance;
+use rumormill_programs::output_files::Format;
 
 use super::output_paths::{Output, check_conflicts};
 use super::page::write_picture_file;
@@ -21,7 +22,6 @@ use super::probability_format::{self, format_json, format_percent, method_and_bo
 use super::progress::progress_output;
 use super::{CliResult, Failure, print, print_note, topology};
 use crate::interrupt::Interrupt;
-use crate::output_files::Format;
 use crate::picture::rumour::rounds;
 use crate::report;
 use crate::results::progress::ProgressBar;

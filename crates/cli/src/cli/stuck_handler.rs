@@ -5,18 +5,18 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use clap::ArgMatches;
-use rumormill_engine::run::execution::supervision::report::{StuckHandler, report_stuck_handlers_with};
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::output::write_without_lock;
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::text::file_names::from_os;
 use rumormill_node::base::text::printable;
+use rumormill_programs::report::ci_log::escape_commands;
+use rumormill_search::execution::supervision::report::{StuckHandler, report_stuck_handlers_with};
 
 use super::ci::{Case, CiArgs, Outcome};
 use super::experiment::command_without;
 use crate::campaign::hunt::store_stuck_handler;
 use crate::campaign::save::save_as_drawn;
-use crate::report::ci_log::escape_commands;
 use crate::report::commands::format_run_command;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::results::exit_code;

@@ -6,11 +6,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use rumormill_engine::base::figure::Figure;
-use rumormill_engine::run::METRICS;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::time::Span;
+use rumormill_programs::output_files::Format;
+use rumormill_search::METRICS;
 
 use super::early_stop::CoveredSeeds;
 use super::experiment::{ExportAll, command_for_charts};
@@ -22,7 +23,6 @@ use super::{
 };
 use crate::atomic_file;
 use crate::campaign::save;
-use crate::output_files::Format;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
 use crate::report::commands::program_path;

@@ -6,13 +6,15 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Raw;
 use rumormill_engine::sim::ENGINE;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::file_names::to_path;
+use rumormill_programs::clock::now;
+use rumormill_programs::report::node_logs::LoggedRuns;
+use rumormill_search::Protocol;
 
 use super::ci::{Case, CiArgs, Suite};
 use super::early_stop::{CoveredSeeds, StopArgs};
@@ -28,10 +30,8 @@ use crate::campaign::runner::{Batch, BatchEnd, StopReason, is_endless, seeds_fro
 use crate::campaign::save::sanitize_file_name;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
-use crate::report::node_logs::LoggedRuns;
 use crate::report::outcome::to_outcome;
 use crate::report::terminal::{Terminal, join_facts};
-use crate::results::progress::now;
 use crate::results::tally::{RunOutcome, Tally};
 use crate::sweep::folder::{Folder, FolderState};
 use crate::sweep::manifest::{self, Manifest};

@@ -15,14 +15,14 @@ use rumormill_engine::scenario::system::SystemChoices;
 use rumormill_harness::secret_variables::{MIN_SECRET_BYTES, list_secret_values};
 use rumormill_node::base::text::file_names::to_path;
 use rumormill_node::time::Span;
+use rumormill_programs::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
+use rumormill_programs::encoding;
 use serde_json::{Value, json};
 
 use super::load::read_bytes;
 use super::{Exit, Failure, print_note, program_support, regress};
 use crate::campaign::known;
 use crate::campaign::save::{has_key, sanitize_file_name};
-use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
-use crate::encoding;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, set_secret_options, to_public_option};
 

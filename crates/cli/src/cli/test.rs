@@ -7,13 +7,16 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::id::NodeId;
+use rumormill_programs::clock::now;
+use rumormill_programs::output_files::Format;
+use rumormill_programs::report::node_logs::LoggedRuns;
+use rumormill_search::Summary;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::{
@@ -35,12 +38,9 @@ use crate::campaign::runner::seeds_from;
 use crate::campaign::save;
 use crate::campaign::settings::{NodeKind, Settings, kinds};
 use crate::interrupt::Interrupt;
-use crate::output_files::Format;
 use crate::registry::Protocols;
 use crate::report::Report;
-use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::{Row, Terminal};
-use crate::results::progress::now;
 use crate::results::tally::NO_FAULT_BEGAN;
 use crate::subject::Subject;
 

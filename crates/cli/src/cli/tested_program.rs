@@ -1,12 +1,13 @@
 //! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the
 //! key `tested_program`, and commands that run it again require `--bin`.
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::saved_program::SavedProgram;
 use rumormill_engine::sim::WhenBusy;
 use rumormill_node::base::text::printable;
+use rumormill_programs::report::node_logs::LoggedRuns;
+use rumormill_search::Protocol;
 
 use super::load::{LoadedScenario, Overrides, load};
 use super::log_options::LogArgs;
@@ -16,7 +17,6 @@ use super::{Failure, print_note, shell_word, shell_words};
 use crate::campaign::save::{PROGRAM_KEY, has_key, with_program};
 use crate::campaign::saved_requests;
 use crate::registry::Protocols;
-use crate::report::node_logs::LoggedRuns;
 
 mod migration;
 

@@ -4,8 +4,7 @@
 use std::io::Read;
 
 use flate2::read::MultiGzDecoder;
-
-use crate::encoding::{self, EncodingError};
+use rumormill_programs::encoding::{self, EncodingError};
 
 /// Why a file is not read as text. The message does not name the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -5,16 +5,21 @@ use std::fs::File;
 use std::io::{BufWriter, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
+use rumormill_diagram::capture::{Capture, CaptureFile};
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::traits::HOST_PROTOCOL;
-use rumormill_engine::watch::capture::{Capture, CaptureFile};
 use rumormill_engine::watch::trace_reader::{TraceReader, header, replay_trace};
-use rumormill_engine::watch::transcript::Window;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::id::labels::NodeLabels;
 use rumormill_node::base::text::file_names::to_path;
 use rumormill_node::base::text::format_count;
 use rumormill_node::time::{Span, Time};
 use rumormill_node::value::Value;
+use rumormill_programs::encoding;
+use rumormill_programs::output_files::{self, choose_path, is_empty_or_own};
+use rumormill_programs::packets::new_recorder;
+use rumormill_programs::recording::label;
+use rumormill_programs::report::node_logs::LoggedRuns;
 
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;
@@ -29,15 +34,10 @@ use super::{CliResult, Failure, format_row, print};
 use crate::atomic_file::Draft;
 use crate::campaign::difference::{is_trace_file, open_text, read_first_line};
 use crate::campaign::tracing::{self, RecordOptions};
-use crate::encoding;
 use crate::export::{ExportError, Exporter, Format, Part};
 use crate::interrupt::{Interrupt, WorkerOutput};
-use crate::output_files::{self, choose_path, is_empty_or_own};
-use crate::packets::new_recorder;
 use crate::picture::sweep::{drawing, page};
-use crate::recording::label;
 use crate::registry::Protocols;
-use crate::report::node_logs::LoggedRuns;
 use crate::report::{Report, ReportSummary};
 
 /// Maximum size of an exported capture, in megabytes. Its packets are sorted in memory.

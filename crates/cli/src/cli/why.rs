@@ -4,14 +4,15 @@
 use std::io::Write;
 use std::num::{NonZeroU32, NonZeroUsize};
 
-use rumormill_engine::run::{Protocol, Summary, explicit};
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_engine::workload::problem_kind::Fingerprint;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::format_count;
 use rumormill_node::rng::Reseed;
 use rumormill_node::time::Time;
+use rumormill_programs::packets::new_transcript;
+use rumormill_search::{Protocol, Summary, explicit};
 use serde::Serialize;
 
 use super::load::{LoadedScenario, MAX_JOBS};
@@ -22,7 +23,6 @@ use super::progress::progress_output;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::interrupt::Interrupt;
-use crate::packets::new_transcript;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::results::progress::ProgressBar;

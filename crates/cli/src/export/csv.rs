@@ -7,8 +7,7 @@ use rumormill_engine::watch::event_fields::EventFields;
 use rumormill_engine::watch::trace::cause_name;
 use rumormill_node::time::Time;
 use rumormill_node::wire::Payload;
-
-use crate::recording::body_type;
+use rumormill_programs::recording::body_type;
 
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 

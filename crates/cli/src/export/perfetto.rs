@@ -16,9 +16,8 @@ use rumormill_node::base::text::truncate_chars;
 use rumormill_node::id::{ClientId, NodeId};
 use rumormill_node::time::Time;
 use rumormill_node::wire::Payload;
+use rumormill_programs::recording::body_type;
 use serde_json::{Value as Json, json};
-
-use crate::recording::body_type;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
 

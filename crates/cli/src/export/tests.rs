@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use rumormill_engine::protocol::gossip::Gossip;
-use rumormill_engine::run::{of, read};
+use rumormill_search::{of, read};
 use serde_json::Value as Json;
 
 use super::*;

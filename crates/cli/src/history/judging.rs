@@ -2,7 +2,6 @@
 //! besides: a run knows its initial state and has final reads, but a file may begin and end anywhere.
 
 use rumormill_engine::base::text::capitalized;
-use rumormill_engine::run::{Summary, summarize};
 use rumormill_engine::sim::{Counters, Observer};
 use rumormill_engine::workload::broadcast::Broadcast;
 use rumormill_engine::workload::counter::{GCounter, PnCounter};
@@ -16,6 +15,7 @@ use rumormill_engine::workload::{EntryOf, Outcome, RunContext, Verdict, Workload
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::id::Members;
 use rumormill_node::value::Value;
+use rumormill_search::{Summary, summarize};
 
 use super::requests::{Fit, Recorded, Translation, assess, translate};
 use super::{History, HistoryError, quote_keys};

@@ -13,12 +13,12 @@ use rumormill_engine::workload::{Entry, EntryOf, Outcome, Phase, Reason, Workloa
 use rumormill_node::node::ErrorCode;
 use rumormill_node::value::{Value, ValueList};
 use rumormill_node::wire::decode;
+use rumormill_programs::recording::body_type;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::names::READS;
 use super::{History, HistoryError, Operation, describe_json_error, quote};
-use crate::recording::body_type;
 
 /// Maximum number of operations that do not fit a workload, after which the others are not tried.
 const MAX_COUNTED_MISFITS: usize = 100;

@@ -11,10 +11,10 @@ use rumormill_node::base::hash::{IndexMap, IndexSet};
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
 use rumormill_node::wire::decode;
+use rumormill_programs::recording::body_type;
 use serde::Deserialize;
 
 use super::{Clock, History, HistoryError, Naming, Operation};
-use crate::recording::body_type;
 
 /// Maximum time between the first and the last final request. It is 0 in virtual time.
 const MAX_FINAL_SPREAD: Span = Span::from_millis(100);

@@ -11,12 +11,12 @@ use rumormill_engine::workload::membership::Event;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
+use rumormill_programs::recording::Lifecycle;
 
 use super::RunView;
 use super::overview::{draw_faults, draw_time_axis};
 use super::periods::{Period, PeriodKind, downtimes, group_by_node, leaves};
 use crate::picture::svg::{Anchor, Drawing};
-use crate::recording::Lifecycle;
 
 /// Maximum number of rows. If there are more members, those that were removed by the most nodes are shown.
 const MAX_BELIEF_ROWS: usize = 60;

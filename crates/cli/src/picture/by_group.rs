@@ -9,13 +9,13 @@ use std::fmt::Write as _;
 use rumormill_node::base::bit_set::BitSet;
 use rumormill_node::id::{NodeId, NodeSet};
 use rumormill_node::time::Time;
+use rumormill_programs::recording::spread::at_instant;
+use rumormill_programs::recording::{Lifecycle, UpdateKind};
 
 use super::RunView;
 use super::node_order::{longest_partition, partition_groups};
 use super::periods::accumulate;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
-use crate::recording::spread::at_instant;
-use crate::recording::{Lifecycle, UpdateKind};
 
 /// Height of the chart, in pixels.
 pub(super) const HEIGHT: u32 = 140;

@@ -8,6 +8,7 @@ use rumormill_engine::watch::states::StateComparison;
 use rumormill_node::base::id::labels::label_of;
 use rumormill_node::id::{NodeId, NodeSet};
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::recording::{RecordedFault, Recording};
 use serde::Serialize;
 
 use super::columns::ColumnHeader;
@@ -20,7 +21,6 @@ use super::tables::{add_activity, add_logs, add_states, add_steps, body_columns,
 use super::thinned::ThinnedRun;
 use super::words::describe_fault;
 use super::{RunView, page};
-use crate::recording::{RecordedFault, Recording};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use rumormill_engine::run::explore::{Class, ExploreResults, Level};
 use rumormill_node::base::text::format_thousands;
+use rumormill_search::explore::{Class, ExploreResults, Level};
 
 use super::Scale;
 use crate::picture::svg::{Anchor, Drawing, escaped};

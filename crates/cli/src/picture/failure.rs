@@ -1,18 +1,18 @@
 //! Where and when a run failed, and the drawings that explain it.
 //! Both come from the evidence for the worst problem.
 
-use rumormill_engine::watch::selection::{Focus, Selection};
+use rumormill_diagram::selection::{Focus, Selection};
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_node::base::text::truncate_chars;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
 use rumormill_node::value::Value;
+use rumormill_programs::recording::Recording;
 
 use super::proof::draw_proof;
 use super::sequence::draw_sequence;
 use super::svg::Drawing;
-use crate::recording::Recording;
 use crate::report::ReportSummary;
 
 /// Maximum length of [`Failure::text`], in characters.

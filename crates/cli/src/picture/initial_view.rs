@@ -1,13 +1,13 @@
 //! What the page of a run shows when it opens.
 
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::recording::spread::ValueSpread;
 use serde::Serialize;
 
 use super::data::{Subject, TimeUnit};
 use super::failure::Failure;
 use super::moments::{Moment, find_worst_time};
 use super::{RunView, TimeRange};
-use crate::recording::spread::ValueSpread;
 
 /// Number of requests above which the page of a failure opens with only the time around its evidence.
 const MAX_REQUESTS_IN_VIEW: usize = 100;

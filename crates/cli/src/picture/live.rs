@@ -8,13 +8,13 @@ use rumormill_engine::sim::fault::Fault;
 use rumormill_engine::watch::descriptions::fault_without_index;
 use rumormill_node::base::text::{format_count, truncate_chars};
 use rumormill_node::id::abbreviate_nodes;
+use rumormill_programs::recording::Recording;
 use serde::Serialize;
 
 use super::RunView;
 use super::page::{Page, RUN_SCRIPTS, json};
 use super::run::{RunDescription, StaticDrawings, build_page};
 use super::svg::escaped;
-use crate::recording::Recording;
 
 /// A setting that the page can change.
 #[derive(Debug, Serialize)]

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use rumormill_node::time::Time;
-
-use crate::recording::{RecordedLine, Recording};
+use rumormill_programs::recording::{RecordedLine, Recording};
 
 /// Maximum size of the log lines of a page before compression, in bytes.
 const MAX_LOG_BYTES: usize = 1 << 19;

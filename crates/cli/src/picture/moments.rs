@@ -5,13 +5,13 @@ use std::cmp::Reverse;
 
 use rumormill_node::base::text::truncate_chars;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::recording::spread::ValueSpread;
+use rumormill_programs::recording::{Operation, Outcome, RecordedFault};
 
 use super::RunView;
 use super::data::Subject;
 use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
 use super::words::{describe_fault, format_duration};
-use crate::recording::spread::ValueSpread;
-use crate::recording::{Operation, Outcome, RecordedFault};
 
 const MAX_MOMENTS: usize = 4;
 /// Maximum number of moments that mark the end of a fault.

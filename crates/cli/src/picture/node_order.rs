@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use rumormill_engine::sim::network::Cut;
 use rumormill_node::base::topology::Topology;
 use rumormill_node::id::{Members, NodeId, NodeSet};
+use rumormill_programs::recording::{RecordedFault, Recording};
 use serde::Serialize;
 
 use super::RunView;
 use super::data::Subject;
-use crate::recording::{RecordedFault, Recording};
 
 /// Returns each node's group in a partition, by node index, or `None` if the fault cuts no links.
 ///

@@ -5,11 +5,11 @@ use std::fmt::Write as _;
 
 use rumormill_engine::sim::fault::{Fault, FaultKind};
 use rumormill_engine::watch::descriptions;
+use rumormill_programs::recording::{Outcome, RecordedFault};
 
 use super::by_group::{HEIGHT as COMPLETENESS_HEIGHT, draw_group_curves};
 use super::{RunView, TimeRange};
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
-use crate::recording::{Outcome, RecordedFault};
 
 // Heights in pixels.
 const FAULT_NAMES_HEIGHT: u32 = 16;

@@ -4,11 +4,13 @@
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
+use rumormill_programs::recording::Lifecycle::{
+    self, Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync,
+};
+use rumormill_programs::recording::Outcome;
 
 use super::RunView;
 use super::beliefs::belief_periods;
-use crate::recording::Lifecycle::{self, Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync};
-use crate::recording::Outcome;
 
 /// The state of a node during a period. The page's scripts depend on these discriminants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

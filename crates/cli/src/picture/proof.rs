@@ -4,12 +4,12 @@
 //! It only draws the [`Evidence`] of a judge.
 //! Each operation has a row of its own, and no line of text is wider than a phone.
 
-use rumormill_engine::watch::sequence_diagram::fit::wrap as wrap_row;
+use rumormill_diagram::sequence_diagram::fit::wrap as wrap_row;
 use rumormill_engine::workload::evidence::{CitedOperation, Evidence, Proof};
 use rumormill_node::base::rounded::format_time;
+use rumormill_programs::recording::Recording;
 
 use crate::picture::svg::{Anchor, Drawing};
-use crate::recording::Recording;
 
 mod bars;
 mod cycle;

@@ -5,10 +5,10 @@
 //! decode the time.
 
 use rumormill_node::id::NodeId;
+use rumormill_programs::recording::{Lifecycle, Recording};
 
 use super::columns::Columns;
 use super::data::TimeUnit;
-use crate::recording::{Lifecycle, Recording};
 
 /// For each node, the distinct times at which it handled an input, in ascending order.
 #[derive(Default)]
@@ -88,12 +88,12 @@ fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64
 
 #[cfg(test)]
 mod tests {
+    use rumormill_diagram::transcript::Window;
     use rumormill_engine::protocol::gossip::Gossip;
-    use rumormill_engine::run::{of, read};
-    use rumormill_engine::watch::transcript::Window;
+    use rumormill_programs::recording::Recorder;
+    use rumormill_search::{of, read};
 
     use super::*;
-    use crate::recording::Recorder;
 
     /// A scenario with delayed, lost and duplicated messages.
     const STORM: &str = r#"{

@@ -6,9 +6,9 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::watch::selection::{LaneState, Mark, Row, Selection, Shape};
-use rumormill_engine::watch::sequence_diagram::draw::symbol as mark_symbol;
-use rumormill_engine::watch::sequence_diagram::fit::wrap as wrap_row;
+use rumormill_diagram::selection::{LaneState, Mark, Row, Selection, Shape};
+use rumormill_diagram::sequence_diagram::draw::symbol as mark_symbol;
+use rumormill_diagram::sequence_diagram::fit::wrap as wrap_row;
 use rumormill_node::id::NodeId;
 
 use crate::picture::svg::{Anchor, Drawing, WIDTH};

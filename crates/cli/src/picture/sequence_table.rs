@@ -5,8 +5,8 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::watch::selection::{Arrow, LaneState, Mark, Row, Selection, Shape};
-use rumormill_engine::watch::sequence_diagram::draw::symbol as mark_symbol;
+use rumormill_diagram::selection::{Arrow, LaneState, Mark, Row, Selection, Shape};
+use rumormill_diagram::sequence_diagram::draw::symbol as mark_symbol;
 
 use super::svg::escaped;
 

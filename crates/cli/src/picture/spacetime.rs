@@ -8,13 +8,13 @@ use std::fmt::Write as _;
 use rumormill_engine::sim::Cause;
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::id::NodeId;
+use rumormill_programs::recording::{Message, UpdateKind};
 
 use super::RunView;
 use super::node_order::{partition_groups, sorted_by_partition};
 use super::overview::{draw_faults, draw_time_axis};
 use super::periods::{Period, downtimes, pauses, stale_periods};
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
-use crate::recording::{Message, UpdateKind};
 
 /// Maximum number of messages that are drawn.
 pub(super) const MAX_DRAWN_MESSAGES: usize = 600;

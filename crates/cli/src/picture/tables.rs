@@ -6,6 +6,10 @@
 use rumormill_engine::sim::Cause;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
+use rumormill_programs::recording::spread::ValueSpread;
+use rumormill_programs::recording::{
+    Lifecycle, Message, Operation, Outcome, RecordedLine, Recording, UpdateKind, ValueUpdate,
+};
 
 use super::RunView;
 use super::columns::Columns;
@@ -14,10 +18,6 @@ use super::log_excerpt::LogExcerpt;
 use super::node_order::{sorted_by_links, sorted_by_partition};
 use super::periods::{Period, stale_counts};
 use super::send_times::add_send_times;
-use crate::recording::spread::ValueSpread;
-use crate::recording::{
-    Lifecycle, Message, Operation, Outcome, RecordedLine, Recording, UpdateKind, ValueUpdate,
-};
 
 /// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
 const MAX_BODY_BYTES: usize = 1 << 19;

@@ -9,10 +9,10 @@ use std::ops::Range;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::recording::{Recording, Texts};
 
 use super::RunView;
 use super::periods::{Period, PeriodKind};
-use crate::recording::{Recording, Texts};
 
 /// Number of messages and timers above which the recording of a page is thinned.
 pub(super) const MAX_PAGE_EVENTS: usize = 100_000;
@@ -217,14 +217,14 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
 
 #[cfg(test)]
 mod tests {
+    use rumormill_diagram::transcript::Window;
     use rumormill_engine::protocol::gossip::Gossip;
-    use rumormill_engine::run::{of, read};
-    use rumormill_engine::watch::transcript::Window;
+    use rumormill_programs::recording::spread::Spread;
+    use rumormill_programs::recording::{Recorder, UpdateKind};
+    use rumormill_search::{of, read};
 
     use super::*;
     use crate::picture::TimeRange;
-    use crate::recording::spread::Spread;
-    use crate::recording::{Recorder, UpdateKind};
 
     #[test]
     fn suspicions_are_merged_outside_the_windows() {

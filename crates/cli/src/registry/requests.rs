@@ -24,12 +24,12 @@ use rumormill_node::node::Interface;
 use rumormill_node::rng::Key;
 use rumormill_node::time::Time;
 use rumormill_node::wire::JsonBody;
+use rumormill_programs::deployment::REQUESTS;
+use rumormill_programs::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_quote};
 use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::placeholder::Stub;
-use crate::deployment::REQUESTS;
-use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_quote};
 
 /// Maximum length of a request or a response in a report, in characters.
 const MAX_TEXT_CHARS: usize = 160;

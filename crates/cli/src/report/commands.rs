@@ -2,10 +2,10 @@
 
 use std::sync::OnceLock;
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::text::file_names::from_os;
+use rumormill_search::Protocol;
 
 /// The values of `--env` that set a secret, such as "PASSWORD=x".
 /// Like the path of the program, they belong to the command line of this process.

@@ -4,9 +4,9 @@
 //! checker. If it gives a pass, the reason is the strict rule that it lacks, which follows from the kind of
 //! the worst problem.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
+use rumormill_search::Summary;
 
 use super::map;
 use crate::maelstrom_rules::missing_rule;

@@ -1,10 +1,10 @@
 //! Compares a run with the `expect` section of its scenario.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::expect::{Bound, valid_bounds};
 use rumormill_engine::sim::ENGINE;
 use rumormill_engine::workload::{Metric, Verdict};
+use rumormill_search::Summary;
 
 use super::Overridden;
 use super::summary::UNEXPECTED_VERDICT;

@@ -1,16 +1,16 @@
 //! The report as one JSON object. `json.md` beside this file describes its keys.
 
-use rumormill_engine::run::judging::summary::count_forgiven;
-use rumormill_engine::run::{Stats, Summary};
 use rumormill_engine::sim::ENGINE;
 use rumormill_engine::workload::forgiven::Forgiven;
 use rumormill_engine::workload::{Evidence, Metric, Verdict};
 use rumormill_node::base::hash::IndexMap;
+use rumormill_programs::report::failures::split_failures;
+use rumormill_search::judging::summary::count_forgiven;
+use rumormill_search::{Stats, Summary};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use super::failures::split_failures;
 use super::{FORMAT, Report, difference, load, map, network};
 use crate::report::outcome::find_cause;
 use crate::results::tally::Cause;

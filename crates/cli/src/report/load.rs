@@ -1,11 +1,11 @@
 //! The request rate that closed-loop clients reached, and what kept them from the configured rate.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::sim::Pace;
 use rumormill_node::base::text::format_count;
 use rumormill_node::time::Span;
+use rumormill_search::Summary;
 use serde::Serialize;
 
 /// A cause of a low request rate is reported only if it held the clients up for at least this share of the

@@ -4,11 +4,11 @@
 //! `:perf`, `:timeline` and `:exceptions` are left out: they are about plots, and about errors of Maelstrom
 //! itself.
 
-use rumormill_engine::run::{Stats, Summary};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::validity::Validity;
 use rumormill_engine::workload::{Metric, Verdict};
 use rumormill_node::ratio::Quotient;
+use rumormill_search::{Stats, Summary};
 use serde::Serialize;
 use serde_json::value::RawValue;
 

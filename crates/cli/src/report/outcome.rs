@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_coverage, fault_effects};
-use rumormill_engine::run::judging::rare_paths::list_untried_paths;
-use rumormill_engine::run::judging::summary::programs::list_wrong_writes;
-use rumormill_engine::run::judging::summary::{count_forgiven, identify_failure};
-use rumormill_engine::run::judging::warnings::groups::list_counted;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_node::base::hash::IndexMap;
+use rumormill_programs::report::failures::list_failed_servers;
+use rumormill_search::Summary;
+use rumormill_search::judging::fault_effects::{FaultEffect, fault_coverage, fault_effects};
+use rumormill_search::judging::rare_paths::list_untried_paths;
+use rumormill_search::judging::summary::programs::list_wrong_writes;
+use rumormill_search::judging::summary::{count_forgiven, identify_failure};
+use rumormill_search::judging::warnings::groups::list_counted;
 
-use super::failures::list_failed_servers;
 use super::{Overridden, Report, storm};
 use crate::results::reach::FaultGroup;
 use crate::results::tally::{Cause, KnownTally, RunOutcome};

@@ -1,10 +1,6 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
 use rumormill_engine::base::text::capitalized;
-use rumormill_engine::run::judging::fault_effects::{
-    FaultCoverage, FaultEffect, fault_coverage, fault_effects,
-};
-use rumormill_engine::run::judging::summary::synopsis;
 use rumormill_engine::sim::fault::program::FaultTiming;
 use rumormill_engine::sim::fault::{Fault, FaultKind};
 use rumormill_engine::workload::Verdict;
@@ -12,6 +8,8 @@ use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_node::base::text::{format_count, truncate_chars};
 use rumormill_node::id::abbreviate_nodes;
 use rumormill_node::time::Span;
+use rumormill_search::judging::fault_effects::{FaultCoverage, FaultEffect, fault_coverage, fault_effects};
+use rumormill_search::judging::summary::synopsis;
 
 use super::Report;
 use super::storm::{count_by_name, count_faults};

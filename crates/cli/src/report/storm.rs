@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::sim::Counters;
 use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::program::words::name_program_fault;
@@ -13,8 +12,8 @@ use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::base::text::printable;
 use rumormill_node::time::Time;
-
-use crate::deployment::UPGRADE;
+use rumormill_programs::deployment::UPGRADE;
+use rumormill_search::Summary;
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;

@@ -1,14 +1,14 @@
 //! What reports say about the parts of a system file: drawn settings, checks, patterns in logs, and excused
 //! exits. The drawn settings and the rare paths of a Rust node appear in the same place.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::rare_paths::describe_variation;
 use rumormill_engine::scenario::Scenario;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::text::format_count;
+use rumormill_programs::deployment::Scalar;
+use rumormill_search::Summary;
+use rumormill_search::judging::rare_paths::describe_variation;
 
 use super::terminal::{Row, join_facts};
-use crate::deployment::Scalar;
 use crate::results::tally::KnownTally;
 
 /// Returns the facts about a run, as (label, text). A run that does not pass needs only its settings.

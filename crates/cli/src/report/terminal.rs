@@ -4,11 +4,11 @@
 
 use std::borrow::Cow;
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::text::printable;
+use rumormill_search::Summary;
 use textwrap::core::Word;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 use unicode_width::UnicodeWidthStr as _;

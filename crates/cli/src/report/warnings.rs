@@ -1,8 +1,8 @@
 //! The warnings in the text report. Similar ones share a line, because a scenario with a thousand faults may
 //! get a thousand of one kind.
 
-use rumormill_engine::run::judging::warnings::groups::WarningGroup;
-pub(super) use rumormill_engine::run::judging::warnings::groups::{group, list_relevant};
+use rumormill_search::judging::warnings::groups::WarningGroup;
+pub(super) use rumormill_search::judging::warnings::groups::{group, list_relevant};
 
 /// Maximum number of kinds of warnings in the text report.
 /// It only stops a flood, since warnings can quote a node.

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use rumormill_engine::run::search::plan::mix::Strategy;
-use rumormill_engine::run::search::plan::pace::Pace;
-use rumormill_engine::run::search::quotes::RunQuotes;
-use rumormill_engine::run::search::unknown_runs::UnknownCause;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::node::ambient::AmbientKind;
+use rumormill_search::plan::mix::Strategy;
+use rumormill_search::plan::pace::Pace;
+use rumormill_search::quotes::RunQuotes;
+use rumormill_search::unknown_runs::UnknownCause;
 use serde::{Deserialize, Serialize};
 
 use super::reach::{FaultGroup, Reach};

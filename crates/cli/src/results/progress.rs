@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use rumormill_programs::clock::now;
+
 /// Minimum time between two updates of the line.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -131,12 +133,6 @@ impl Drop for StatusLine {
     fn drop(&mut self) {
         self.show("");
     }
-}
-
-/// Returns the real time, for progress lines and time limits.
-#[expect(clippy::disallowed_methods, reason = "progress and time limits use real time, which no run can see")]
-pub(crate) fn now() -> Instant {
-    Instant::now()
 }
 
 pub(crate) fn format_seconds(seconds: f64) -> String {

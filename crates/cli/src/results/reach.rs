@@ -2,10 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::claims::Claims;
-use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
-use rumormill_engine::run::judging::summary::describes_state;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::FaultKind;
 pub(crate) use rumormill_engine::sim::fault::group::FaultGroup;
@@ -16,6 +12,10 @@ use rumormill_node::base::hash::IndexSet;
 use rumormill_node::base::text::printable;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
+use rumormill_search::Summary;
+use rumormill_search::judging::claims::Claims;
+use rumormill_search::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_search::judging::summary::describes_state;
 use serde::{Deserialize, Serialize};
 
 use super::step_coverage::StepCoverage;
@@ -156,7 +156,7 @@ impl ReachCounter {
         }
 
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
-        let paths = rumormill_engine::run::judging::rare_paths::rare_path_uses(summary).iter();
+        let paths = rumormill_search::judging::rare_paths::rare_path_uses(summary).iter();
         let paths =
             paths.map(|path| (format!("the rare path `{}`", path.name), u64::from(path.taken_count > 0)));
         Reach { seen: seen.chain(paths).collect(), ..self.reach }

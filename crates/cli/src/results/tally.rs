@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::judging::fault_effects::FaultCoverage;
-pub(crate) use rumormill_engine::run::judging::warnings::groups::WarningGroup;
-pub(crate) use rumormill_engine::run::search::tally::{CountedWarning, Tally};
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::hash::IndexMap;
+use rumormill_search::judging::fault_effects::FaultCoverage;
+pub(crate) use rumormill_search::judging::warnings::groups::WarningGroup;
+pub(crate) use rumormill_search::tally::{CountedWarning, Tally};
 use serde::{Deserialize, Serialize};
 
 use crate::results::seed_stats::{SeedOutcome, SeedStats};

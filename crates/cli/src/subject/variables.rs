@@ -6,12 +6,12 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::expect::Expect;
 use rumormill_engine::scenario::saved_program::SavedProgram;
 use rumormill_engine::sim::ENGINE;
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::hash::stable_hash;
+use rumormill_search::Summary;
 
 /// Begins a fingerprint. No name of a variable contains it.
 const FINGERPRINT_MARK: char = '=';

@@ -3,12 +3,12 @@
 //! A line that is read back gives the same statistics as the original run.
 
 use rumormill_engine::base::figure::{Metric, NEVER};
-use rumormill_engine::run::Summary;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Raw;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::Fingerprint;
 use rumormill_node::base::hash::IndexMap;
+use rumormill_search::Summary;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 

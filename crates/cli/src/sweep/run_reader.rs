@@ -6,11 +6,12 @@ use std::fs::File;
 use std::io::BufRead;
 use std::path::{Path, PathBuf};
 
+use rumormill_programs::encoding;
+
 use super::checksum::verify_checksum;
 use super::folder::{FolderError, Line, RUNS, io_error};
 use super::format_1;
 use super::vary::Point;
-use crate::encoding;
 use crate::report::RawFields;
 
 /// Reads the lines of a file in order, and checks that each belongs to the expected run.

@@ -10,11 +10,11 @@ pub fn round_up(bound: f64) -> f64 {
     round_with(bound, |digits| (digits - TOLERANCE).ceil())
 }
 
-pub(crate) fn round_span_up(bound: Span) -> Span {
+pub fn round_span_up(bound: Span) -> Span {
     Span::from_nanos(round_up(bound.as_nanos() as f64) as u64)
 }
 
-pub(crate) fn round_span_down(bound: Span) -> Span {
+pub fn round_span_down(bound: Span) -> Span {
     Span::from_nanos(round_with(bound.as_nanos() as f64, |digits| (digits + TOLERANCE).floor()) as u64)
 }
 

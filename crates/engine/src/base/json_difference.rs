@@ -29,7 +29,7 @@ pub enum Extent {
 }
 
 impl Extent {
-    pub(crate) fn limit(self, short: usize) -> usize {
+    pub fn limit(self, short: usize) -> usize {
         match self {
             Extent::Short => short,
             Extent::Whole => usize::MAX,
@@ -38,13 +38,13 @@ impl Extent {
 }
 
 /// One place at which two values differ.
-pub(crate) struct Difference<'a> {
+pub struct Difference<'a> {
     /// The way to the place, such as `log[2].term`. Empty for the whole value.
-    pub(crate) path: String,
-    pub(crate) kind: DifferenceKind<'a>,
+    pub path: String,
+    pub kind: DifferenceKind<'a>,
 }
 
-pub(crate) enum DifferenceKind<'a> {
+pub enum DifferenceKind<'a> {
     /// What each side has there, if anything.
     Values(Option<&'a Json>, Option<&'a Json>),
     /// The elements that only the first list has, and those that only the second has.
@@ -90,7 +90,7 @@ fn list(
     lines
 }
 
-pub(crate) fn find_differences<'a>(first: &'a Json, second: &'a Json) -> Vec<Difference<'a>> {
+pub fn find_differences<'a>(first: &'a Json, second: &'a Json) -> Vec<Difference<'a>> {
     let mut found = Vec::new();
     compare(Some(first), Some(second), String::new(), &mut found);
     found
@@ -170,7 +170,7 @@ fn subtract<'a>(list: &'a [Json], other: &[Json]) -> Vec<&'a Json> {
 impl Difference<'_> {
     /// Returns the number of values that differ.
     /// Another order counts as none, because correct replicas of a set often differ in that.
-    pub(crate) fn size(&self) -> usize {
+    pub fn size(&self) -> usize {
         match &self.kind {
             DifferenceKind::Values(..) => 1,
             DifferenceKind::Elements(first, second) => first.len() + second.len(),
@@ -223,7 +223,7 @@ fn to_text(value: Option<&Json>) -> String {
     value.map_or_else(|| "nothing".to_owned(), Json::to_string)
 }
 
-pub(crate) fn show(value: &Json, extent: Extent) -> String {
+pub fn show(value: &Json, extent: Extent) -> String {
     shorten(&value.to_string(), extent)
 }
 

@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 
 /// A zero-sized marker for the type `T`.
 ///
-/// A trait such as [`Protocol`](crate::run::Protocol) has no type parameters and is implemented for
+/// A trait such as `Protocol` has no type parameters and is implemented for
 /// `Typed<T>`. The caller holds a `&'static dyn Protocol`, and the implementation uses the types of `T`. No
 /// value of `T` is needed.
 pub struct Typed<T>(PhantomData<fn() -> T>);

@@ -17,7 +17,7 @@ use crate::base::id::NodeId;
 
 /// A node whose handler has just returned.
 #[derive(Clone, Copy)]
-pub struct InspectedState<'a>(pub(crate) &'a dyn Inspect);
+pub struct InspectedState<'a>(pub &'a dyn Inspect);
 
 impl fmt::Debug for InspectedState<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -27,7 +27,7 @@ impl fmt::Debug for InspectedState<'_> {
 
 /// What can be seen of a node. An error or a panic of its code is never passed on, because looking at a run
 /// must not change it.
-pub(crate) trait Inspect {
+pub trait Inspect {
     /// Returns the type of the node, or of its role.
     fn role(&self) -> TypeId;
 
@@ -48,7 +48,7 @@ pub(crate) trait Inspect {
 
 /// An effect of a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Output {
+pub enum Output {
     /// A message to this node, with the hash of its body.
     Message(NodeId, u64),
     /// The response to the operation with this index.
@@ -58,9 +58,9 @@ pub(crate) enum Output {
 }
 
 pub(crate) struct FinishedHandler<'a, N: Node> {
-    pub(crate) node: &'a N,
+    pub node: &'a N,
     pub(crate) outbox: &'a Outbox<N>,
-    pub(crate) view: Option<ResponseOf<N>>,
+    pub view: Option<ResponseOf<N>>,
     /// Returns the guard during which code of the node must run.
     pub(crate) begin_ambient: &'a dyn Fn() -> AmbientScope<N>,
 }
@@ -148,7 +148,7 @@ pub(crate) fn to_json(data: &impl super::Data) -> Json {
 }
 
 /// Returns the number of plain values in a state, as a measure of its size.
-pub(crate) fn count_values(json: &Json) -> usize {
+pub fn count_values(json: &Json) -> usize {
     match json {
         Json::Array(items) => items.iter().map(count_values).sum(),
         Json::Object(fields) => fields.values().map(count_values).sum(),
@@ -158,11 +158,11 @@ pub(crate) fn count_values(json: &Json) -> usize {
 
 /// A copy of what could be seen of a node.
 #[derive(Clone, Debug)]
-pub(crate) struct Snapshot {
-    pub(crate) role: TypeId,
-    pub(crate) offered: Arc<Json>,
-    pub(crate) durable: Option<Arc<(u64, Json)>>,
-    pub(crate) outputs: Vec<Output>,
+pub struct Snapshot {
+    pub role: TypeId,
+    pub offered: Arc<Json>,
+    pub durable: Option<Arc<(u64, Json)>>,
+    pub outputs: Vec<Output>,
 }
 
 impl Snapshot {
@@ -170,7 +170,7 @@ impl Snapshot {
     ///
     /// `room` is the number of JSON values that may still be stored, and shrinks by the size of the changed
     /// parts. Once it is zero, only the outputs are new, unless the node has no snapshot yet.
-    pub(crate) fn new(node: &dyn Inspect, previous: Option<&Snapshot>, room: &mut usize) -> Snapshot {
+    pub fn new(node: &dyn Inspect, previous: Option<&Snapshot>, room: &mut usize) -> Snapshot {
         let mut snapshot = Snapshot {
             role: node.role(),
             offered: previous.map(|previous| previous.offered.clone()).unwrap_or_default(),

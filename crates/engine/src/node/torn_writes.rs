@@ -10,7 +10,8 @@ use crate::node::Data;
 
 mod crash_states;
 
-pub(crate) use crash_states::{CrashStates, MAX_CRASH_STATES};
+pub(crate) use crash_states::CrashStates;
+pub use crash_states::MAX_CRASH_STATES;
 
 /// Picks the version that survives a crash.
 /// The synced version has probability 1/2, because losing all unsynced writes reveals the most bugs.

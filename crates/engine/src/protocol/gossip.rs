@@ -3,16 +3,15 @@
 //!
 //! The module `rumors` implements the gossip and the exchange.
 
-use crate::base::id::NodeId;
-use crate::base::value::ValueSet;
-use crate::node::{Call, Context, Node, SettingsReview};
-use crate::workload::broadcast::{Broadcast, Request, Response};
-
 pub use super::knobs::Config;
 pub use super::knobs::Timer;
 use super::rumors::Rumors;
 pub use super::rumors::{Differ, Message, Repair};
 use super::stats::stats_response;
+use crate::base::id::NodeId;
+use crate::base::value::ValueSet;
+use crate::node::{Call, Context, Node, SettingsReview};
+use crate::workload::broadcast::{Broadcast, Request, Response};
 
 /// A gossip node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,11 +70,12 @@ impl Node for Gossip {
 
 #[cfg(test)]
 mod tests {
+    use expect_test::expect;
+
     use super::*;
     use crate::base::time::Span;
     use crate::base::value::Value;
     use crate::node::solo::Solo;
-    use expect_test::expect;
 
     fn value(text: &str) -> Value {
         Value::parse(text).unwrap()

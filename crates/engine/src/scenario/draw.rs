@@ -101,7 +101,7 @@ impl Scenario {
     }
 
     /// Returns what protocol `N` says about its settings.
-    pub(crate) fn review_settings<N: Node>(&self, config: &N::Config) -> SettingsReview {
+    pub fn review_settings<N: Node>(&self, config: &N::Config) -> SettingsReview {
         SettingsReview::of::<N>(config, Some(self.members().present_count()))
     }
 
@@ -259,7 +259,7 @@ pub(super) fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
 }
 
 impl ExplicitOperation {
-    pub(crate) fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
+    pub fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
         let request = decode(&self.request_type(), &self.request.0).expect(ALREADY_VALIDATED);
         let client = ClientId(self.client);
         let effect = read_or_write::<W>(&request);
@@ -290,6 +290,6 @@ struct RequestTag {
     tag: String,
 }
 
-pub(crate) fn read_or_write<W: Workload>(request: &W::Request) -> ReadOrWrite {
+pub fn read_or_write<W: Workload>(request: &W::Request) -> ReadOrWrite {
     if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
 }

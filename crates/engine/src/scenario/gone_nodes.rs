@@ -150,7 +150,7 @@ fn is_mild(fault: &Fault) -> bool {
 }
 
 /// Returns the link overrides with 100% loss that never end.
-pub(crate) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
+pub fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
     let of_faults = scenario.faults.iter().filter_map(|fault| match &fault.fault {
         FaultKind::Link(change) if is_lasting(fault) => Some(change),
         _ => None,
@@ -236,15 +236,15 @@ fn list_outside_largest_group(groups: &[Option<u32>], members: &Members) -> Vec<
 
 #[cfg(test)]
 mod tests {
-    use crate::protocol::gossip::Gossip;
-    use crate::run::{of, read};
+    use crate::scenario::document::Document;
+    use crate::scenario::file::ScenarioFile;
 
     fn list_gone(fault: &str) -> Vec<u32> {
         let text = format!(
             r#"{{ "name": "x", "nodes": 5, "protocol": {{ "gossip": {{}} }}, "workload": {{ "broadcast": {{}} }},
                   "faults": [{{ "at": "1s", "for": "ever", "fault": {fault} }}] }}"#
         );
-        let scenario = read(of::<Gossip>(), "x", &text).unwrap();
+        let scenario = ScenarioFile::read(&Document::parse("x", &text).unwrap()).unwrap().scenario;
         scenario.list_gone_nodes().into_keys().map(|node| node.0).collect()
     }
 

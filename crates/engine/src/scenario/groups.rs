@@ -149,7 +149,7 @@ fn client_weight(groups: &[NodeGroup], group: Option<usize>) -> u64 {
 }
 
 /// Returns the members in groups with the weight 0.
-pub(crate) fn nodes_without_clients(scenario: &Scenario) -> Vec<NodeId> {
+pub fn nodes_without_clients(scenario: &Scenario) -> Vec<NodeId> {
     let groups = &scenario.groups;
     if groups.iter().all(|group| group.clients != Some(0)) {
         return Vec::new();
@@ -160,7 +160,7 @@ pub(crate) fn nodes_without_clients(scenario: &Scenario) -> Vec<NodeId> {
 
 /// Returns the groups with each `share` replaced by the list of nodes drawn for it.
 /// Groups that get no node are left out.
-pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
+pub fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     if scenario.groups.iter().all(|group| group.share.is_none()) {
         return scenario.groups.clone();
     }
@@ -184,7 +184,7 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
 }
 
 /// Returns the bandwidth of each node, indexed by node, or `None` if no group has a limit.
-pub(crate) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
+pub fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
     let groups = &scenario.groups;
     if groups.iter().all(|group| group.up.is_none() && group.down.is_none()) {
         return None;

@@ -18,11 +18,11 @@ pub struct Links(pub(crate) Vec<Link>);
 
 /// Two neighbours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Link {
-    pub(crate) ends: [NodeId; 2],
+pub struct Link {
+    pub ends: [NodeId; 2],
     /// The time that a message takes in each direction.
     /// If `None`, that of the regions or of the network applies.
-    pub(crate) latency: Option<Span>,
+    pub latency: Option<Span>,
 }
 
 impl Link {
@@ -61,11 +61,11 @@ impl Links {
     }
 
     /// Returns the links that have a latency.
-    pub(crate) fn latencies(&self) -> impl Iterator<Item = ([NodeId; 2], Span)> {
+    pub fn latencies(&self) -> impl Iterator<Item = ([NodeId; 2], Span)> {
         self.0.iter().filter_map(|link| Some((link.ends, link.latency?)))
     }
 
-    pub(crate) fn without_latencies(&self) -> Links {
+    pub fn without_latencies(&self) -> Links {
         Links(self.0.iter().map(|link| Link { latency: None, ..*link }).collect())
     }
 

@@ -30,7 +30,6 @@ const MAX_BATCH_GAP_NANOS: u64 = 500_000;
 /// Settings that each seed draws between two whole numbers, such as [1, 8]. Each doubling is equally likely.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct LoadRanges {
     /// Replaces the number of clients.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,13 +114,13 @@ fn with_settings(workload: &Choice, values: impl IntoIterator<Item = (&'static s
 
 impl Scenario {
     /// Returns each setting that this seed has drawn, with its key.
-    pub(crate) fn varied_settings(&self) -> impl Iterator<Item = (&'static str, u32)> {
+    pub fn varied_settings(&self) -> impl Iterator<Item = (&'static str, u32)> {
         let settings = self.load_ranges.into_iter().flat_map(LoadRanges::settings);
         settings.map(|(key, bounds)| (key, draw(self.seed, key, bounds)))
     }
 
     /// Returns the number of clients that this seed has drawn, or else the key `concurrency`.
-    pub(crate) fn drawn_concurrency(&self) -> Option<u32> {
+    pub fn drawn_concurrency(&self) -> Option<u32> {
         match self.load_ranges.and_then(|ranges| ranges.concurrency) {
             Some(bounds) => Some(draw(self.seed, CONCURRENCY, bounds)),
             None => self.concurrency,

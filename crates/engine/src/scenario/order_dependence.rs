@@ -7,7 +7,7 @@ use super::Scenario;
 use crate::workload::convergence;
 
 /// The key in a file.
-pub(crate) const KEY: &str = "order_dependence";
+pub const KEY: &str = "order_dependence";
 
 /// What follows if two ends of a run give different states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -24,7 +24,7 @@ pub enum OrderDependence {
 impl Scenario {
     /// Returns the key `order_dependence`, or its default. Other workloads than `convergence` have no such
     /// check.
-    pub(crate) fn order_dependence(&self) -> OrderDependence {
+    pub fn order_dependence(&self) -> OrderDependence {
         if self.workload.name != convergence::NAME {
             return OrderDependence::Ignore;
         }

@@ -11,7 +11,7 @@ use crate::base::id::{NodeId, NodeSet};
 /// Derives the roles from the names of the nodes, and returns each role with its nodes.
 /// For example, gateway0, replica0, replica1 gives the roles "gateway" and "replica". The result is empty
 /// unless there are at least two roles, and the nodes of each are adjacent and numbered from 0.
-pub(crate) fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
+pub fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
     let mut roles: Vec<(&str, Vec<NodeId>)> = Vec::new();
     for (node, name) in (0..).map(NodeId).zip(names) {
         let role = name.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -33,15 +33,15 @@ pub(crate) fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
 /// The members of each role, for the judges. The default is that of a cluster without roles.
 #[derive(Clone, Debug, Default)]
 pub struct RoleMembers {
-    pub(crate) all: Vec<Vec<NodeId>>,
+    pub all: Vec<Vec<NodeId>>,
     /// The roles of which a correct cluster may need a majority: those without clients, or else all.
-    pub(crate) with_quorum: Vec<Vec<NodeId>>,
+    pub with_quorum: Vec<Vec<NodeId>>,
 }
 
 impl RoleMembers {
     /// Splits the members of a scenario by role, and picks the roles that may need a quorum: those that
     /// clients never use, or all roles if clients use every one.
-    pub(crate) fn new(layout: &RoleLayout, scenario: &Scenario) -> RoleMembers {
+    pub fn new(layout: &RoleLayout, scenario: &Scenario) -> RoleMembers {
         let all = layout.split_members(&scenario.members());
         let inner = layout.nodes_without_clients(scenario.nodes);
         let mut with_quorum = all.clone();
@@ -61,17 +61,17 @@ impl Scenario {
     }
 
     /// Returns whether each role has a member.
-    pub(crate) fn has_all_roles(&self, layout: Option<&RoleLayout>) -> bool {
+    pub fn has_all_roles(&self, layout: Option<&RoleLayout>) -> bool {
         layout.is_none_or(|layout| layout.find_problem(&self.members()).is_none())
     }
 
     /// Returns the members of each role.
-    pub(crate) fn members_by_role(&self, layout: Option<&RoleLayout>) -> RoleMembers {
+    pub fn members_by_role(&self, layout: Option<&RoleLayout>) -> RoleMembers {
         layout.map_or_default(|layout| RoleMembers::new(layout, self))
     }
 
     /// Returns the nodes of the roles that clients never use. Clients use all nodes of a program.
-    pub(crate) fn nodes_of_inner_roles(&self, layout: Option<&RoleLayout>) -> NodeSet {
+    pub fn nodes_of_inner_roles(&self, layout: Option<&RoleLayout>) -> NodeSet {
         let known = layout.filter(|_| self.traits.is_transparent);
         known.map_or_default(|layout| layout.nodes_without_clients(self.nodes))
     }

@@ -11,7 +11,6 @@ use crate::base::time::Span;
 /// An external program in virtual time, with its options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SavedProgram {
     /// The value of `--bin`, such as "./node.py".
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -79,7 +78,6 @@ impl SavedProgram {
 /// The options for the simulated disks of a program.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SavedDisk {
     /// The value of `--disk`.
     pub model: DiskModel,

@@ -24,7 +24,6 @@ use crate::sim::step::{Clients, StepFinder};
 /// The parts of a system file that a run has used, and what its seed chooses among them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SystemChoices {
     /// The nodes of each role. Faults can name a role in place of its nodes.
     pub roles: BTreeMap<String, NodeSet>,

@@ -30,15 +30,15 @@ const RANDOM: &str = "\"random\"";
 const MAX_COMBINATIONS: usize = 20_000;
 
 /// A setting with listed values, which are JSON texts.
-pub(crate) struct VariedSetting {
+pub struct VariedSetting {
     path: String,
-    pub(crate) values: Vec<String>,
-    pub(crate) drawn: String,
+    pub values: Vec<String>,
+    pub drawn: String,
 }
 
 impl VariedSetting {
     /// Returns words such as "batch=8".
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         let value = self.drawn.trim_matches('"');
         if self.path.is_empty() { value.to_owned() } else { format!("{}={value}", self.path) }
     }
@@ -189,7 +189,7 @@ impl Choice {
 
     /// Returns the settings that the nodes of a run see: each `@vary` list is replaced by its value for this
     /// seed, and the other `@` keys are removed.
-    pub(crate) fn draw_settings(&self, seed: u64) -> Result<Item, ScenarioError> {
+    pub fn draw_settings(&self, seed: u64) -> Result<Item, ScenarioError> {
         let mut settings = Document::parse("the settings", &self.config.0)?.into_root();
         settings.take_field(RARE_PATHS);
         if self.config.0.contains(VARY) {
@@ -201,7 +201,7 @@ impl Choice {
     }
 
     /// Returns each setting that has a `@vary` list, with the value that it has for this seed.
-    pub(crate) fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
+    pub fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
         let Some(mut settings) = self.parse_if_has(VARY) else { return Vec::new() };
         settings.take_field(RARE_PATHS);
 
@@ -215,7 +215,7 @@ impl Choice {
     }
 
     /// Fixes the value of the setting with this index in [`list_varied`](Choice::list_varied).
-    pub(crate) fn fix_varied(&mut self, index: usize, json: &str) {
+    pub fn fix_varied(&mut self, index: usize, json: &str) {
         let mut settings = parse(&self.config);
         let (_, object) = settings.find_objects_with(VARY).swap_remove(index);
         object.put_field(DRAWN, json);

@@ -137,7 +137,7 @@ pub fn is_ruled_out(fault: &Fault, roles: &RoleLayout) -> bool {
 }
 
 /// Returns a fault of clocks or disks without the nodes whose roles rule it out. Others stay as they are.
-pub(crate) fn spare_roles(fault: &Fault, roles: &RoleLayout) -> Fault {
+pub fn spare_roles(fault: &Fault, roles: &RoleLayout) -> Fault {
     let mut narrowed = fault.clone();
     let nodes = match &mut narrowed.fault {
         FaultKind::Skew(skew) => &mut skew.nodes,

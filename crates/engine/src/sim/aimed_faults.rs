@@ -29,9 +29,9 @@ pub(super) struct WaitingFault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AimedHit {
     /// Its index in the schedule.
-    pub(crate) index: usize,
+    pub index: usize,
     /// A time from which the sync or stall that it hit was the first.
-    pub(crate) first_from: Time,
+    pub first_from: Time,
 }
 
 /// Returns the aimed faults that have taken their nodes down.
@@ -41,7 +41,7 @@ pub fn aimed_hits<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<AimedHit> {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Triggers the faults that wait for this activity of a node, which begins now and ends at `due`.
-    pub(crate) fn aim_at(&mut self, node: NodeId, activity: Activity, due: Time) {
+    pub fn aim_at(&mut self, node: NodeId, activity: Activity, due: Time) {
         if !self.faults.waiting.is_empty() {
             self.faults.trigger(node, activity, self.now, due);
             self.update_next_check();

@@ -5,6 +5,6 @@
 
 mod by_hand;
 pub mod continuation;
-pub(crate) mod late_messages;
+pub mod late_messages;
 mod snapshot;
-pub(crate) mod stepping;
+pub mod stepping;

@@ -36,7 +36,7 @@ impl Default for DiskConfig {
 }
 
 impl DiskConfig {
-    pub(crate) fn is_default(&self) -> bool {
+    pub fn is_default(&self) -> bool {
         *self == DiskConfig::default()
     }
 }

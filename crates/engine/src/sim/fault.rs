@@ -31,21 +31,21 @@ pub mod table;
 pub mod tcp;
 mod validation;
 
-pub use super::disk::DiskFault;
 pub use aimed::{Activity, AimedFault, Outage};
 pub use history::FaultHistory;
 use machine::{BadLookups, ChildKill, ClockStep, FullDisk, NewAddress};
 pub use nemesis::{Churn, Nemesis, NemesisKind};
-pub(crate) use nemesis::{draw_extreme_skew, draw_kind};
+pub use nemesis::{draw_extreme_skew, draw_kind};
 pub use partition::{DrawnPartition, Group, Partition};
 use program::{node_sets_mut, program_fault};
+pub use schedule::{
+    FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse, schedule_transitions,
+};
 pub use stall::StallFault;
 use system::{Action, ClientCut, OneClient, Stop};
 use tcp::TcpFault;
 
-pub use schedule::{
-    FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse, schedule_transitions,
-};
+pub use super::disk::DiskFault;
 
 /// A fault in a scenario file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -284,7 +284,7 @@ impl Fault {
 
     /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the
     /// scenario file.
-    pub(crate) fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
+    pub fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
         let Some(hosts) = self.hosts() else { return Vec::new() };
         hosts.iter().filter(|node| members.contains(*node)).collect()
     }

@@ -24,7 +24,7 @@ impl<N: Node, W> Sim<'_, N, W> {
         self.hosts.handler = Some(Arc::clone(status));
     }
 
-    pub(crate) fn handler_status(&self) -> &HandlerStatus {
+    pub fn handler_status(&self) -> &HandlerStatus {
         &self.handler
     }
 }

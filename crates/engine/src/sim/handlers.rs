@@ -127,7 +127,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Starts a node and copies its durable state, but keeps neither the node nor its effects.
     /// The simulator cannot run afterwards.
-    pub(crate) fn probe_durable(&mut self, id: NodeId) {
+    pub fn probe_durable(&mut self, id: NodeId) {
         self.begin_input(id, Source::Start);
         let _files = self.hosts.enter_files(id);
 

@@ -74,9 +74,9 @@ impl<N: Node> Clone for QueuedInput<N> {
 #[derive(Debug)]
 #[repr(align(64))]
 pub(crate) struct Host<N: Node> {
-    pub(crate) state: NodeState<N>,
+    pub state: NodeState<N>,
     /// Number of times that the node has gone down.
-    pub(crate) incarnation: u32,
+    pub incarnation: u32,
     /// Time of the last input, or `Time::MAX` before the first one.
     last_input: Time,
     /// Number of faults that keep the host down.
@@ -92,10 +92,10 @@ pub(crate) struct Host<N: Node> {
 
 #[derive(Debug)]
 pub(crate) struct HostColdState<N: Node> {
-    pub(crate) timers: HostTimers<N::Timer>,
+    pub timers: HostTimers<N::Timer>,
     pub(crate) inbox: VecDeque<QueuedInput<N>>,
     /// `None` if the node is down, or never syncs.
-    pub(crate) disk: Option<Box<Disk<N>>>,
+    pub disk: Option<Box<Disk<N>>>,
     /// The byte streams of a node that was killed.
     pub(crate) orphans: Option<Box<KernelOf<N>>>,
 }
@@ -108,7 +108,7 @@ pub(crate) enum NodeState<N: Node> {
 }
 
 impl<N: Node> Host<N> {
-    pub(crate) fn new() -> Host<N> {
+    pub fn new() -> Host<N> {
         Host {
             state: NodeState::Down(N::Durable::default()),
             incarnation: 0,
@@ -121,7 +121,7 @@ impl<N: Node> Host<N> {
     }
 
     /// Returns a copy, or `None` if the node cannot be copied.
-    pub(crate) fn snapshot(&self) -> Option<Host<N>> {
+    pub fn snapshot(&self) -> Option<Host<N>> {
         let state = match &self.state {
             NodeState::Up(node) => NodeState::Up(node.snapshot()?),
             NodeState::Down(disk) => NodeState::Down(disk.clone()),
@@ -282,7 +282,7 @@ impl<T> Default for HostTimers<T> {
 
 impl<T: Copy + Eq + Hash> HostTimers<T> {
     /// Sets a timer, or replaces its generation if it is already pending.
-    pub(crate) fn set(&mut self, timer: T, generation: u64) {
+    pub fn set(&mut self, timer: T, generation: u64) {
         match self.find(timer) {
             Ok(i) => self.0[i].generation = generation,
             Err(i) => self.0.insert(i, PendingTimer { hash: hash_of(&timer), timer, generation }),

@@ -37,7 +37,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the messages that have not arrived, in the order of sending.
-    pub(crate) fn list_undelivered(&self) -> Vec<(Envelope, &dyn Payload)> {
+    pub fn list_undelivered(&self) -> Vec<(Envelope, &dyn Payload)> {
         let mut messages: Vec<(Envelope, &dyn Payload)> = Vec::new();
         self.for_each_undelivered(&mut |envelope, message| messages.push((envelope, message)));
         sort_by_sending(&mut messages);
@@ -46,13 +46,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns whether time alone can change nothing, because no message, timer or service call is pending.
     /// For nodes that sync, it is always `false`: their pending syncs are not examined.
-    pub(crate) fn is_at_rest(&self) -> bool {
+    pub fn is_at_rest(&self) -> bool {
         let may_sync = N::DURABILITY.needs_sync();
         self.in_flight.len() == 0 && self.alarms.len() == 0 && self.service_queue.is_idle() && !may_sync
     }
 
     /// Reports each message that has not arrived at the end of the run, as a drop with the cause `UnderWay`.
-    pub(crate) fn report_in_flight(&mut self) {
+    pub fn report_in_flight(&mut self) {
         // The observer is taken out, because the messages borrow `self`.
         let Some(mut observer) = self.observer.take() else { return };
         for (envelope, message) in self.list_undelivered() {

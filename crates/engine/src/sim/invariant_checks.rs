@@ -87,7 +87,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns whether it checks any invariant that can fail.
-    pub(crate) fn can_break_invariant(&self) -> bool {
+    pub fn can_break_invariant(&self) -> bool {
         self.invariant_checks.as_ref().is_some_and(|checks| checks.invariants.borrow().can_fail())
     }
 
@@ -133,17 +133,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the `sometimes` conditions, and whether each of them has held.
-    pub(crate) fn list_reached(&self) -> Vec<(&'static str, bool)> {
+    pub fn list_reached(&self) -> Vec<(&'static str, bool)> {
         self.invariant_checks.as_ref().map_or_else(Vec::new, |checks| checks.invariants.borrow().reached())
     }
 
     /// Lets `eventually` invariants see these nodes as if they were down.
-    pub(crate) fn set_gone_nodes(&mut self, nodes: NodeSet) {
+    pub fn set_gone_nodes(&mut self, nodes: NodeSet) {
         self.gone_nodes = nodes;
     }
 
     /// Returns the first `eventually` invariant that does not hold now.
-    pub(crate) fn check_end(&self) -> Option<Violation> {
+    pub fn check_end(&self) -> Option<Violation> {
         let checks = self.invariant_checks.as_ref()?;
         let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0, self.env.start_date));
         let remaining = RemainingNodes { cluster: self, gone: &self.gone_nodes };

@@ -49,7 +49,6 @@ pub struct Anchor {
 /// `run` ignores it, and `regress` aims the fault at it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct AnchoredFault {
     /// The `at` of the fault. If no fault has this time any more, the anchor is ignored.
     pub fault: Time,
@@ -70,11 +69,11 @@ pub struct AnchoredFault {
     pub delay: Span,
     /// The index of the request in the run, if the task is one.
     #[serde(skip)]
-    pub(crate) request: Option<usize>,
+    pub request: Option<usize>,
     /// How many steps its role usually has after this one, in that request. In a candidate of the shrinker,
     /// this names the step in place of its number.
     #[serde(skip)]
-    pub(crate) later_count: Option<usize>,
+    pub later_count: Option<usize>,
 }
 
 /// What a line of a script waits for.
@@ -194,7 +193,7 @@ impl AnchoredFault {
 
     /// Returns a script that fires `fault` once, when the step that `anchor` names occurs before `end`.
     /// `anchor` is either the saved step, or names another step of the same task by its position.
-    pub(crate) fn to_script(&self, fault: &Fault, anchor: Anchor, end: Time) -> Script {
+    pub fn to_script(&self, fault: &Fault, anchor: Anchor, end: Time) -> Script {
         // The saved delay fits only the saved step. After a step that is named by position, it would carry
         // the fault past the steps that follow.
         let delay = if anchor.step.is_some() { self.delay } else { Span::ZERO };

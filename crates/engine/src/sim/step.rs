@@ -18,7 +18,7 @@ use crate::workload::ReadOrWrite;
 
 mod causes;
 pub mod log;
-pub(crate) mod roles;
+pub mod roles;
 #[cfg(test)]
 pub(super) mod tests;
 pub(crate) mod unsynced;
@@ -133,7 +133,6 @@ pub struct Step {
 
 /// Where the clients of a run are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Clients {
     /// In the simulator, which passes their requests to the handlers of nodes.
     Simulated,

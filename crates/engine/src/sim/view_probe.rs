@@ -19,14 +19,14 @@ use crate::workload::EventCollector;
 const PROBE_CALL: u64 = u32::MAX as u64;
 
 /// How nodes are read, and until when.
-pub(crate) struct ViewProbe<N: Node> {
-    pub(crate) read: RequestOf<N>,
-    pub(crate) until: Time,
+pub struct ViewProbe<N: Node> {
+    pub read: RequestOf<N>,
+    pub until: Time,
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Adds a view to each state that the observer gets.
-    pub(crate) fn probe_views(&mut self, probe: ViewProbe<N>) {
+    pub fn probe_views(&mut self, probe: ViewProbe<N>) {
         self.view_probe = Some(Box::new(probe));
     }
 

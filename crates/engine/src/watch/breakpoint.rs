@@ -33,13 +33,13 @@ impl Breakpoint {
 }
 
 /// An observer that counts events for a breakpoint, and passes them on. It passes on no sends.
-pub(crate) struct BreakpointObserver<'a> {
+pub struct BreakpointObserver<'a> {
     breakpoint: Option<&'a Breakpoint>,
     next: Option<&'a mut dyn Observer>,
 }
 
 impl<'a> BreakpointObserver<'a> {
-    pub(crate) fn new(
+    pub fn new(
         breakpoint: Option<&'a Breakpoint>,
         next: Option<&'a mut (dyn Observer + '_)>,
     ) -> BreakpointObserver<'a> {
@@ -48,7 +48,7 @@ impl<'a> BreakpointObserver<'a> {
 
     /// Returns the observer for a simulator. Without a breakpoint that is the next one itself, so that other
     /// runs pay nothing.
-    pub(crate) fn as_observer(&mut self) -> Option<&mut dyn Observer> {
+    pub fn as_observer(&mut self) -> Option<&mut dyn Observer> {
         if self.breakpoint.is_some() {
             return Some(self);
         }

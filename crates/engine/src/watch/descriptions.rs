@@ -17,12 +17,11 @@ use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 use crate::sim::network::LinkOverride;
 
 pub mod bodies;
-pub(super) mod carried;
-pub(super) mod digits;
-
-use digits::{round_link, round_offset, round_ratio, round_span};
+pub mod carried;
+pub mod digits;
 
 use carried::CarriedText;
+use digits::{round_link, round_offset, round_ratio, round_span};
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
 pub fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {

@@ -36,7 +36,7 @@ pub trait LogSink: fmt::Debug + Send + Sync {
 }
 
 /// An observer that writes the log of a run of Rust nodes, and forwards all events to the next observer.
-pub(crate) struct LogObserver<'a, 'b> {
+pub struct LogObserver<'a, 'b> {
     sink: &'a dyn LogSink,
     next: Option<&'b mut dyn Observer>,
     /// Bodies of the requests in flight, by operation.
@@ -44,7 +44,7 @@ pub(crate) struct LogObserver<'a, 'b> {
 }
 
 impl<'a, 'b> LogObserver<'a, 'b> {
-    pub(crate) fn new(sink: &'a dyn LogSink, next: Option<&'b mut dyn Observer>) -> Self {
+    pub fn new(sink: &'a dyn LogSink, next: Option<&'b mut dyn Observer>) -> Self {
         LogObserver { sink, next, requests: IndexMap::default() }
     }
 

@@ -90,6 +90,6 @@ impl From<counter::Event> for NodeEvent {
 }
 
 /// Returns whether an event reports values or counter increments that a node has.
-pub(super) fn is_about_values(event: &dyn Payload) -> bool {
+pub fn is_about_values(event: &dyn Payload) -> bool {
     !matches!(decode_event(event), None | Some(NodeEvent::Membership(_)))
 }

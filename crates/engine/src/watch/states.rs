@@ -23,7 +23,7 @@ pub struct LastStates {
     states: BTreeMap<NodeId, Json>,
     roles: BTreeMap<NodeId, TypeId>,
     down: BTreeSet<NodeId>,
-    pub(crate) extent: Extent,
+    pub extent: Extent,
 }
 
 /// How the states of two nodes differ, in words.
@@ -41,12 +41,12 @@ fn total_size(differences: &[Difference]) -> usize {
 
 /// The last durable state of each node, with its hash.
 #[derive(Debug, Default)]
-pub(crate) struct LastDurableStates(BTreeMap<NodeId, (u64, Json)>);
+pub struct LastDurableStates(BTreeMap<NodeId, (u64, Json)>);
 
 impl LastDurableStates {
     /// Replaces the durable state of a node, and returns one line for each change, in which nothing is cut.
     /// A node's first state is returned whole, as one line.
-    pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
+    pub fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
         let old = self.0.get(&node);
         let Some((hash, state)) = inspected.0.to_changed_durable(old.map(|(hash, _)| *hash)) else {
             return Vec::new();
@@ -71,7 +71,7 @@ impl LastStates {
 
     /// Replaces the state of a node, and returns one line for each change. The node counts as running again.
     /// A node's first state is returned whole, as one line.
-    pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
+    pub fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
         let state = inspected.0.to_offered();
         self.roles.insert(node, inspected.0.role());
         self.down.remove(&node);

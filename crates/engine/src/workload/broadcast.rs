@@ -3,6 +3,10 @@
 //! The workload knows no protocol.
 //! The judge reports the figures of Jepsen's set-full checker and the strict verdict of `set_full`.
 
+pub use rumormill_node::workload::broadcast::{Broadcast, Request, Response};
+
+pub use super::deliveries::Event;
+pub use super::set_figures::Figures;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::{Value, ValueList};
@@ -14,11 +18,6 @@ use crate::workload::set_figures;
 use crate::workload::{
     EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
-
-pub use super::deliveries::Event;
-pub use super::set_figures::Figures;
-
-pub use rumormill_node::workload::broadcast::{Broadcast, Request, Response};
 
 impl Workload for Broadcast {
     const IS_IN_MAELSTROM: bool = true;

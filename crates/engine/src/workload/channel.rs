@@ -26,11 +26,11 @@ use crate::base::time::{Span, Time};
 
 mod flow;
 
+use flow::{Flow, list_connections, list_flows};
+pub use rumormill_node::workload::channel::{Channel, Event, Inbox, Message, Request, Response};
+
 use super::Citation;
 use super::fault_period::find_first_disturbance;
-use flow::{Flow, list_connections, list_flows};
-
-pub use rumormill_node::workload::channel::{Channel, Event, Inbox, Message, Request, Response};
 
 /// The limit of `max_size`, in bytes.
 const MAX_SIZE: u32 = 1 << 20;

@@ -27,27 +27,27 @@ pub(crate) const MAX_CITATIONS_PER_KIND: usize = 100;
 #[must_use]
 #[non_exhaustive]
 pub struct Citation {
-    pub(crate) references: Vec<Reference>,
-    pub(crate) earliest: Time,
-    pub(crate) nodes: Vec<NodeId>,
+    pub references: Vec<Reference>,
+    pub earliest: Time,
+    pub nodes: Vec<NodeId>,
     /// `None` stands for the keys of all cited requests.
-    pub(crate) keys: Option<Vec<Value>>,
+    pub keys: Option<Vec<Value>>,
     /// The node whose last final request is the offending operation.
-    pub(crate) silent_node: Option<NodeId>,
+    pub silent_node: Option<NodeId>,
     /// A proof without its operations, and these operations.
-    pub(crate) proof: Option<(Proof, Vec<HistoryIndex>)>,
+    pub proof: Option<(Proof, Vec<HistoryIndex>)>,
 }
 
 /// An operation in a citation.
 #[derive(Clone, Debug)]
-pub(crate) struct Reference {
-    pub(crate) invoked: HistoryIndex,
-    pub(crate) role: Role,
-    pub(crate) outcome_text: Option<String>,
+pub struct Reference {
+    pub invoked: HistoryIndex,
+    pub role: Role,
+    pub outcome_text: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     Offending,
     /// The proof needs the operation.
     Premise,
@@ -67,7 +67,7 @@ impl Citation {
     }
 
     /// Cites the final request that a node did not answer.
-    pub(crate) fn of_silence(node: NodeId) -> Citation {
+    pub fn of_silence(node: NodeId) -> Citation {
         Citation { silent_node: Some(node), ..Citation::default() }.with_nodes([node])
     }
 
@@ -128,19 +128,19 @@ impl Citation {
 pub struct CitationLog(Mutex<Citations>);
 
 #[derive(Debug, Default)]
-pub(crate) struct Citations {
-    pub(crate) by_problem: IndexMap<Problem, Citation>,
+pub struct Citations {
+    pub by_problem: IndexMap<Problem, Citation>,
     /// The problems that more time may remove.
-    pub(crate) eventual: IndexSet<Problem>,
-    pub(crate) forgiven: Forgiven,
-    pub(crate) progress: usize,
+    pub eventual: IndexSet<Problem>,
+    pub forgiven: Forgiven,
+    pub progress: usize,
     is_screening: bool,
     count_by_kind: IndexMap<Cow<'static, str>, usize>,
 }
 
 impl CitationLog {
     /// Returns a log that only counts what is forgiven.
-    pub(crate) fn for_screening() -> CitationLog {
+    pub fn for_screening() -> CitationLog {
         CitationLog(Mutex::new(Citations { is_screening: true, ..Citations::default() }))
     }
 
@@ -148,13 +148,13 @@ impl CitationLog {
         !self.lock().is_screening
     }
 
-    pub(crate) fn forgive(&self, kind: Forgivable, count: usize) {
+    pub fn forgive(&self, kind: Forgivable, count: usize) {
         self.lock().forgiven.add(kind, count);
     }
 
     /// Records the citation of a problem. `cite` is not called if enough problems of this kind have one.
     /// If an equal problem has a citation already, the earlier citation stays.
-    pub(crate) fn record(&self, problem: &Problem, cite: impl FnOnce() -> Citation) {
+    pub fn record(&self, problem: &Problem, cite: impl FnOnce() -> Citation) {
         let count = self.lock().count_by_kind.get(&problem.kind).copied().unwrap_or(0);
         if count >= MAX_CITATIONS_PER_KIND {
             return;
@@ -175,7 +175,7 @@ impl CitationLog {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn into_citations(self) -> Citations {
+    pub fn into_citations(self) -> Citations {
         self.0.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -215,11 +215,11 @@ pub fn cite_sources(
 /// The faults of a run together with a log for citations.
 /// Programs may name all fields of a `RunContext`, so the log cannot be one.
 #[derive(Debug)]
-pub(crate) struct WithCitations<'a> {
-    pub(crate) faults: &'a dyn FaultLog,
-    pub(crate) citations: &'a CitationLog,
+pub struct WithCitations<'a> {
+    pub faults: &'a dyn FaultLog,
+    pub citations: &'a CitationLog,
     /// The nodes that [need no final answer](FaultLog::excuses_silence).
-    pub(crate) excused: &'a BTreeSet<NodeId>,
+    pub excused: &'a BTreeSet<NodeId>,
 }
 
 impl FaultLog for WithCitations<'_> {

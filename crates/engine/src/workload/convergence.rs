@@ -20,14 +20,13 @@ use crate::base::text::{format_count, printable, truncate_chars};
 use crate::node::Data;
 use crate::node::wire::Payload;
 
-pub(crate) mod difference;
+pub mod difference;
 
 use difference::{Difference, MAX_WHOLE_CHARS};
-
 pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
 /// The name of the workload, whatever its types are.
-pub(crate) const NAME: &str = "convergence";
+pub const NAME: &str = "convergence";
 
 /// The label of the rows that show what clients have read in a run that fails.
 #[doc(hidden)]
@@ -128,18 +127,18 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
 }
 
 /// Returns whether a workload is `convergence`, with any types.
-pub(crate) const fn is_convergence<W: Workload>() -> bool {
+pub const fn is_convergence<W: Workload>() -> bool {
     matches!(W::NAME.as_bytes(), b"convergence")
 }
 
 /// Returns the state in the response to a read, or `None` for another response.
-pub(crate) fn to_state(response: &dyn Payload) -> Option<Json> {
+pub fn to_state(response: &dyn Payload) -> Option<Json> {
     let mut body: Json = serde_json::from_str(&response.body()).ok()?;
     Some(body.get_mut("state")?.take())
 }
 
 /// Returns a state as a row of a report shows it.
-pub(crate) fn describe_view(state: &Json) -> String {
+pub fn describe_view(state: &Json) -> String {
     printable(&truncate_chars(&state.to_string(), MAX_VIEW_CHARS))
 }
 

@@ -22,7 +22,6 @@ pub mod sums;
 
 pub use figures::Figures;
 use ledger::Ledger;
-
 pub use rumormill_node::workload::counter::{
     Any, Counter, Deltas, Event, GCounter, Growing, PnCounter, Request, Response, Slot,
 };
@@ -88,9 +87,10 @@ impl<D: Deltas> Workload for Counter<D> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
     use crate::base::time::Span;
-    use std::collections::BTreeMap;
 
     fn draw_requests<D: Deltas>() -> Vec<Request> {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(100), ..Load::default() };

@@ -8,6 +8,7 @@
 //! Maelstrom counts a rejected request as a wrong echo; the strict verdict does not. Both ignore requests
 //! without a response.
 
+pub use rumormill_node::workload::echo::{Echo, Event, Request, Response};
 use serde::Serialize;
 
 use crate::base::id::{Members, NodeId};
@@ -22,8 +23,6 @@ use crate::workload::{
     Citation, Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
     RunFigures, Synopsis, Verdict, Workload,
 };
-
-pub use rumormill_node::workload::echo::{Echo, Event, Request, Response};
 
 /// Figures of an echo run.
 /// `valid` and `errors` are the figures that Maelstrom reports; `strict` holds additional counts.

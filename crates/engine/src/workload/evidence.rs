@@ -10,7 +10,7 @@ use crate::base::id::{ClientId, NodeId, by_name};
 use crate::base::time::Time;
 use crate::base::value::Value;
 
-/// What proves a problem. [`Summary::evidence_of`](crate::run::Summary::evidence_of) returns it.
+/// What proves a problem. `Summary::evidence_of` returns it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Evidence {
@@ -61,7 +61,7 @@ impl Evidence {
     /// Replaces the `index` of every cited operation, including those of the proof, by `numbers[index]`.
     /// Before the call, `index` is a position in the history. Afterwards it is the operation's number in
     /// traces.
-    pub(crate) fn renumber(&mut self, numbers: &[usize]) {
+    pub fn renumber(&mut self, numbers: &[usize]) {
         let of_proof = self.proof.iter_mut().flat_map(|proof| proof.operations_mut());
         for operation in self.operations.iter_mut().chain(of_proof) {
             operation.index = numbers[operation.index];
@@ -104,6 +104,26 @@ pub struct CitedOperation {
     pub outcome_text: String,
 }
 
+impl CitedOperation {
+    /// Returns an operation that has no outcome yet, and no texts.
+    #[doc(hidden)]
+    pub fn open(index: usize, client: ClientId, node: NodeId, invoked: Time) -> CitedOperation {
+        CitedOperation {
+            index,
+            client,
+            node,
+            is_final: false,
+            invoked,
+            completed: None,
+            outcome: OutcomeKind::Open,
+            request: None,
+            response: None,
+            request_text: String::new(),
+            outcome_text: String::new(),
+        }
+    }
+}
+
 /// An [`Outcome`](super::Outcome) without its data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -139,7 +159,7 @@ impl Proof {
         }
     }
 
-    pub(crate) fn operations_mut(&mut self) -> &mut Vec<CitedOperation> {
+    pub fn operations_mut(&mut self) -> &mut Vec<CitedOperation> {
         match self {
             Proof::Linearizability(proof) => &mut proof.operations,
             Proof::Cycle(proof) => &mut proof.operations,

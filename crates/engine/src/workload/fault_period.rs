@@ -90,7 +90,7 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
 }
 
 /// Returns the time until which nothing has disturbed the nodes or their messages.
-pub(crate) fn find_first_disturbance(context: &RunContext<'_>) -> Time {
+pub fn find_first_disturbance(context: &RunContext<'_>) -> Time {
     if context.fault_log.has_unreliable_network() {
         return Time::ZERO;
     }

@@ -2,6 +2,10 @@
 //!
 //! It equals broadcast except for the names of the messages, and has the same judge and figures.
 
+pub use rumormill_node::workload::g_set::{GSet, Request, Response};
+
+pub use super::deliveries::Event;
+pub use super::set_figures::Figures;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::{Value, ValueList};
@@ -13,11 +17,6 @@ use crate::workload::set_figures;
 use crate::workload::{
     EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
-
-pub use super::deliveries::Event;
-pub use super::set_figures::Figures;
-
-pub use rumormill_node::workload::g_set::{GSet, Request, Response};
 
 impl Workload for GSet {
     const IS_IN_MAELSTROM: bool = true;

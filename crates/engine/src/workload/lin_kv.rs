@@ -25,7 +25,6 @@ mod proof;
 pub(super) mod register;
 
 pub use figures::Figures;
-
 pub use rumormill_node::workload::lin_kv::{Event, LinKv, Request, Response};
 
 impl Workload for LinKv {

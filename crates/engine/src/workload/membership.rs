@@ -21,14 +21,12 @@ mod detection;
 mod listing;
 mod liveness;
 
+use agreement::Agreement;
 pub use beliefs::Log;
 pub use config::Config;
-
-use agreement::Agreement;
 pub use detection::TERMS;
 use detection::{Detection, FIGURES};
 use liveness::NodeLiveness;
-
 pub use rumormill_node::workload::membership::{Event, Listed, Membership, Request, Response};
 
 /// Figures in Maelstrom's style.

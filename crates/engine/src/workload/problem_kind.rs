@@ -85,7 +85,7 @@ impl ProblemKind {
     }
 
     /// Returns whether a replica lacks what a client has written, or replicas differ.
-    pub(crate) fn is_missing_data(self) -> bool {
+    pub fn is_missing_data(self) -> bool {
         use ProblemKind::*;
         matches!(
             self,
@@ -94,7 +94,7 @@ impl ProblemKind {
     }
 
     /// Returns whether a node has not served a final request.
-    pub(crate) fn is_missing_answer(self) -> bool {
+    pub fn is_missing_answer(self) -> bool {
         matches!(
             self,
             Self::Silent | Self::NoFinalAnswer | Self::NoFinalWrite | Self::NoMemberList | Self::Refuses
@@ -107,7 +107,7 @@ impl ProblemKind {
     }
 }
 
-/// The parts of a [fingerprint](crate::run::Summary::fingerprint). `Display` writes its stored form.
+/// The parts of a fingerprint. `Display` writes its stored form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fingerprint<'a> {
     /// The judge passes the run, but the run misses the bound on this figure.

@@ -18,27 +18,27 @@ const MAX_TYPES: usize = 32;
 pub struct RecoveryPlan<Q, A> {
     /// Requests for every node, which together read all that clients have written.
     /// Empty if the final request has done that.
-    pub(crate) reads: Vec<Q>,
+    pub reads: Vec<Q>,
     /// Returns the write for the attempt with this number.
     /// An earlier attempt may have taken effect, so its value is not used again.
-    pub(crate) write: Option<Box<dyn Fn(i64) -> Q>>,
+    pub write: Option<Box<dyn Fn(i64) -> Q>>,
     /// The request that reads what `write` has written.
-    pub(crate) read_back: Option<Q>,
+    pub read_back: Option<Q>,
     /// The types of requests that the load has sent, and that the reads and the write may not include.
-    pub(crate) further_types: Vec<RequestType<Q, A>>,
+    pub further_types: Vec<RequestType<Q, A>>,
     /// Whether those repeat requests of the load, which a correct node need not survive.
-    pub(crate) has_duplicates: bool,
+    pub has_duplicates: bool,
     /// Whether all nodes of a correct cluster may refuse these requests. Only the comparison with a new
     /// cluster then shows whether they should serve.
-    pub(crate) may_be_refused: bool,
+    pub may_be_refused: bool,
     /// Only for a judge that accepts stale reads.
     /// The reads are repeated for as long as this finds a write that they lack.
-    pub(crate) find_lost_write: Option<LossFinder<Q, A>>,
+    pub find_lost_write: Option<LossFinder<Q, A>>,
     /// Whether the verdict rests on these requests, so that the run has none if the judge gives up on them.
-    pub(crate) needs_verdict: bool,
+    pub needs_verdict: bool,
     /// Whether the events that follow the write are judged, if the nodes emit any.
     /// The write is repeated for as long as the judge waits for an event.
-    pub(crate) is_judged_by_events: bool,
+    pub is_judged_by_events: bool,
 }
 
 /// Returns a write that was sent from this time on and acknowledged, if no final read of the history shows
@@ -49,18 +49,18 @@ pub(crate) type LossFinder<Q, A> = fn(&[Entry<Q, A>], Time) -> Option<LostWrite>
 type RequestMaker<Q, A> = Box<dyn Fn(&[Entry<Q, A>], i64) -> Q>;
 
 /// An acknowledged write that no node shows.
-pub(crate) struct LostWrite {
+pub struct LostWrite {
     /// The node that has acknowledged it.
-    pub(crate) node: NodeId,
-    pub(crate) problem: Problem,
-    pub(crate) citation: Citation,
+    pub node: NodeId,
+    pub problem: Problem,
+    pub citation: Citation,
 }
 
 /// A type of request that a cluster must serve in the end, if a new one does.
-pub(crate) struct RequestType<Q, A> {
+pub struct RequestType<Q, A> {
     /// As [`Workload::function`] returns it.
-    pub(crate) name: &'static str,
-    pub(crate) to_request: RequestMaker<Q, A>,
+    pub name: &'static str,
+    pub to_request: RequestMaker<Q, A>,
 }
 
 impl<Q: Clone + 'static, A> RequestType<Q, A> {

@@ -6,6 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use rumormill_node::workload::replicated_log::{Event, Proposals, ReplicatedLog, Request, Response};
+
 use super::lin_kv::LinKv;
 use super::load::Load;
 use super::problem_kind::ProblemKind;
@@ -19,8 +21,6 @@ use crate::base::rng::Key;
 use crate::base::rounded::format_time;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
-
-pub use rumormill_node::workload::replicated_log::{Event, Proposals, ReplicatedLog, Request, Response};
 
 type Proposal = EntryOf<ReplicatedLog>;
 

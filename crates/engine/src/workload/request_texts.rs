@@ -11,7 +11,7 @@ use super::txn::{ListAppend, RwRegister};
 use crate::node::wire::decode;
 
 /// A workload's [`describe_request`](Workload::describe_request), for a JSON body.
-pub(crate) type DescribeRequest = fn(&str) -> Option<String>;
+pub type DescribeRequest = fn(&str) -> Option<String>;
 
 /// The built-in workloads that have words for their requests.
 const WORDINGS: &[DescribeRequest] =
@@ -20,7 +20,7 @@ const WORDINGS: &[DescribeRequest] =
 /// Finds the function that described the `cited` requests, so that other requests can be described alike.
 /// Evidence does not name its workload, so this tries the built-in ones, and takes the first that gives the
 /// stored text for some cited request. Returns `None` if none does.
-pub(crate) fn find_wording(cited: &[CitedOperation]) -> Option<DescribeRequest> {
+pub fn find_wording(cited: &[CitedOperation]) -> Option<DescribeRequest> {
     WORDINGS.iter().copied().find(|wording| cited.iter().any(|operation| reproduces(*wording, operation)))
 }
 

@@ -12,12 +12,12 @@ pub struct RunFigures<'a> {
     /// The figures of the run as lines of `--verbose`, each with a label and a text.
     pub rows: &'a [(&'static str, String)],
     /// Number of requests that were refused, or got no answer.
-    pub(crate) unsuccessful: u64,
-    pub(crate) metrics: &'a [(Figure, Metric)],
-    pub(crate) node_count: u32,
+    pub unsuccessful: u64,
+    pub metrics: &'a [(Figure, Metric)],
+    pub node_count: u32,
     /// The role of those nodes, if the system has other nodes, too.
-    pub(crate) served_role: Option<&'static str>,
-    pub(crate) has_permanent_outage: bool,
+    pub served_role: Option<&'static str>,
+    pub has_permanent_outage: bool,
 }
 
 impl RunFigures<'_> {

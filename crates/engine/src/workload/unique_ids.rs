@@ -6,6 +6,7 @@
 
 use std::cmp::{Ordering, Reverse};
 
+pub use rumormill_node::workload::unique_ids::{Event, Request, Response, UniqueIds};
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -22,8 +23,6 @@ use crate::workload::{
     Citation, EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite,
     RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
-
-pub use rumormill_node::workload::unique_ids::{Event, Request, Response, UniqueIds};
 
 /// Figures of a unique-ids run, under Jepsen's names.
 #[derive(Clone, Debug, Serialize)]

@@ -268,8 +268,9 @@ fn delivery_matrix(fanout: usize, loss: f64) -> Vec<f64> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     /// Returns the distribution after one sender, starting from u uninformed nodes.
     fn row(candidates: u64, fanout: u64, loss: f64, u: usize) -> Vec<f64> {

@@ -37,14 +37,13 @@ mod reboot;
 mod resolver;
 mod stand_ins;
 
-pub(crate) use rumormill_node::node::volume::{Inode, NameChange, SizeChange, SyncTarget, WHOLE_FILE};
-
 pub use copies::KeptDisks;
 pub(crate) use disk::Disk;
 pub use full::SpaceFault;
 pub(crate) use log_text::MAX_LOG_BYTES;
 pub(crate) use lower_layer::with_rights;
 pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
+pub(crate) use rumormill_node::node::volume::{Inode, NameChange, SizeChange, SyncTarget, WHOLE_FILE};
 pub(crate) use stand_ins::{CONTROL_GROUPS, StandIns};
 
 /// Maximum number of crashes whose losses a report lists.

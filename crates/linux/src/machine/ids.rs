@@ -198,8 +198,9 @@ pub(crate) fn parent_of(process: i32) -> Option<i32> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use rumormill_node::base::id::NodeId;
+
+    use super::*;
 
     fn ids(node: u32, restart_count: u32) -> Ids {
         Ids::new(Incarnation { seed: 7, restart_count, ..Incarnation::first(NodeId(node)) }, 100)

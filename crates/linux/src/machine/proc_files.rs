@@ -222,9 +222,10 @@ pub(crate) fn count_whole_entries(entries: &[u8], capacity: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use rumormill_node::base::id::NodeId;
+
     use super::*;
     use crate::Incarnation;
-    use rumormill_node::base::id::NodeId;
 
     #[test]
     fn only_ids_of_processes_and_threads_are_translated_in_paths() {

@@ -14,7 +14,6 @@ use super::futex_calls::wake_changed_futexes;
 use super::jobs::report_job_change;
 use super::locks::{release_robust_mutexes, release_robust_mutexes_of_process};
 use super::queues::{Action, ThreadId, WaitKind, fail};
-
 use crate::ptrace::memory::Memory;
 use crate::ptrace::tracee::{TraceStop, Tracee};
 use crate::system::proc::list_threads;

@@ -10,6 +10,11 @@ use crate::base::byte_size::ByteSize;
 mod absent;
 pub mod order;
 
+#[cfg(not(feature = "fs"))]
+use absent::Settings;
+#[cfg(not(feature = "fs"))]
+pub use absent::{FileDisk, Root, Scope, count_calls, enter, has_disk_waiters, wait_for_calls, wake_tasks};
+
 #[cfg(feature = "fs")]
 pub use super::fs::{
     calls::{Call, CallNote, CallTiming},
@@ -24,10 +29,6 @@ pub use super::fs::{
 };
 #[cfg(feature = "fs")]
 use super::{fs::settings::Settings, machine_settings::DiskModel};
-#[cfg(not(feature = "fs"))]
-use absent::Settings;
-#[cfg(not(feature = "fs"))]
-pub use absent::{FileDisk, Root, Scope, count_calls, enter, has_disk_waiters, wait_for_calls, wake_tasks};
 
 /// The `error` of the operation that a node would have made next, had it not gone down.
 pub const PREVENTED: &str = "ECANCELED";

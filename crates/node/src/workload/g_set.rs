@@ -2,10 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+pub use super::broadcast::Event;
 use crate::base::value::{Value, ValueList};
 use crate::node::Interface;
-
-pub use super::broadcast::Event;
 
 /// The g-set workload.
 #[derive(Clone, Copy, Debug)]

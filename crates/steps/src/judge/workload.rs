@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::panic::Location;
-
 use std::sync::Arc;
 
 use rumormill_engine::scenario::Scenario;

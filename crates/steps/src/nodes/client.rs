@@ -7,7 +7,6 @@ use std::panic::Location;
 use std::rc::Rc;
 use std::time::Duration;
 
-use rumormill_engine::run::judging::claims::{Attempts, counts_as_served};
 use rumormill_engine::watch::descriptions::payload_type;
 use rumormill_node::base::rounded::format_span;
 use rumormill_node::node::adapters::SLOW_CLIENTS;
@@ -16,6 +15,7 @@ use rumormill_node::node::{ErrorCode, Rejection, RequestOf, ResponseOf};
 use rumormill_node::rng::Key;
 use rumormill_node::time::{Span, Time};
 use rumormill_node::{Node, NodeId};
+use rumormill_search::judging::claims::{Attempts, counts_as_served};
 
 use super::executor::{Executor, TaskState, sleep, timeout, wait_for};
 use crate::call_counts::count_call;

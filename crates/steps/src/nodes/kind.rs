@@ -1,6 +1,5 @@
 //! A test of nodes as the driver sees it. It has no type of node, so it is compiled once.
 
-use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::allowance::{Allowance, Budget};
 use rumormill_harness::output::print_note;
@@ -9,6 +8,7 @@ use rumormill_harness::replay_request::ReplayRequest;
 use rumormill_harness::thread_pool::run_on_worker;
 use rumormill_node::node::upgrade::RUNS_NEW_VERSION;
 use rumormill_node::rng::Key;
+use rumormill_search::reduction::FailingRun;
 
 use super::remedies::describe_remedies;
 use super::scenarios::{apply_claims, draft, to_counting, to_plan, write_copy_counts};

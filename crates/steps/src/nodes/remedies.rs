@@ -1,10 +1,10 @@
 //! Finds the calls that would excuse the failure of a test of nodes. The engine adds those that concern
 //! clocks, power losses and slow repairs.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::cures::{is_clean, with_longer_warmup};
 use rumormill_engine::scenario::Scenario;
 use rumormill_harness::thread_pool::lock;
+use rumormill_search::Protocol;
+use rumormill_search::cures::{is_clean, with_longer_warmup};
 
 use super::session::NodeSession;
 use crate::Promise;

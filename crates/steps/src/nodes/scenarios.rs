@@ -3,12 +3,6 @@
 //! A step may ask any node, so its outcomes do not show how long a failover takes. As for hosts, the seeds
 //! have several paces instead. A built-in workload lets the engine measure the nodes.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::Scenarios;
-use rumormill_engine::run::search::plan::focused_runs::FocusedRuns;
-use rumormill_engine::run::search::plan::loads::find_open_settings;
-use rumormill_engine::run::search::protocol::role_names::with_role_names;
-use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, Item, Raw, ScenarioError};
 use rumormill_engine::scenario::expect::Expect;
@@ -23,6 +17,12 @@ use rumormill_engine::workload::load::Load;
 use rumormill_node::base::id::NodeSet;
 use rumormill_node::base::topology::Topology;
 use rumormill_node::time::{Span, Time};
+use rumormill_search::Protocol;
+use rumormill_search::plan::Scenarios;
+use rumormill_search::plan::focused_runs::FocusedRuns;
+use rumormill_search::plan::loads::find_open_settings;
+use rumormill_search::protocol::role_names::with_role_names;
+use rumormill_search::walks::{IdleCost, OpenSettings};
 
 use super::session::{NodeSession, RunSettings};
 use crate::Fault;

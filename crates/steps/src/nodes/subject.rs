@@ -5,8 +5,6 @@
 
 use std::sync::Arc;
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::execution::build::NodeSubject;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Item, Raw, ScenarioError};
 use rumormill_engine::scenario::source::NodeSource;
@@ -17,6 +15,8 @@ use rumormill_node::Node;
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_node::node::{Interface as _, Invariants, View};
+use rumormill_search::Protocol;
+use rumormill_search::execution::build::NodeSubject;
 
 use super::Describe;
 use super::convergence::{Convergence, Copies, NodeValues};

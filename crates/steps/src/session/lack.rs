@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use rumormill_engine::run::judging::claims::{Attempts, describe_unserved_type};
 use rumormill_engine::workload::Problem;
 use rumormill_harness::thread_pool::lock;
+use rumormill_search::judging::claims::{Attempts, describe_unserved_type};
 
 use super::Session;
 use super::step_counts::RareStep;

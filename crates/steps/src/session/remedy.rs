@@ -1,11 +1,11 @@
 //! The calls with which a test says that an error is expected, and the trial that shows whether one works.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::cures::is_clean;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::variation::set_setting;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
+use rumormill_search::Protocol;
+use rumormill_search::cures::is_clean;
 use serde::{Deserialize, Serialize};
 
 use super::Session;

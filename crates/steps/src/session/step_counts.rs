@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::run::judging::claims::Attempts;
 use rumormill_node::base::text::format_count;
+use rumormill_search::judging::claims::Attempts;
 
 use crate::judge::workload::{Event, Reading, TimedCall};
 

@@ -2,9 +2,23 @@
 
 use std::ops::Range;
 
+use rumormill_engine::base::text::{format_count, printable};
+use rumormill_engine::node::Node;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::variation::with_random_rare_paths;
+use rumormill_engine::workload::{Verdict, Workload};
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_node::node::ambient::AmbientKind;
+use rumormill_search::determinism::check_scenario;
+use rumormill_search::explicit::explicit;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::summary::{count_forgiven, is_failure};
+use rumormill_search::judging::warnings::groups::list_counted;
+use rumormill_search::protocol::{Protocol, of, read};
+use rumormill_search::reduction::FailingRun;
+use rumormill_search::tally::{CountedRun, Tally};
+use rumormill_search::unknown_runs::UnknownCause;
 
 use super::cluster::or_panic;
 use super::durable::assert_durable;
@@ -15,20 +29,6 @@ use super::test_failure::{
     FailureMessage, describe_failure, describe_unknown, describe_verdict, type_in_code,
 };
 use super::totals::RunTotals;
-use rumormill_engine::base::text::{format_count, printable};
-use rumormill_engine::node::Node;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::summary::{count_forgiven, is_failure};
-use rumormill_engine::run::judging::warnings::groups::list_counted;
-use rumormill_engine::run::search::determinism::check_scenario;
-use rumormill_engine::run::search::explicit::explicit;
-use rumormill_engine::run::search::protocol::{Protocol, of, read};
-use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::search::tally::{CountedRun, Tally};
-use rumormill_engine::run::search::unknown_runs::UnknownCause;
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::variation::with_random_rare_paths;
-use rumormill_engine::workload::{Verdict, Workload};
 
 /// Runs a scenario with each of the seeds, and asserts that no run fails or misses a bound in `expect`.
 /// Each seed also draws the [rare paths](rumormill_engine::node::Context::rare_path) of its run.

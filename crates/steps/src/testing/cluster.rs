@@ -34,12 +34,12 @@ use rumormill_engine::base::text::kebab;
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::log::LogQueue;
 use rumormill_engine::node::{LogLine, Node, RequestOf, ResponseOf, View};
-use rumormill_engine::run::execution::build::NodeSubject;
-use rumormill_engine::run::execution::supervision::Supervision;
-use rumormill_engine::run::search::protocol::{MissingDurable, of, read};
 use rumormill_engine::scenario::{MAX_NODES, Scenario};
 use rumormill_engine::sim::{Digest, Setup, Sim};
 use rumormill_engine::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, Workload};
+use rumormill_search::execution::build::NodeSubject;
+use rumormill_search::execution::supervision::Supervision;
+use rumormill_search::protocol::{MissingDurable, of, read};
 
 pub(super) mod builder;
 mod faults;
@@ -406,12 +406,13 @@ pub struct ConditionNotMet {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use rumormill_engine::base::value::Value;
     use rumormill_engine::protocol::gossip::Gossip;
     use rumormill_engine::sim::{Observer, TraceEvent};
     use rumormill_engine::workload::Verdict;
     use rumormill_engine::workload::broadcast::{Request, Response};
+
+    use super::*;
 
     fn has_value(node: &Gossip) -> bool {
         node.durable().contains(&Value::from(42))

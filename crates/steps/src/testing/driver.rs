@@ -3,10 +3,6 @@
 //!
 //! A rule that holds for tests is written here. A [`TestKind`] supplies only what differs.
 
-use rumormill_engine::run::judging::summary::is_failure;
-use rumormill_engine::run::search::cures::find_cure_of_unserved;
-use rumormill_engine::run::search::known_failures::{KnownFailure, isolate_further_failure};
-use rumormill_engine::run::search::reduction::{FailingRun, ReductionStage, StageLimit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::{Allowance, Budget};
@@ -15,6 +11,10 @@ use rumormill_harness::panics::QuietThread;
 use rumormill_harness::secret_variables::print_masked_note;
 use rumormill_harness::thread_pool::{lock, run_on_worker};
 use rumormill_node::base::text::{format_count, printable};
+use rumormill_search::cures::find_cure_of_unserved;
+use rumormill_search::judging::summary::is_failure;
+use rumormill_search::known_failures::{KnownFailure, isolate_further_failure};
+use rumormill_search::reduction::{FailingRun, ReductionStage, StageLimit};
 
 use super::examination::{Examination, ReportedFailure, limit_by_budget};
 use super::replay::TestMode;

@@ -1,9 +1,10 @@
 //! The check that the nodes of a test have a method for their durable state.
 
-use super::cluster::or_panic;
-use rumormill_engine::run::search::protocol::missing_durable::check_durable;
-use rumormill_engine::run::search::protocol::{MissingDurable, Protocol};
 use rumormill_engine::scenario::Scenario;
+use rumormill_search::protocol::missing_durable::check_durable;
+use rumormill_search::protocol::{MissingDurable, Protocol};
+
+use super::cluster::or_panic;
 
 /// Panics if a run of the scenario may need a method that is missing.
 /// Otherwise prints a warning for each such method, and returns them.

@@ -6,21 +6,21 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_harness::allowance::Allowance;
-use rumormill_harness::failure_file::write_at_once;
-use rumormill_harness::supervision::unreported::UnreportedFailure;
-
-use super::test_failure::{FailureMessage, describe_failure_while, explain, to_text};
-use super::unshrunk_file::{UnshrunkFile, remove_saved, to_note_path};
 use rumormill_engine::base::text::printable;
-use rumormill_engine::run::search::finding::Finding;
-use rumormill_engine::run::search::known_failures::KnownFailure;
-use rumormill_engine::run::search::protocol::Protocol;
-use rumormill_engine::run::search::reduction::{FailingRun, Reduction, ReductionStage, StageLimit};
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
 use rumormill_engine::scenario::traits::{save_for_test, to_failure_folder};
 use rumormill_engine::workload::Verdict;
+use rumormill_harness::allowance::Allowance;
+use rumormill_harness::failure_file::write_at_once;
 use rumormill_harness::secret_variables::print_masked_note;
+use rumormill_harness::supervision::unreported::UnreportedFailure;
+use rumormill_search::finding::Finding;
+use rumormill_search::known_failures::KnownFailure;
+use rumormill_search::protocol::Protocol;
+use rumormill_search::reduction::{FailingRun, Reduction, ReductionStage, StageLimit};
+
+use super::test_failure::{FailureMessage, describe_failure_while, explain, to_text};
+use super::unshrunk_file::{UnshrunkFile, remove_saved, to_note_path};
 
 const CUT_SHORT: &str = "shrinking was cut short, so not all of this run may be needed";
 

@@ -1,9 +1,9 @@
 //! What a test says although it passes.
 
 use rumormill_engine::base::text::printable;
-use rumormill_engine::run::judging::warnings::groups::WarningGroup;
-use rumormill_engine::run::judging::warnings::is_about_differing_runs;
-use rumormill_engine::run::search::tally::Tally;
+use rumormill_search::judging::warnings::groups::WarningGroup;
+use rumormill_search::judging::warnings::is_about_differing_runs;
+use rumormill_search::tally::Tally;
 
 /// Returns a line for each warning of a tally, one for each of the `others`, and one for what was forgiven.
 /// Each begins with a line break. `noun` is the word for a run.

@@ -6,6 +6,12 @@
 use std::num::NonZeroU64;
 use std::path::Path;
 
+use rumormill_engine::base::text::{format_count, printable};
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::traits::to_failure_folder;
+use rumormill_engine::watch::breakpoint::Breakpoint;
+use rumormill_engine::workload::Verdict;
 use rumormill_harness::debugger::{has_stopped_in_debugger, stop_in_debugger};
 use rumormill_harness::failure_file::{FailureFile, format_path, write_at_once};
 use rumormill_harness::output::print_note;
@@ -13,21 +19,15 @@ use rumormill_harness::panics::QuietThread;
 use rumormill_harness::replay_request::{
     REPLAY_VARIABLE, ReplayRequest, demand_taker, format_replay_row, take_file,
 };
+use rumormill_harness::secret_variables::mask_text;
+use rumormill_search::judging::summary::is_failure;
+use rumormill_search::protocol::role_names::show_role_names;
+use rumormill_search::protocol::{Protocol, read};
+use rumormill_search::retest::expect_pass;
 
 use super::cluster::or_panic;
 use super::test_failure::describe_verdict;
 use super::whole_run::{WholeRun, find_run_folder, record_whole_run};
-use rumormill_engine::base::text::{format_count, printable};
-use rumormill_engine::run::judging::summary::is_failure;
-use rumormill_engine::run::search::protocol::role_names::show_role_names;
-use rumormill_engine::run::search::protocol::{Protocol, read};
-use rumormill_engine::run::search::retest::expect_pass;
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::document::Document;
-use rumormill_engine::scenario::traits::to_failure_folder;
-use rumormill_engine::watch::breakpoint::Breakpoint;
-use rumormill_engine::workload::Verdict;
-use rumormill_harness::secret_variables::mask_text;
 
 /// What a test does after [`replay_or_skip`] has returned.
 #[derive(Clone, Copy, PartialEq, Eq)]

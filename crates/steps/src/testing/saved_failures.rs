@@ -3,30 +3,30 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use rumormill_engine::base::text::{format_count, printable};
+use rumormill_engine::node::Node;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::file::ScenarioFile;
+use rumormill_engine::workload::{Verdict, Workload};
 use rumormill_harness::failure_file::{FOLDER, REGRESS, VIEW, format_commands, to_node_folder};
 use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::replay_request::{ReplayRequest, format_replay_row};
 use rumormill_harness::thread_pool::{core_count, run_in_order, run_on_worker};
+use rumormill_search::finding::Finding;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::summary::is_failure;
+use rumormill_search::outdated::{explain_outdated, may_be_harmless};
+use rumormill_search::protocol::{Protocol, of, read_file};
+use rumormill_search::retest::{AnsweredRun, Effort, Trial, TrialVerdict, expect_pass, retest};
+use rumormill_search::shrink::{lacks_receivers, with_all_nodes};
 
 use super::cluster::or_panic;
 use super::durable::assert_durable;
 use super::replay::{TestMode, replay_or_skip, replay_or_skip_folder, save_for_replay};
 use super::test_failure::{describe_verdict, explain, save_file, to_text, to_title};
-use rumormill_engine::base::text::{format_count, printable};
-use rumormill_engine::node::Node;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::summary::is_failure;
-use rumormill_engine::run::search::finding::Finding;
-use rumormill_engine::run::search::outdated::{explain_outdated, may_be_harmless};
-use rumormill_engine::run::search::protocol::{Protocol, of, read_file};
-use rumormill_engine::run::search::retest::{AnsweredRun, Effort, Trial, TrialVerdict, expect_pass, retest};
-use rumormill_engine::run::search::shrink::{lacks_receivers, with_all_nodes};
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::document::{Document, ScenarioError};
-use rumormill_engine::scenario::file::ScenarioFile;
-use rumormill_engine::workload::{Verdict, Workload};
 
 const CANNOT_RUN: &str = "UNKNOWN  The saved failure cannot be run any more";
 
@@ -290,8 +290,8 @@ fn to_pass(protocol: &dyn Protocol, document: &Document, scenario: &Scenario, su
 
 #[cfg(test)]
 mod tests {
-    use rumormill_engine::run::of;
     use rumormill_protocols::echo::Echoer;
+    use rumormill_search::of;
 
     use super::*;
 

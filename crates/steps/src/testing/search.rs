@@ -4,15 +4,6 @@
 use std::ops::ControlFlow;
 use std::sync::{Mutex, OnceLock};
 
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::warnings::groups::Addition;
-use rumormill_engine::run::search::determinism::check_scenario;
-use rumormill_engine::run::search::plan::omissions::omits_many_keys;
-use rumormill_engine::run::search::plan::{Plan, Scenarios};
-use rumormill_engine::run::search::protocol::Protocol;
-use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::search::retest::expect_pass;
-use rumormill_engine::run::search::walks::{OpenSettings, SMALL_BATCH_COUNT};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::expect::Expect;
 use rumormill_engine::workload::Verdict;
@@ -24,6 +15,15 @@ use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::{core_count, lock, run_on_worker};
 use rumormill_harness::variables::draw_first_seed;
 use rumormill_node::node::ambient::AmbientKind;
+use rumormill_search::determinism::check_scenario;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::warnings::groups::Addition;
+use rumormill_search::plan::omissions::omits_many_keys;
+use rumormill_search::plan::{Plan, Scenarios};
+use rumormill_search::protocol::Protocol;
+use rumormill_search::reduction::FailingRun;
+use rumormill_search::retest::expect_pass;
+use rumormill_search::walks::{OpenSettings, SMALL_BATCH_COUNT};
 
 use super::cluster::or_panic;
 

@@ -5,11 +5,6 @@ use std::sync::atomic::AtomicBool;
 
 use rumormill_engine::base::text::{format_count, printable};
 use rumormill_engine::node::Node;
-use rumormill_engine::run::search::explicit::explicit_schedule;
-use rumormill_engine::run::search::plan::loads::find_open_settings;
-use rumormill_engine::run::search::plan::variety::{OpenCluster, describe_clusters};
-use rumormill_engine::run::search::protocol::of;
-use rumormill_engine::run::search::reduction::{FailingRun, StageLimit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::workload::{FaultClass, Workload};
@@ -18,6 +13,11 @@ use rumormill_harness::output::print_note;
 use rumormill_harness::overflow_checks;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
+use rumormill_search::explicit::explicit_schedule;
+use rumormill_search::plan::loads::find_open_settings;
+use rumormill_search::plan::variety::{OpenCluster, describe_clusters};
+use rumormill_search::protocol::of;
+use rumormill_search::reduction::{FailingRun, StageLimit};
 
 use super::cluster::or_panic;
 use super::driver::{Conclusion, Pass, TestError, TestKind, check};
@@ -231,9 +231,10 @@ impl TestKind for ScenarioTest<'_> {
 mod tests {
     use std::time::Duration;
 
+    use rumormill_engine::protocol::gossip::Gossip;
+
     use super::*;
     use crate::testing::driver::describe_pass;
-    use rumormill_engine::protocol::gossip::Gossip;
 
     fn describe(storms: &Storms) -> String {
         describe_pass(&storms.search, &storms.to_pass(), Default::default())

@@ -6,37 +6,37 @@
 
 use std::fmt;
 
-use rumormill_harness::failure_file::{FailureFile, REGRESS, REPLAY, VIEW, to_node_folder, to_test_folder};
-use rumormill_harness::panics::{QuietThread, list_callers_of_described_panic};
-use rumormill_harness::replay_request::format_replay_row;
-
-use super::replay::save_for_replay;
-use super::whole_run::write_whole_run;
-use crate::plan::END_OF_RUN;
+use rumormill_diagram::selection::{Focus, Timeline};
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_engine::base::text::{printable, truncate_chars};
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::Node;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::silence::list_waiting_rows;
-use rumormill_engine::run::search::advice::list_advice;
-use rumormill_engine::run::search::cures::list_cures;
-use rumormill_engine::run::search::finding::Finding;
-use rumormill_engine::run::search::passing_runs::{add_neighbours, run_with_timeline};
-use rumormill_engine::run::search::protocol::Protocol;
-use rumormill_engine::run::search::protocol::role_names::show_role_names;
-use rumormill_engine::run::search::quotes::RunQuotes;
-use rumormill_engine::run::search::reduction::Reduction;
-use rumormill_engine::run::search::shrink::End;
-use rumormill_engine::run::search::unknown_runs::UNKNOWN_FOLDER;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
 use rumormill_engine::scenario::test_source::to_regression_test;
-use rumormill_engine::watch::selection::{Focus, Timeline};
-use rumormill_engine::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_engine::workload::convergence::VIEW_LABEL;
 use rumormill_engine::workload::problem_kind::{Fingerprint, ProblemKind};
 use rumormill_engine::workload::problem_titles::to_file_title;
 use rumormill_engine::workload::{Evidence, Metric, Verdict};
+use rumormill_harness::failure_file::{FailureFile, REGRESS, REPLAY, VIEW, to_node_folder, to_test_folder};
+use rumormill_harness::panics::{QuietThread, list_callers_of_described_panic};
+use rumormill_harness::replay_request::format_replay_row;
+use rumormill_search::advice::list_advice;
+use rumormill_search::cures::list_cures;
+use rumormill_search::finding::Finding;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::silence::list_waiting_rows;
+use rumormill_search::passing_runs::{add_neighbours, run_with_timeline};
+use rumormill_search::protocol::Protocol;
+use rumormill_search::protocol::role_names::show_role_names;
+use rumormill_search::quotes::RunQuotes;
+use rumormill_search::reduction::Reduction;
+use rumormill_search::shrink::End;
+use rumormill_search::unknown_runs::UNKNOWN_FOLDER;
+
+use super::replay::save_for_replay;
+use super::whole_run::write_whole_run;
+use crate::plan::END_OF_RUN;
 
 /// Maximum length of the text of a problem, in characters.
 const MAX_PROBLEM_CHARS: usize = 600;

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use rumormill_engine::base::text::{format_count, format_thousands, printable};
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::claims::Claims;
-use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
-use rumormill_engine::run::search::walks::WalkReach;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::group::FaultGroup;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::claims::Claims;
+use rumormill_search::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_search::walks::WalkReach;
 
 use crate::plan::END_OF_RUN;
 

@@ -2,16 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_harness::failure_file::write_at_once;
-
-use super::test_failure::{to_text, to_title};
-use super::whole_run::to_run_path;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::search::finding::to_found_run;
-use rumormill_engine::run::search::protocol::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::traits::to_failure_folder;
+use rumormill_harness::failure_file::write_at_once;
+use rumormill_search::finding::to_found_run;
+use rumormill_search::judging::Summary;
+use rumormill_search::protocol::Protocol;
+
+use super::test_failure::{to_text, to_title};
+use super::whole_run::to_run_path;
 
 /// A saved failure that a smaller one will replace. Dropping it removes the file, except during a panic.
 #[derive(Debug)]

@@ -5,28 +5,28 @@ use std::cell::RefCell;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_harness::failure_file::{format_path, write_at_once};
-use rumormill_harness::panics::QuietThread;
-use rumormill_node::base::id::labels::NodeLabels;
-use serde_json::json;
-
-use super::test_failure::describe_verdict;
+use rumormill_diagram::capture::{Capture, CaptureFile};
+use rumormill_diagram::transcript::{Transcript, Window};
 use rumormill_engine::base::hash::hash_of;
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::text::printable;
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::inspection::InspectedState;
-use rumormill_engine::run::execution::trace_header::new_tracer;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::search::protocol::Protocol;
-use rumormill_engine::run::search::protocol::options::{RunOptions, additions_of};
-use rumormill_engine::run::search::protocol::role_names::show_role_names;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::{MultiObserver, Observer, TraceEvent};
 use rumormill_engine::watch::breakpoint::Breakpoint;
-use rumormill_engine::watch::capture::{Capture, CaptureFile};
-use rumormill_engine::watch::transcript::{Transcript, Window};
+use rumormill_harness::failure_file::{format_path, write_at_once};
+use rumormill_harness::panics::QuietThread;
 use rumormill_harness::secret_variables::mask_bytes;
+use rumormill_node::base::id::labels::NodeLabels;
+use rumormill_search::execution::trace_header::new_tracer;
+use rumormill_search::judging::Summary;
+use rumormill_search::protocol::Protocol;
+use rumormill_search::protocol::options::{RunOptions, additions_of};
+use rumormill_search::protocol::role_names::show_role_names;
+use serde_json::json;
+
+use super::test_failure::describe_verdict;
 
 /// Maximum size of each file, in megabytes. A longer run is cut.
 const MAX_FILE_MEGABYTES: usize = 20;

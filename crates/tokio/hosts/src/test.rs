@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use rumormill_engine::scenario::Date;
 use rumormill_steps::names::assert_plain;
-
 use rumormill_steps::session::ChannelPromise;
 
 use crate::script::{ScriptPlan, ScriptState};

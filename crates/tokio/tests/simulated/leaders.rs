@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use rumormill::run::{of, read};
-use rumormill_engine::run::search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
 use rumormill_node::workload::echo;
+use rumormill_search::walks::{OpenSettings, SMALL_BATCH_COUNT, Walks};
 use rumormill_tokio::prelude::*;
 use rumormill_tokio::{ByteStream, RequestOf, ResponseOf};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -9,9 +9,9 @@ use rumormill::explore::{Bounds, Class, ExploreResults};
 use rumormill::run::{Protocol, read};
 use rumormill::scenario::Scenario;
 use rumormill::workload::Verdict;
-use rumormill_engine::run::explore::{Explorer, PARTS, base};
-use rumormill_engine::run::no_disk_left;
 use rumormill_node::base::text::format_thousands;
+use rumormill_search::explore::{Explorer, PARTS, base};
+use rumormill_search::no_disk_left;
 
 use crate::pages::Scale;
 

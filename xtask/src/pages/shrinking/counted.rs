@@ -4,7 +4,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use rumormill::run::Protocol;
-use rumormill_engine::run::search::protocol::wrapped::{Wrapped, wrap};
+use rumormill_search::protocol::wrapped::{Wrapped, wrap};
 
 /// The work of some runs.
 #[derive(Default)]

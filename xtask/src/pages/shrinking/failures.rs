@@ -8,7 +8,7 @@ use rumormill::scenario::Scenario;
 use rumormill::workload::txn::append::Lists;
 use rumormill::workload::txn::register::Registers;
 use rumormill::workload::{Verdict, Workload};
-use rumormill_cli::process::{Guard, Logs, Program, ProgramPool, Wire};
+use rumormill_programs::process::{Guard, Logs, Program, ProgramPool, Wire};
 use serde_json::{Value, json};
 
 use crate::liars::{

@@ -1,20 +1,20 @@
 //! Makes the runs of the calibration, several at a time. It does not know what they measure.
 
-use rumormill_engine::run::search::lookahead::Lookahead;
-use rumormill_engine::run::search::plan::loads::Load;
-use rumormill_engine::run::search::plan::pace::{Cost, RequestLog};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::{Fault, FaultKind};
 use rumormill_harness::abandonment::with_abandonment;
+use rumormill_programs::cancellation::is_past_deadline;
+use rumormill_programs::clock::now;
+use rumormill_search::lookahead::Lookahead;
+use rumormill_search::plan::loads::Load;
+use rumormill_search::plan::pace::{Cost, RequestLog};
 
 use crate::campaign::hunt_setup::Hunt;
 use crate::campaign::measured_run::MeasuredRun;
 use crate::campaign::settings::Settings;
 use crate::campaign::settings::event_budget::EventBudget;
 use crate::campaign::strategy_parts::planner::separate_steps;
-use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
-use crate::results::progress::now;
 
 /// A run with one fault at most.
 #[derive(Clone, PartialEq)]

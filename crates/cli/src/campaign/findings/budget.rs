@@ -5,8 +5,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use rumormill_node::time::Span;
-
-use crate::test_mode::extend_in_tests;
+use rumormill_programs::test_mode::extend_in_tests;
 
 /// The default of `--budget`.
 pub(crate) const DEFAULT_BUDGET: &str = "60s";

@@ -6,17 +6,17 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-use rumormill_engine::run::judging::summary::programs::WrongWrites;
-use rumormill_engine::run::judging::summary::{has_judged, identify_failure};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::Fault;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::{core_count, run_in_order};
+use rumormill_programs::cancellation::is_past_deadline;
+use rumormill_search::judging::summary::programs::WrongWrites;
+use rumormill_search::judging::summary::{has_judged, identify_failure};
 
 use super::budget::{Budget, COSTLY_EVENTS};
 use super::{Examiner, FailedRun};
 use crate::campaign::needs::Control;
-use crate::cancellation::is_past_deadline;
 use crate::results::hunt_result::Finding;
 use crate::results::progress::StatusLine;
 use crate::results::reach::FaultGroup;

@@ -1,11 +1,11 @@
 //! What a hunt keeps of a failure, so that its report can draw it.
 
-use rumormill_engine::run::Summary;
+use rumormill_diagram::selection::Timeline;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::watch::selection::Timeline;
+use rumormill_programs::cancellation::is_past_deadline;
+use rumormill_search::Summary;
 
 use crate::campaign::tracing::{self, RecordOptions};
-use crate::cancellation::is_past_deadline;
 use crate::interrupt::Interrupt;
 use crate::subject::Subject;
 

@@ -4,11 +4,11 @@
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-use rumormill_engine::run::search::explicit::{ExplicitRecorder, ExplicitScenario};
-use rumormill_engine::run::{Protocol, Summary};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::FoundRun;
 use rumormill_harness::thread_pool::run_in_order;
+use rumormill_search::explicit::{ExplicitRecorder, ExplicitScenario};
+use rumormill_search::{Protocol, Summary};
 
 use super::determinism::{Repeatability, find_difference};
 use crate::campaign::save::{save_failing_scenario, with_identity};

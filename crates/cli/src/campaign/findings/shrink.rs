@@ -6,20 +6,23 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::finding::{Finding, Needs};
-use rumormill_engine::run::search::passing_runs::add_neighbours;
-use rumormill_engine::run::search::shrink::position::SearchPosition;
-use rumormill_engine::run::search::shrink::search::{Search, SearchError, Shrunk};
-use rumormill_engine::run::shrink::End;
+use rumormill_diagram::selection::Timeline;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::ScenarioFile;
-use rumormill_engine::watch::selection::Timeline;
 use rumormill_harness::shell::shell_word;
 use rumormill_harness::thread_pool::{core_count, run_in_order};
 use rumormill_node::base::hash::stable_hash;
 use rumormill_node::base::text::file_names::from_os;
 use rumormill_node::base::text::format_count;
+use rumormill_programs::cancellation::is_past_deadline;
+use rumormill_programs::clock::now;
+use rumormill_programs::output_files::choose_path_for;
+use rumormill_search::Protocol;
+use rumormill_search::finding::{Finding, Needs};
+use rumormill_search::passing_runs::add_neighbours;
+use rumormill_search::shrink::End;
+use rumormill_search::shrink::position::SearchPosition;
+use rumormill_search::shrink::search::{Search, SearchError, Shrunk};
 
 use super::budget::{Budget, COSTLY_EVENTS, Reserve};
 use super::failing_run::{FailingRun, ObservedRun};
@@ -27,13 +30,11 @@ use crate::atomic_file;
 use crate::campaign::save::{format_new_file, with_identity};
 use crate::campaign::scenario_run::ScenarioRun;
 use crate::campaign::tracing::record_events;
-use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
-use crate::output_files::choose_path_for;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, run_command};
-use crate::results::progress::{StatusLine, now};
+use crate::results::progress::StatusLine;
 
 /// The options `--budget`, `--jobs` and `--resume`.
 #[derive(Clone, Copy, Debug)]
@@ -190,7 +191,7 @@ pub(crate) fn search(
         jobs,
         max_candidates,
         start: limits.start,
-        packet_reader: Some(crate::packets::new_reader),
+        packet_reader: Some(rumormill_programs::packets::new_reader),
     };
 
     let mut shrunk = search.run(explicit, before, &mut keep_going);
@@ -336,8 +337,8 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use rumormill_engine::protocol::gossip::Gossip;
-    use rumormill_engine::run::search::protocol::wrapped::wrap;
-    use rumormill_engine::run::{of, read};
+    use rumormill_search::protocol::wrapped::wrap;
+    use rumormill_search::{of, read};
 
     use super::*;
     use crate::failure::Exit;

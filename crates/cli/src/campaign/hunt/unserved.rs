@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rumormill_engine::run::search::quotes::RunQuotes;
-use rumormill_engine::run::search::unknown_runs::UnknownCause;
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::text::file_names::from_os;
+use rumormill_programs::cancellation::is_past_deadline;
+use rumormill_search::quotes::RunQuotes;
+use rumormill_search::unknown_runs::UnknownCause;
 
 use super::{Hunt, MeasuredRun};
 use crate::campaign::measured_run::UnservedRun;
 use crate::campaign::save::save_unknown_run;
-use crate::cancellation::is_past_deadline;
 use crate::report::commands::scenario_command;
 use crate::results::hunt_result::{HuntResult, Obstacle, UnknownRun};
 

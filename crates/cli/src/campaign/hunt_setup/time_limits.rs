@@ -6,9 +6,10 @@
 
 use std::time::{Duration, Instant};
 
+use rumormill_programs::test_mode::extend_in_tests;
+
 use crate::campaign::findings::budget::Budget;
 use crate::campaign::runner::Deadlines;
-use crate::test_mode::extend_in_tests;
 
 /// The real time of a hunt that has neither `--for` nor a last seed.
 const DEFAULT_DURATION: Duration = Duration::from_secs(300);
@@ -143,7 +144,7 @@ mod tests {
     use super::*;
 
     /// An `Instant` can only come from the clock. No test depends on its value.
-    static START: LazyLock<Instant> = LazyLock::new(crate::results::progress::now);
+    static START: LazyLock<Instant> = LazyLock::new(rumormill_programs::clock::now);
 
     fn secs(seconds: u64) -> Duration {
         Duration::from_secs(seconds)

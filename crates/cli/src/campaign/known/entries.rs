@@ -3,8 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::summary::programs::WrongWrites;
 use rumormill_engine::scenario::document::{ScenarioError, nearest};
 use rumormill_engine::workload::problem_kind::{Fingerprint, ProblemKind};
 use rumormill_engine::workload::problem_titles::list_problem_kinds;
@@ -12,13 +10,15 @@ use rumormill_engine::workload::{Problem, problem_title};
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::base::text::printable;
 use rumormill_node::id::NodeId;
-use serde_json::json;
-
-use crate::deployment::{Demand, Deployment, KnownFailure, Pattern};
-use crate::report::error_lines::exit_cause;
-use crate::report::failures::{
+use rumormill_programs::deployment::{Demand, Deployment, KnownFailure, Pattern};
+use rumormill_programs::report::error_lines::exit_cause;
+use rumormill_programs::report::failures::{
     FIRST_ANSWER_HEADING, SERVER_EXITED, find_logged_error, is_of_check, list_failed_servers,
 };
+use rumormill_search::Summary;
+use rumormill_search::judging::summary::programs::WrongWrites;
+use serde_json::json;
+
 use crate::results::reach::FaultGroup;
 use crate::results::tally::Cause;
 use crate::subject::Subject;
@@ -28,7 +28,7 @@ use crate::subject::Subject;
 pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> {
     let mut kinds = list_problem_kinds();
     #[cfg(all(unix, feature = "programs"))]
-    kinds.extend(crate::process::ViolationKind::IDS.iter().map(|id| (*id).to_owned()));
+    kinds.extend(rumormill_programs::process::ViolationKind::IDS.iter().map(|id| (*id).to_owned()));
     kinds.retain(|kind| kind != ProblemKind::Check.id());
 
     let checks: Vec<_> = deployment.checks.keys().map(String::as_str).collect();
@@ -160,7 +160,7 @@ fn has_text(
 
 fn is_forbidden_line(kind: &str) -> bool {
     #[cfg(all(unix, feature = "programs"))]
-    return kind == crate::process::ViolationKind::ForbiddenLine.id();
+    return kind == rumormill_programs::process::ViolationKind::ForbiddenLine.id();
     #[cfg(not(all(unix, feature = "programs")))]
     return kind.is_empty();
 }

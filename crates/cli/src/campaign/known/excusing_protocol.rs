@@ -1,15 +1,15 @@
 //! A protocol whose runs pass if their failure is known. With it, the test of a fixed bug does not fail for
 //! a bug that is accepted, and a new failure is not shrunk into a known one.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::search::protocol::wrapped;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
+use rumormill_programs::report::failures::find_failure;
+use rumormill_search::Summary;
+use rumormill_search::protocol::wrapped;
 
 use super::Sorter;
 use crate::campaign::needs::CrashSubstitute;
 use crate::campaign::scenario_run::ScenarioRun;
-use crate::report::failures::find_failure;
 use crate::subject::Subject;
 
 struct Excuses {

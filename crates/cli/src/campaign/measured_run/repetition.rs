@@ -1,7 +1,7 @@
 //! Repeats some runs of a hunt, to notice nodes in Rust that are not deterministic.
 
-use rumormill_engine::run::search::determinism::find_differing_event;
 use rumormill_engine::scenario::Scenario;
+use rumormill_search::determinism::find_differing_event;
 
 use crate::results::hunt_result::Divergence;
 use crate::subject::Subject;

@@ -3,8 +3,6 @@
 //! A restart can repair what an earlier fault has damaged. So a pair counts only if its fault took effect,
 //! and a check could see the damage before the next restart.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::sim::reactive::steering::count_restarts;
 use rumormill_engine::sim::script::aftermath::ObservedPair;
@@ -12,9 +10,11 @@ use rumormill_engine::sim::script::driver::{Driver, FiredFault};
 use rumormill_engine::sim::script::effect::{Absence, Effect};
 use rumormill_engine::sim::step::TaskClass;
 use rumormill_engine::workload::Verdict;
+use rumormill_programs::deployment::UPGRADE;
+use rumormill_search::Summary;
+use rumormill_search::judging::fault_effects::{FaultEffect, fault_effects};
 
 use crate::campaign::strategy_parts::PlannedRun;
-use crate::deployment::UPGRADE;
 use crate::results::step_coverage::{StepCoverage, StepFault};
 
 /// Returns the steps of a run. A trial counts if its fault has taken effect, a check could see its damage,

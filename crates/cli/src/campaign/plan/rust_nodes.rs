@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
-use rumormill_engine::run::search::plan::loads::find_size_path;
-use rumormill_engine::run::search::plan::mix::Strategy;
-use rumormill_engine::run::search::plan::omissions::Omission;
-use rumormill_engine::run::search::plan::{Case, Plan, Scenarios};
-use rumormill_engine::run::search::walks::OpenSettings;
 use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_search::plan::loads::find_size_path;
+use rumormill_search::plan::mix::Strategy;
+use rumormill_search::plan::omissions::Omission;
+use rumormill_search::plan::{Case, Plan, Scenarios};
+use rumormill_search::walks::OpenSettings;
 
 use crate::campaign::save::has_key;
 use crate::campaign::settings::{NodeKind, kinds};

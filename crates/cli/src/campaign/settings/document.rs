@@ -2,12 +2,12 @@
 
 use rumormill_engine::scenario::document::Document;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::deployment::Deployment;
 use serde_json::{Map, Value, json};
 
 use super::{LatencyShape, Settings};
 use crate::campaign::save::has_key;
 use crate::campaign::settings::kinds;
-use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::registry::command;
 

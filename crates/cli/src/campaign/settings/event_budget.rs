@@ -4,11 +4,11 @@
 //! failure. That of a program is small, and leaves the run without a verdict. Servers have a latency, which
 //! limits their events.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::search::plan::pace::Cost;
 use rumormill_engine::scenario::{DEFAULT_MAX_EVENTS, Scenario};
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::ProblemKind;
+use rumormill_search::Summary;
+use rumormill_search::plan::pace::Cost;
 
 use crate::campaign::save::has_key;
 use crate::campaign::settings::{NodeKind, Settings};

@@ -8,9 +8,9 @@ use rumormill_engine::sim::fault::table::{Drawn, KindRow};
 use rumormill_engine::sim::network::Profile;
 use rumormill_engine::workload::FaultClass;
 use rumormill_node::base::rounded::format_span;
+use rumormill_programs::deployment::{Deployment, KindName};
 
 use crate::campaign::settings::{NodeKind, Settings};
-use crate::deployment::{Deployment, KindName};
 use crate::failure::Failure;
 use crate::results::hunt_result::NotTried;
 

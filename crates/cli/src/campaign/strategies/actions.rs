@@ -5,8 +5,6 @@
 //! after the data has changed. What an action has not stored shows only after a restart. Random faults rarely
 //! come in these orders.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::scenario::system::roles_of;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::sim::script::aftermath::Interruptions;
@@ -14,6 +12,8 @@ use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
 use rumormill_engine::sim::script::{Cue, Line, Rest, Round, Script, scale};
 use rumormill_node::rng::Key;
 use rumormill_node::time::Span;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use super::restarts::{to_action_line, to_interruption};
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};

@@ -4,8 +4,6 @@
 //! Its lock or lease can then expire, and what it has read can become stale, while its write is still
 //! acknowledged. A random pause rarely has both the right moment and the right length.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::sim::PacketHost;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::sim::script::effect::Target;
@@ -14,6 +12,8 @@ use rumormill_engine::sim::step::log::UsualTask;
 use rumormill_engine::sim::step::{StepEvent, TaskClass};
 use rumormill_engine::workload::ReadOrWrite;
 use rumormill_node::time::Span;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use super::steps::pairs::to_client_pause;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};

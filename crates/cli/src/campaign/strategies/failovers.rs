@@ -1,10 +1,10 @@
 //! Failovers in a row: takes one replica away after the other, each just when the one before returns.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::FAILOVER_SHARE;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::sim::script::failovers::Failovers;
 use rumormill_node::id::NodeId;
+use rumormill_search::Protocol;
+use rumormill_search::plan::FAILOVER_SHARE;
+use rumormill_search::plan::deal::Turn;
 
 use super::acknowledgements;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};

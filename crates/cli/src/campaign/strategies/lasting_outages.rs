@@ -1,9 +1,9 @@
 //! Some nodes go down or are cut off forever, and the others must serve.
 //! Only the key `tolerates` says that they must.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::lasting_outage::{LastingOutage, OutageChoice};
-use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_search::Protocol;
+use rumormill_search::lasting_outage::{LastingOutage, OutageChoice};
+use rumormill_search::plan::deal::Turn;
 
 use super::nemesis;
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};

@@ -2,12 +2,12 @@
 //!
 //! A hunt that lacks that kind, such as one of Maelstrom nodes, gets faults as long as those of `test`.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
 use rumormill_node::id::NodeSet;
 use rumormill_node::rng::Key;
 use rumormill_node::time::Span;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use crate::campaign::settings::NodeKind;
 use crate::campaign::settings::kinds::name_of;

@@ -1,9 +1,9 @@
 //! The scenario's own nemesis, whose faults mostly respond to events.
 //! It is the only strategy if the user has chosen how faults are combined.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::sim::fault::{Nemesis, NemesisKind};
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use crate::campaign::strategy_parts::placement::place_around_faults;
 use crate::campaign::strategy_parts::planner::Planner;

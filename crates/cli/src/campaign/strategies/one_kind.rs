@@ -1,10 +1,10 @@
 //! Faults of a single kind.
 //! Among twenty kinds they are rare, and restarts erase their damage, such as a cached address.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::sim::fault::table::{Drawn, KindRow};
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use crate::campaign::strategy_parts::planner::Planner;
 use crate::campaign::strategy_parts::series::take_in_turn;

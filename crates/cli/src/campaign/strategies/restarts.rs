@@ -3,8 +3,6 @@
 //!
 //! The run without faults does not show those steps, so each run first lets each of them happen whole.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::scenario::system::roles_of;
 use rumormill_engine::sim::fault::scope::ACTION_TIME;
 use rumormill_engine::sim::fault::system::Action;
@@ -16,6 +14,8 @@ use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::id::{NodeId, NodeSet};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Span;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use crate::campaign::strategy_parts::planner::{Planner, TimedScenario};
 use crate::campaign::strategy_parts::size::Size;

@@ -10,8 +10,6 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::scenario::system::roles_of;
 use rumormill_engine::sim::script::effect::{Absence, Effect, Target};
 use rumormill_engine::sim::script::{Cue, Line, Mark, Rest, Round, Script, scale};
@@ -19,6 +17,8 @@ use rumormill_engine::sim::step::StepEvent;
 use rumormill_engine::sim::step::log::UsualTask;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Span;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use super::acknowledgements;
 use crate::campaign::settings::NodeKind;

@@ -1,10 +1,10 @@
 //! No faults, but all clients busy.
 //! Races between requests and lagging replicas need many requests that overlap.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
-use rumormill_engine::run::search::plan::loads::BATCH_SIZES;
 use rumormill_node::time::Span;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
+use rumormill_search::plan::loads::BATCH_SIZES;
 
 use crate::campaign::save::has_key;
 use crate::campaign::settings::LatencyShape;

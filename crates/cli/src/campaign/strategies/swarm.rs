@@ -1,10 +1,10 @@
 //! Faults of several kinds at random times, for bugs that need several at once. Each kind has a fair share.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::judging::patience::find_chosen_settle;
-use rumormill_engine::run::search::plan::deal::Turn;
 use rumormill_engine::sim::fault::{Fault, NemesisKind};
 use rumormill_node::rng::Key;
+use rumormill_search::Protocol;
+use rumormill_search::judging::patience::find_chosen_settle;
+use rumormill_search::plan::deal::Turn;
 
 use super::acknowledgements;
 use crate::campaign::settings::NodeKind;

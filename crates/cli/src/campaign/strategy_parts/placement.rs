@@ -2,13 +2,13 @@
 //! The requests themselves, their order and their clients stay those of the load.
 
 use rumormill_engine::base::json_type::read_type_of_json;
-use rumormill_engine::run::Protocol;
 use rumormill_engine::scenario::{ExplicitOperation, Scenario};
 use rumormill_engine::sim::script::look::{ListedLoad, ListedRequest};
 use rumormill_engine::workload::ReadOrWrite;
 use rumormill_node::base::hash::stable_hash;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
+use rumormill_search::Protocol;
 
 use super::Basis;
 

@@ -3,8 +3,6 @@
 //!
 //! A setting that the user has given holds in every run. A strategy that needs another value is left out.
 
-use rumormill_engine::run::search::plan::loads::{BATCH_SIZES, Load, choose_delay};
-use rumormill_engine::run::search::plan::pace::{Cost, Pace, RequestLog, to_time_limit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::scope::FaultScope;
 use rumormill_engine::sim::fault::tcp::TCP_KINDS;
@@ -17,6 +15,9 @@ use rumormill_engine::sim::{FileCall, PacketHost};
 use rumormill_engine::workload::ReadOrWrite;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::deployment::{KindName, REQUESTS};
+use rumormill_search::plan::loads::{BATCH_SIZES, Load, choose_delay};
+use rumormill_search::plan::pace::{Cost, Pace, RequestLog, to_time_limit};
 
 use super::size::Size;
 use super::{Basis, to_scope};
@@ -25,7 +26,6 @@ use crate::campaign::save::has_key;
 use crate::campaign::settings::event_budget::EventBudget;
 use crate::campaign::settings::{LatencyShape, NodeKind, Settings, kinds};
 use crate::campaign::strategy_parts::strategy::{Refusal, require};
-use crate::deployment::{KindName, REQUESTS};
 use crate::failure::Failure;
 use crate::registry::command;
 use crate::results::hunt_result::{Calibrated, NotTried};

@@ -2,13 +2,13 @@
 //!
 //! The nemesis draws the faults of each kind. This module leaves out the restarts that a run cannot afford.
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::sim::fault::table::KindRow;
 use rumormill_engine::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use rumormill_engine::sim::reactive::steering::count_restarts;
 use rumormill_engine::workload::FaultClass;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::Time;
+use rumormill_search::Protocol;
 
 use super::placement::place_around_faults;
 use super::{Basis, PlannedRun};

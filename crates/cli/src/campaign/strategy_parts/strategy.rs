@@ -3,8 +3,8 @@
 //! Each has a file in [`strategies`](crate::campaign::strategies), and says itself whether it applies. The
 //! [plan](crate::campaign::plan) only deals out the seeds.
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::plan::deal::Turn;
+use rumormill_search::Protocol;
+use rumormill_search::plan::deal::Turn;
 
 use super::{Basis, PlannedRun};
 use crate::failure::Failure;

@@ -3,9 +3,9 @@
 //!
 //! Fewer nodes need fewer faults to lose a quorum. A longer latency lets elections overlap.
 
-use rumormill_engine::run::search::plan::loads::Load;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::sim::script::scale;
+use rumormill_search::plan::loads::Load;
 
 use super::planner::{Planner, TimedScenario};
 use crate::campaign::settings::{DEFAULT_NODE_COUNT, NodeKind};

@@ -5,9 +5,9 @@ use std::io::Write as _;
 
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::base::text::{printable, truncate_chars};
+use rumormill_programs::report::ci_log::is_running_actions;
 
 use super::Suite;
-use crate::report::ci_log::is_running_actions;
 use crate::report::terminal::join_facts;
 
 /// Maximum number of annotations. GitHub shows no more for one step.

@@ -5,13 +5,13 @@ use std::path::Path;
 
 use rumormill_engine::base::bit_rate::BitRate;
 use rumormill_engine::base::figure::Figure;
-use rumormill_engine::run::METRICS;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, Raw};
 use rumormill_engine::workload::has_sized_values;
 use rumormill_node::base::byte_size::ByteSize;
 use rumormill_node::ratio::Chance;
 use rumormill_node::time::Span;
+use rumormill_search::METRICS;
 use serde_json::{Map, Value, json};
 
 use super::Args;

@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use rumormill_engine::base::text::capitalized;
-use rumormill_engine::run::explore::{Class, ExploreResults, LeftOut, Level};
 use rumormill_engine::scenario::Scenario;
 use rumormill_node::base::text::{format_count, format_thousands};
+use rumormill_search::explore::{Class, ExploreResults, LeftOut, Level};
 
 use super::ExploreScope;
 use super::left_out::{self, Omission};

@@ -1,9 +1,9 @@
 //! The part of an exploration's result that says what was not tried, as text and as JSON.
 
-use rumormill_engine::run::explore::{ExploreResults, Kind, LeftOut};
-use rumormill_engine::run::judging::rare_paths::{describe_untried_paths, list_untried_paths};
-use rumormill_engine::run::search::explore::recovery::can_crash_in_recovery;
 use rumormill_harness::panics::QuietPanics;
+use rumormill_search::explore::recovery::can_crash_in_recovery;
+use rumormill_search::explore::{ExploreResults, Kind, LeftOut};
+use rumormill_search::judging::rare_paths::{describe_untried_paths, list_untried_paths};
 use serde_json::{Value, json};
 
 use super::ExploreScope;

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use rumormill_engine::run::explore::{ExploreResults, Explorer, Part, Size};
 use rumormill_node::base::text::format_thousands;
+use rumormill_programs::clock::now;
+use rumormill_search::explore::{ExploreResults, Explorer, Part, Size};
 use serde_json::{Value, json};
 
 use super::ExploreScope;
 use super::report::LevelDurations;
-use crate::results::progress::now;
 
 /// Maximum time for counting the missing runs after the budget is used up.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(2);

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::time::Duration;
 
-use rumormill_engine::run::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::text::{format_count, printable};
+use rumormill_search::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
 use serde_json::json;
 
 use super::left_out::{self, Omission};

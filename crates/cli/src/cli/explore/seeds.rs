@@ -6,11 +6,12 @@
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
-use rumormill_engine::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::ENGINE;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::text::format_count;
+use rumormill_programs::report::node_logs::LogSettings;
+use rumormill_search::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
 use serde_json::json;
 
 use super::left_out::{self, Omission};
@@ -20,7 +21,6 @@ use crate::cli::early_stop::{CoveredSeeds, StopArgs};
 use crate::cli::experiment::command_for_seed;
 use crate::cli::load::LoadedScenario;
 use crate::cli::{Failure, extend_json};
-use crate::report::node_logs::LogSettings;
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::results::tally::VerdictCount;
 use crate::subject::Subject;

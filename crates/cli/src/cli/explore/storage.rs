@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 
-use rumormill_engine::run::explore::{Bounds, ExploreResults, PARTS, Part};
 use rumormill_engine::scenario::document::Raw;
 use rumormill_engine::sim::ENGINE;
+use rumormill_search::explore::{Bounds, ExploreResults, PARTS, Part};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 

@@ -11,8 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rumormill_node::base::id::labels::with_shown_labels;
-
-use crate::results::progress::now;
+use rumormill_programs::clock::now;
 
 /// Maximum size of the request line and the headers, in bytes.
 /// It is generous, because browsers send the cookies of all local servers.

@@ -10,27 +10,27 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::node::inspection::InspectedState;
-use rumormill_engine::run::run_with_stories;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::{Observer, TraceEvent};
-use rumormill_engine::watch::transcript::Window;
 use rumormill_harness::thread_pool::STACK_BYTES;
 use rumormill_node::base::id::labels::with_shown_labels;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::clock::now;
+use rumormill_programs::packets::new_recorder;
+use rumormill_programs::recording::Recorder;
+use rumormill_search::run_with_stories;
 
 use super::settings::{Changes, Settings};
 use crate::cli::Failure;
 use crate::cli::page::{Annotations, RunPage};
 use crate::cli::program::resource_failure;
-use crate::packets::new_recorder;
 use crate::picture::RunView;
 use crate::picture::live::{self, Controls};
 use crate::picture::run::RunDescription;
-use crate::recording::Recorder;
 use crate::report::{Overridden, Report};
-use crate::results::progress::now;
 
 /// Minimum timeout of a run.
 const MIN_TIMEOUT: Duration = Duration::from_secs(2);

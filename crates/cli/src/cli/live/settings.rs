@@ -126,10 +126,8 @@ impl Settings {
     fn parse_with(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
         let mut document = self.base.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
-        let with_names = rumormill_engine::run::search::protocol::role_names::with_role_names(
-            self.subject.protocol,
-            &document,
-        );
+        let with_names =
+            rumormill_search::protocol::role_names::with_role_names(self.subject.protocol, &document);
         self.subject.protocol.in_full(&Scenario::read(&with_names)?, &document)
     }
 

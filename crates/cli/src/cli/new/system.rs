@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use rumormill_examples::read_template;
+use rumormill_programs::deployment::{FILE_NAME, schema};
 
 use super::examples::program_from_anywhere;
 use super::folder::{write_new_files, write_new_folder};
 use crate::cli::{Failure, shell_word};
-use crate::deployment::{FILE_NAME, schema};
 use crate::report::commands::program_path;
 
 /// Writes the files into a new folder, or else into the working directory.

@@ -6,12 +6,12 @@ use rumormill_engine::scenario::document::ScenarioError;
 use rumormill_engine::scenario::saved_program::{DiskModel, SavedDisk};
 use rumormill_node::base::text::file_names::{from_os, to_path};
 use rumormill_node::time::Span;
+use rumormill_programs::deployment::Deployment;
+#[cfg(all(unix, feature = "programs"))]
+use rumormill_programs::process::{DiskOptions, PrivatePaths};
 
 use super::ExternalProgramArgs;
 use crate::cli::{Failure, PROGRAM, system_file};
-use crate::deployment::Deployment;
-#[cfg(all(unix, feature = "programs"))]
-use crate::process::{DiskOptions, PrivatePaths};
 
 const MIN_BYTES: u64 = 64 << 10;
 const MAX_BYTES: u64 = 1 << 40;

@@ -5,11 +5,11 @@ use std::fs::Metadata;
 use std::path::Path;
 
 use rumormill_engine::scenario::saved_program::SavedProgram;
+use rumormill_programs::deployment::Deployment;
+#[cfg(all(unix, feature = "programs"))]
+use rumormill_programs::process::ChosenVariables;
 
 use crate::cli::{Failure, PROGRAM, shell_word};
-use crate::deployment::Deployment;
-#[cfg(all(unix, feature = "programs"))]
-use crate::process::ChosenVariables;
 
 /// The variables with which runtimes find libraries. No script mentions them.
 const LIBRARY_PATHS: [&str; 6] =

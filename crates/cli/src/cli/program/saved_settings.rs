@@ -9,11 +9,11 @@ use std::path::Path;
 use rumormill_engine::scenario::saved_program::{SavedDisk, SavedProgram};
 use rumormill_engine::scenario::system::SystemChoices;
 use rumormill_node::base::text::file_names::to_path;
+use rumormill_programs::deployment::Deployment;
 
 use super::ExternalProgramArgs;
 use crate::cli::system_file::read_document;
 use crate::cli::tested_program::saved_program;
-use crate::deployment::Deployment;
 use crate::report::commands::to_public_option;
 
 /// The settings of the nodes' machines with which a failure was saved.

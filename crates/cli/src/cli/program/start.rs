@@ -4,17 +4,17 @@ use rumormill_engine::scenario::Date;
 use rumormill_engine::scenario::document::ScenarioError;
 use rumormill_engine::scenario::saved_program::SavedProgram;
 use rumormill_harness::secret_variables::list_secret_values;
+use rumormill_programs::deployment::Deployment;
+use rumormill_programs::process::system::{Software, System};
+use rumormill_programs::process::{Program, ProgramPool, Secrets};
+use rumormill_programs::test_mode::freeze_in_tests;
 
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};
 use super::{ExternalProgramArgs, format_options};
 use crate::cli::{Failure, print_note, system_file};
-use crate::deployment::Deployment;
-use crate::process::system::{Software, System};
-use crate::process::{Program, ProgramPool, Secrets};
 use crate::registry::Protocols;
 use crate::subject::{RunningProgram, StartDate};
-use crate::test_mode::freeze_in_tests;
 
 impl ExternalProgramArgs {
     /// Returns the program of `--bin`.

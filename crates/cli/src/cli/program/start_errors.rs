@@ -4,11 +4,11 @@ use std::fmt::Display;
 use std::io::{self, ErrorKind, Read as _};
 use std::path::Path;
 
+use rumormill_programs::process::StartError;
 use rustix::io::Errno;
 
 use super::ProgramSyntax;
 use crate::cli::{Exit, Failure, shell_word};
-use crate::process::StartError;
 
 /// Follows the reason why a solution of an exercise cannot run in virtual time.
 pub(in crate::cli) const REAL_TIME_HINT: &str = "For `exercise`, the option for real time is --real-time";
@@ -77,7 +77,7 @@ fn read_first_bytes(path: &Path) -> Vec<u8> {
 
 /// Returns advice after a semicolon if the program is a script without `#!`.
 fn advise_on_bin(syntax: ProgramSyntax, path: &Path) -> Option<String> {
-    crate::process::scripts::advise_on_script(path, |interpreter, script| {
+    rumormill_programs::process::scripts::advise_on_script(path, |interpreter, script| {
         syntax.format_command(interpreter, script)
     })
 }

@@ -8,14 +8,14 @@ use rumormill_node::base::rounded::{format_span, format_time};
 use rumormill_node::base::text::printable;
 use rumormill_node::id::{NodeId, abbreviate_nodes};
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::process::inspection::{Inspection, MAX_COMMAND_TIME, MAX_STDOUT_BYTES, Stage};
+use rumormill_programs::report::ci_log::escape_commands;
 
 use super::run_traced;
 use crate::campaign::tracing::RecordOptions;
 use crate::cli::load::LoadedScenario;
 use crate::cli::{CliResult, Failure, ignore_closed_pipe, print_note};
 use crate::interrupt::Interrupt;
-use crate::process::inspection::{Inspection, MAX_COMMAND_TIME, MAX_STDOUT_BYTES, Stage};
-use crate::report::ci_log::escape_commands;
 use crate::report::terminal::Terminal;
 
 const NEEDS_DISKS: &str =

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use rumormill_harness::shell::shell_word;
 use rumormill_node::base::text::file_names::from_os;
+use rumormill_programs::clock::now;
 
 use super::{VirtualTest, replay_command};
 use crate::campaign::findings::failing_run::FailingRun;
@@ -18,7 +19,6 @@ use crate::report::Report;
 use crate::report::commands::run_command;
 use crate::report::short::{Findings, SeedsReport, list_quote_rows};
 use crate::report::terminal::{Row, Terminal};
-use crate::results::progress::now;
 
 /// The outcome of the steps after a failure. An error is kept until the report has been printed.
 pub(super) struct FollowUp {

@@ -5,11 +5,12 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use rumormill_engine::run::Summary;
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::text::format_count;
+use rumormill_programs::clock::now;
+use rumormill_search::Summary;
 use serde_json::json;
 
 use super::failure::FollowUp;
@@ -33,7 +34,6 @@ use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::report::verbose::{command_row, paragraph, row};
 use crate::report::{Overridden, Report};
 use crate::results::exit_code;
-use crate::results::progress::now;
 use crate::results::seed_stats::{FAULT_EVENTS, Rate, SeedStats};
 use crate::results::tally::{CountedFailure, CountedWarning, NO_FAULT_BEGAN, SeedResults};
 use crate::subject::Subject;

@@ -4,23 +4,32 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::recovery::Recovery;
-use rumormill_engine::run::judging::summary::mask_summary;
-use rumormill_engine::run::judging::warnings::add_warnings;
+use rumormill_diagram::selection::Timeline;
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::needs::check_fault_needs;
 use rumormill_engine::scenario::{Choice, Scenario};
 use rumormill_engine::sim::fault::{FaultKind, NemesisKind};
 use rumormill_engine::sim::network::{NetworkConfig, Profile};
 use rumormill_engine::sim::{MultiObserver, Observer};
-use rumormill_engine::watch::selection::Timeline;
 use rumormill_engine::watch::traffic::Traffic;
-use rumormill_engine::watch::transcript::Window;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_harness::secret_variables::list_secret_values;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::{Span, Time};
+use rumormill_programs::clock::now;
+use rumormill_programs::process::forwarding::find_forwarding;
+use rumormill_programs::process::sized_values::{CopyCounter, size_error};
+use rumormill_programs::process::{
+    ChosenVariables, FullRun, MaskedObserver, RealTimeResult, Secrets, is_caused_by_slowness, mask_log,
+    max_parallel_runs, run_in_full, size_and_absent, with_stories,
+};
+use rumormill_programs::recording::chain::has_endless_chain;
+use rumormill_programs::recording::{Observations, Recorder, Recording};
+use rumormill_search::Summary;
+use rumormill_search::judging::recovery::Recovery;
+use rumormill_search::judging::summary::mask_summary;
+use rumormill_search::judging::warnings::add_warnings;
 
 use super::failure::FollowUp;
 use super::{Args, many_seeds, replay_command, require_fault};
@@ -37,19 +46,10 @@ use crate::cli::program::ProgramSyntax;
 use crate::cli::program::start_errors::spawn_failure;
 use crate::cli::{CliResult, Failure, print};
 use crate::interrupt::Interrupt;
-use crate::process::forwarding::find_forwarding;
-use crate::process::sized_values::{CopyCounter, size_error};
-use crate::process::{
-    ChosenVariables, FullRun, MaskedObserver, RealTimeResult, Secrets, is_caused_by_slowness, mask_log,
-    max_parallel_runs, run_in_full, size_and_absent, with_stories,
-};
-use crate::recording::chain::has_endless_chain;
-use crate::recording::{Observations, Recorder, Recording};
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::exit_code;
-use crate::results::progress::now;
 
 /// Maximum total size of a run's values, in bytes.
 /// A response to a read holds all of them, and must fit into a line of 4 MiB.

@@ -2,9 +2,10 @@
 
 use std::io::Write;
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::watch::transcript::Window;
+use rumormill_diagram::transcript::Window;
 use rumormill_engine::workload::Verdict;
+use rumormill_programs::clock::now;
+use rumormill_search::Summary;
 
 use super::failure::FollowUp;
 use super::findings::{self, add_further_cases, list_control_rows};
@@ -21,7 +22,6 @@ use crate::cli::{CliResult, Failure, extend_json, format_row, load, print};
 use crate::report::short::Findings;
 use crate::report::terminal::format_rows;
 use crate::report::{Overridden, Report};
-use crate::results::progress::now;
 use crate::sweep::columns::Column;
 
 pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Write) -> CliResult {

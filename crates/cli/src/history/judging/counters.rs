@@ -1,7 +1,6 @@
 //! Judges the history of a counter.
 //! If it marks no read as final, every read must be up to date, as in Jepsen's counter checker.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::workload::counter::{Event, Figures, PnCounter, Request, Response};
 use rumormill_engine::workload::load::Load;
 use rumormill_engine::workload::problem_kind::ProblemKind;
@@ -13,6 +12,7 @@ use rumormill_node::base::rounded::format_time;
 use rumormill_node::id::Members;
 use rumormill_node::node::Interface;
 use rumormill_node::rng::Key;
+use rumormill_search::Summary;
 
 use super::Judgement;
 use super::final_reads::{settle, without_verdict};

@@ -1,12 +1,12 @@
 //! What sets and counters share: each key is judged separately, and some reads are final.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Entry, EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::text::format_count;
 use rumormill_node::id::Members;
 use rumormill_node::value::Value;
+use rumormill_search::Summary;
 
 use super::Judgement;
 use crate::history::pairing::to_members;

@@ -2,12 +2,12 @@
 //! set-full checker. Maelstrom ends a test with a final read by each process, but its `history.txt` does not
 //! mark them.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::workload::broadcast::{self, Broadcast};
 use rumormill_engine::workload::g_set::{self, GSet};
 use rumormill_engine::workload::{EntryOf, Outcome, Phase, Verdict};
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::value::{Value, ValueList};
+use rumormill_search::Summary;
 
 use super::Judgement;
 use super::final_reads::{settle, without_verdict};

@@ -1,6 +1,5 @@
 //! Judges the history of transactions, which may read what was written before it began.
 
-use rumormill_engine::run::Summary;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::txn::register::Registers;
 use rumormill_engine::workload::txn::step::{Step, Store};
@@ -8,6 +7,7 @@ use rumormill_engine::workload::txn::{ListAppend, Request, Response, RwRegister,
 use rumormill_engine::workload::{EntryOf, Outcome, Verdict};
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::value::Value;
+use rumormill_search::Summary;
 
 use super::{Judgement, Settings};
 use crate::history::History;

@@ -9,12 +9,12 @@ use rumormill_engine::workload::evidence::{
 };
 use rumormill_node::base::text::{format_count, truncate_chars};
 use rumormill_node::time::Time;
+use rumormill_programs::recording::Recording;
 
 use super::{
     LINE_HEIGHT, MAX_LINE_CHARS, add_paragraph, describe_origin, describe_outcome, draw_lines, draw_row, wrap,
 };
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
-use crate::recording::Recording;
 
 /// Maximum number of cited operations that get a bar, besides the offending one.
 const MAX_CITED: usize = 16;

@@ -6,17 +6,17 @@
 
 use std::fmt::Write as _;
 
-use rumormill_engine::watch::sequence_diagram::fit::wrap as wrap_row;
+use rumormill_diagram::sequence_diagram::fit::wrap as wrap_row;
 use rumormill_engine::workload::evidence::{
     CitedOperation, CycleProof, DependencyEdge, DependencyKind, Evidence,
 };
 use rumormill_node::base::text::format_count;
 use rumormill_node::value::Value;
+use rumormill_programs::recording::Recording;
 use serde_json::Value as Json;
 
 use super::{LINE_HEIGHT, add_paragraph, describe_origin, describe_outcome, draw_lines, draw_row, wrap};
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
-use crate::recording::Recording;
 
 /// Maximum number of transactions on the cycle that are drawn.
 /// The same limit applies to those that only the premises need.

@@ -5,26 +5,26 @@
 
 use std::time::Duration;
 
+use rumormill_diagram::selection::Timeline;
+use rumormill_diagram::sequence_diagram::terminal::DiagramStyle;
 use rumormill_engine::base::figure::{Figure, Unit};
 use rumormill_engine::base::text::capitalized;
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::silence::list_waiting_rows;
-use rumormill_engine::run::judging::summary::synopsis;
-use rumormill_engine::run::search::advice::list_advice;
-use rumormill_engine::run::search::quotes::RunQuotes;
 use rumormill_engine::scenario::Scenario;
-use rumormill_engine::watch::selection::Timeline;
-use rumormill_engine::watch::sequence_diagram::terminal::DiagramStyle;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Metric, Problem, Verdict};
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::base::text::{format_count, truncate_chars};
+use rumormill_programs::report::failures::{locate_failures, with_first_problem};
+use rumormill_search::Summary;
+use rumormill_search::advice::list_advice;
+use rumormill_search::judging::silence::list_waiting_rows;
+use rumormill_search::judging::summary::synopsis;
+use rumormill_search::quotes::RunQuotes;
 
 use super::forwarding::forwarding_rows;
 use super::pass::warning_rows;
 use super::programs::{MAX_QUOTED_LINES, MIN_QUOTED_LINES};
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
-use crate::report::failures::{locate_failures, with_first_problem};
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
 use crate::report::{Miss, Report, network, sentence, system, warnings};
 

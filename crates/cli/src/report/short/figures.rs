@@ -3,15 +3,15 @@
 
 use rumormill_engine::base::figure::Unit;
 use rumormill_engine::base::text::format_bytes;
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::fault_effects::{FaultEffect, fault_effects};
-use rumormill_engine::run::judging::stats::count_refusals;
-use rumormill_engine::run::judging::summary::{count_forgiven, synopsis};
 use rumormill_engine::sim::fault::Fault;
 use rumormill_engine::sim::network::Profile;
 use rumormill_engine::workload::{Metric, Synopsis};
 use rumormill_node::base::hash::IndexSet;
 use rumormill_node::base::text::format_count;
+use rumormill_search::Summary;
+use rumormill_search::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_search::judging::stats::count_refusals;
+use rumormill_search::judging::summary::{count_forgiven, synopsis};
 
 use super::format_figure;
 use crate::numbers::{format_number, format_percent};

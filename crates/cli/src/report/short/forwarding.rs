@@ -1,13 +1,13 @@
 //! The rows that explain values which are lost because nodes forward them only once, to random peers.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::summary::programs::Forwarding;
 use rumormill_epidemic::exact::Work;
 use rumormill_epidemic::monte_carlo::trials_on_graph;
 use rumormill_epidemic::{Mode, Sender, Setting, answer_within};
 use rumormill_node::base::text::{format_count, format_thousands};
 use rumormill_node::id::NodeId;
 use rumormill_node::ratio::Chance;
+use rumormill_search::Summary;
+use rumormill_search::judging::summary::programs::Forwarding;
 
 use crate::numbers::format_percent;
 use crate::report::terminal::Row;

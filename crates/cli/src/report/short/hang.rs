@@ -1,10 +1,10 @@
 //! The rows of a short report about a node that has stopped answering: since when, what its threads wait for,
 //! and how to look closer.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::judging::summary::hang::{Hang, StackDump};
 use rumormill_node::base::rounded::format_time;
 use rumormill_node::time::Span;
+use rumormill_search::Summary;
+use rumormill_search::judging::summary::hang::{Hang, StackDump};
 
 use crate::report::terminal::Row;
 

@@ -1,7 +1,7 @@
 //! The report of a recorded history: as text, as JSON, and for its page.
 //! Sentences and evidence are those of a run.
 
-use rumormill_engine::watch::selection::{Focus, Timeline};
+use rumormill_diagram::selection::{Focus, Timeline};
 use rumormill_engine::workload::evidence::CitedOperation;
 use rumormill_engine::workload::{RunFigures, Verdict};
 use rumormill_node::base::hash::IndexSet;

@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use rumormill_engine::run::search::determinism::advise_on_nondeterminism;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::rounded::format_span;
@@ -10,6 +9,7 @@ use rumormill_node::base::text::file_names::from_os;
 use rumormill_node::base::text::{format_count, printable};
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::time::Span;
+use rumormill_search::determinism::advise_on_nondeterminism;
 
 use super::failure::list_quote_rows;
 use super::known::{NOTHING_TO_JUDGE, add_entry};

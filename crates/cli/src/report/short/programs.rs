@@ -4,15 +4,16 @@
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
 use rumormill_engine::base::text::capitalized;
-use rumormill_engine::run::judging::summary::programs::{LogQuote, ProcessEnd, ProgramError, ProgramFailure};
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::synopsis::format_all_nodes;
 use rumormill_node::base::rounded::format_time;
 use rumormill_node::base::text::{printable, truncate_chars};
 use rumormill_node::id::{NodeId, abbreviate_nodes};
+use rumormill_programs::report::error_lines::{choose_quote, find_error, is_frame};
+use rumormill_programs::report::failures::describe_end;
+use rumormill_search::judging::summary::programs::{LogQuote, ProcessEnd, ProgramError, ProgramFailure};
 
 use crate::report::Report;
-use crate::report::error_lines::{choose_quote, find_error, is_frame};
 use crate::report::terminal::{Row, Screen, Style, Terminal};
 
 /// Minimum number of quoted lines of a log, however long the rest of the report is.
@@ -151,19 +152,6 @@ impl Report<'_> {
             "also",
             &format!("{node} {} at {}{}", describe_end(*end), format_time(*at), error.unwrap_or_default()),
         ))
-    }
-}
-
-/// Says how a process ended, in words that follow the name of its node.
-pub(crate) fn describe_end(end: ProcessEnd) -> String {
-    match end {
-        ProcessEnd::Exited(status) => format!("exited with status {status}"),
-        ProcessEnd::Signaled(signal) => match signal_hook::low_level::signal_name(signal) {
-            Some(name) => format!("died of {name}"),
-            None => format!("died of signal {signal}"),
-        },
-        ProcessEnd::ClosedPipes => "closed its stdin or stdout".to_owned(),
-        ProcessEnd::Stopped => "had to be stopped".to_owned(),
     }
 }
 

@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use rumormill_engine::base::bounds::round_up;
-use rumormill_engine::run::judging::rare_paths::describe_untried_paths;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_node::base::text::format_count;
+use rumormill_search::judging::rare_paths::describe_untried_paths;
 
 use super::known::NOTHING_TO_JUDGE;
 use super::pass::{Pass, forgiven_row};

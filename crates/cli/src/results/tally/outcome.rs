@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_engine::run::judging::fault_effects::FaultCoverage;
-use rumormill_engine::run::judging::summary::programs::WrongWrites;
-use rumormill_engine::run::search::tally::CountedRun;
-use rumormill_engine::run::search::unknown_runs::UnknownCause;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::forgiven::Forgiven;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::id::NodeId;
+use rumormill_search::judging::fault_effects::FaultCoverage;
+use rumormill_search::judging::summary::programs::WrongWrites;
+use rumormill_search::tally::CountedRun;
+use rumormill_search::unknown_runs::UnknownCause;
 
 use super::{KnownTally, WarningGroup};
 use crate::results::reach::FaultGroup;

@@ -85,7 +85,7 @@ impl ScenarioError {
         }
     }
 
-    pub(crate) fn is_unknown_key(&self) -> bool {
+    pub fn is_unknown_key(&self) -> bool {
         *self.cause == Cause::UnknownKey
     }
 

@@ -66,7 +66,7 @@ impl FaultSchedule {
 }
 
 /// Returns the indices of the faults that have touched nothing, ascending, for
-/// [`Summary::untouched`](crate::run::Summary::untouched).
+/// `Summary::untouched`.
 pub(in crate::sim) fn untouched_faults(schedule: &FaultSchedule, network: &Network) -> Vec<usize> {
     let UntouchedFaults { active, ended } = &schedule.untouched;
     let mut indices = network.unused_link_faults(&schedule.all);

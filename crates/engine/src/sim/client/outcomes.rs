@@ -7,7 +7,7 @@ pub use crate::workload::recovery::describes_state;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LateAnswers {
     /// Any result or refusal. It shows that the node is alive.
-    pub(crate) any: Option<Time>,
+    pub any: Option<Time>,
     /// A result, or the refusal of a request of the load. It shows that the node works off its queue.
-    pub(crate) progress: Option<Time>,
+    pub progress: Option<Time>,
 }

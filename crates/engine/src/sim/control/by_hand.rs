@@ -116,7 +116,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns whether any operation has not begun or not ended.
-    pub(crate) fn has_unfinished_operations(&self) -> bool {
+    pub fn has_unfinished_operations(&self) -> bool {
         self.clients.has_unfinished()
     }
 

@@ -36,7 +36,7 @@ fn attach_next<'b>(
 
 impl<'a, N: Node, W> Sim<'a, N, W> {
     /// Like [`with_next_observer`], in place.
-    pub(crate) fn replace_observer(&mut self, observer: Option<&'a mut dyn Observer>) {
+    pub fn replace_observer(&mut self, observer: Option<&'a mut dyn Observer>) {
         self.observer = attach_next(self.observer.as_ref(), observer);
     }
 }
@@ -60,17 +60,17 @@ impl FaultSchedule {
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Cancels the faults that have not begun, and allows `event_budget` more events.
     /// Returns when the last fault ends, or the end of the run if that is later.
-    pub(crate) fn prepare_continuation(&mut self, event_budget: u64) -> Time {
+    pub fn prepare_continuation(&mut self, event_budget: u64) -> Time {
         self.bounds.max_events = self.counters.events.saturating_add(event_budget);
         self.bounds.event_limit = u64::MAX;
         self.faults.cancel_future_faults().max(self.end())
     }
 
-    pub(crate) fn set_random_loss(&mut self, random_loss: RandomLoss) {
+    pub fn set_random_loss(&mut self, random_loss: RandomLoss) {
         self.network.set_random_loss(random_loss);
     }
 
-    pub(crate) fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+    pub fn late_answers_of(&self, node: NodeId) -> LateAnswers {
         self.clients.late_answers_of(node)
     }
 
@@ -82,19 +82,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the time up to which a run that has ended has processed all events.
-    pub(crate) fn end(&self) -> Time {
+    pub fn end(&self) -> Time {
         self.bounds.end.max(self.now)
     }
 
     /// Lets the next [`run`](Sim::run) last until `end`.
-    pub(crate) fn postpone_end(&mut self, end: Time) {
+    pub fn postpone_end(&mut self, end: Time) {
         self.bounds.end = end;
         self.update_next_check();
     }
 
     /// Schedules a request for each of these times and nodes. Returns the indices of the operations.
     /// `timeout` replaces the client timeout for the rest of the run.
-    pub(crate) fn add_final_requests(
+    pub fn add_final_requests(
         &mut self,
         request: &RequestOf<N>,
         effect: ReadOrWrite,
@@ -108,7 +108,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Schedules the final request of the workload once more, for each of these times and nodes.
-    pub(crate) fn repeat_final_request(
+    pub fn repeat_final_request(
         &mut self,
         request: &RequestOf<N>,
         effect: ReadOrWrite,
@@ -119,7 +119,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Advances the clock to the end of the run, and makes all operations so far a part of the load.
-    pub(crate) fn extend_load(&mut self) {
+    pub fn extend_load(&mut self) {
         self.now = self.end();
         self.clients.extend_load();
     }

@@ -18,7 +18,7 @@ use crate::sim::{Cause, Envelope, Sim};
 use crate::workload::EventCollector;
 
 /// The number of tickets, of which each message draws one.
-pub(crate) const TICKET_COUNT: u64 = 1 << 20;
+pub const TICKET_COUNT: u64 = 1 << 20;
 
 /// The most messages of a run that are late. Each one slows its scenario down.
 const MAX_LATE_MESSAGES: usize = 300;
@@ -35,26 +35,26 @@ const MAX_DISTANCE_NANOS: u64 = 50_000;
 
 /// Which messages of a run are late, and for how long.
 #[derive(Clone, Debug)]
-pub(crate) struct LatePlan {
-    pub(crate) key: Key,
-    pub(crate) choice: LateChoice,
+pub struct LatePlan {
+    pub key: Key,
+    pub choice: LateChoice,
     /// `None` if only stragglers are late.
-    pub(crate) lateness: Option<Lateness>,
-    pub(crate) similarity: Similarity,
+    pub lateness: Option<Lateness>,
+    pub similarity: Similarity,
     /// The longest time for which an original is kept before it waits for a similar one.
-    pub(crate) max_age: Span,
-    pub(crate) stragglers: Option<Stragglers>,
+    pub max_age: Span,
+    pub stragglers: Option<Stragglers>,
 }
 
 /// Messages that are far slower than the others, or are lost, so that rounds succeed with bare majorities.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Stragglers {
+pub struct Stragglers {
     /// The shares of the multicasts of which half of the messages straggle, and of which all do.
-    pub(crate) minority_percent: u64,
-    pub(crate) everybody_percent: u64,
+    pub minority_percent: u64,
+    pub everybody_percent: u64,
     /// The share of all stragglers that never arrive.
-    pub(crate) lost_percent: u64,
-    pub(crate) max_delay: Span,
+    pub lost_percent: u64,
+    pub max_delay: Span,
 }
 
 impl Stragglers {
@@ -83,7 +83,7 @@ impl Stragglers {
 
 /// A change of the deviations that describe the late messages of a run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum LateChange {
+pub enum LateChange {
     Add(Deviation),
     /// An original that was kept has its time of arrival. Until then, its delay lasts until [`Time::MAX`].
     Release(Late),
@@ -91,38 +91,38 @@ pub(crate) enum LateChange {
 
 /// The messages that are kept back, or are met by a copy.
 #[derive(Clone, Debug)]
-pub(crate) enum LateChoice {
+pub enum LateChoice {
     TicketsBelow(u64),
     Listed(Vec<MessagePlace>),
 }
 
 /// The place of a message among those of its type. Unlike its time, that means something in a changed run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct MessagePlace {
+pub struct MessagePlace {
     /// A hash of the type, which is inverted for a straggler. For the copy that may arrive when the faults
     /// end, it is that of the series.
     group: u64,
     /// It counts from 1, and is 0 for that copy.
-    pub(crate) number: u64,
+    pub number: u64,
 }
 
 impl MessagePlace {
     /// Returns whether both messages have one type, and are late in the same way.
-    pub(crate) fn is_like(self, other: MessagePlace) -> bool {
+    pub fn is_like(self, other: MessagePlace) -> bool {
         self.group == other.group
     }
 }
 
 /// What arrives late.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lateness {
+pub enum Lateness {
     Original,
     Copy,
 }
 
 /// What a later message to the same receiver must share with a kept one to release it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Similarity {
+pub enum Similarity {
     TypeAndSender,
     /// The message of a former leader then meets that of the current one.
     Type,
@@ -353,7 +353,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Makes some of the messages late that are sent from `start` on. Call it before the nodes start.
     ///
     /// The run must have the ideal profile, links without an order or a bandwidth, and no deviations.
-    pub(crate) fn begin_late_messages(&mut self, plan: LatePlan, start: Time) {
+    pub fn begin_late_messages(&mut self, plan: LatePlan, start: Time) {
         self.adjusts_deliveries = true;
         self.late_messages = Some(Box::new(LateMessages {
             straggler_mask: 0,
@@ -369,7 +369,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Delivers all kept messages just after `at`, and keeps no further ones.
-    pub(crate) fn end_late_messages(&mut self, at: Time) {
+    pub fn end_late_messages(&mut self, at: Time) {
         let Some(messages) = &mut self.late_messages else { return };
         for (slot, until) in messages.release_rest(at) {
             self.schedule_slot(slot, Delivery::Once(until));
@@ -378,7 +378,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the changes of the late messages that the caller has not drained yet, if there are any.
     #[inline]
-    pub(crate) fn find_late_changes(&mut self) -> Option<&mut Vec<LateChange>> {
+    pub fn find_late_changes(&mut self) -> Option<&mut Vec<LateChange>> {
         let changes = &mut self.late_messages.as_mut()?.changes;
         if changes.is_empty() { None } else { Some(changes) }
     }
@@ -399,7 +399,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the messages that the plan has chosen so far.
-    pub(crate) fn list_late_places(&self) -> Vec<MessagePlace> {
+    pub fn list_late_places(&self) -> Vec<MessagePlace> {
         self.late_messages.as_ref().map_or_else(Vec::new, |messages| messages.chosen.clone())
     }
 

@@ -18,23 +18,23 @@ use crate::workload::EventCollector;
 
 /// An event in which a node has handled an input, has finished a sync, or has changed a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct HandledStep {
-    pub(crate) node: NodeId,
+pub struct HandledStep {
+    pub node: NodeId,
     /// The sender of the node's last input, or else the node.
-    pub(crate) sender: NodeId,
+    pub sender: NodeId,
     /// A hash of the type of that input, and of whether the node has sent, synced or answered.
-    pub(crate) kind: u64,
-    pub(crate) is_timer: bool,
-    pub(crate) sent: SentCount,
+    pub kind: u64,
+    pub is_timer: bool,
+    pub sent: SentCount,
     /// Whether the node has used its files. The kind then depends on its last and its next call, too.
-    pub(crate) uses_files: bool,
+    pub uses_files: bool,
     /// `Some` if the input is a packet of TCP or UDP.
-    pub(crate) packet: Option<PacketContent>,
+    pub packet: Option<PacketContent>,
 }
 
 /// How many messages a node has sent in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SentCount {
+pub enum SentCount {
     None,
     /// A voter does so.
     One,
@@ -44,7 +44,7 @@ pub(crate) enum SentCount {
 
 /// Whether a packet has bytes of a node, or only concerns its kernel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum PacketContent {
+pub enum PacketContent {
     Data,
     Control,
 }
@@ -71,7 +71,7 @@ struct ActivityCounters {
 }
 
 /// Follows the events of one simulation.
-pub(crate) struct Stepper {
+pub struct Stepper {
     /// The sender and the type of the last input of each node.
     inputs: Vec<(NodeId, u64)>,
     activity: ActivityCounters,
@@ -80,14 +80,14 @@ pub(crate) struct Stepper {
 }
 
 impl Stepper {
-    pub(crate) fn new(members: &Members) -> Stepper {
+    pub fn new(members: &Members) -> Stepper {
         let inputs = (0..members.id_count()).map(|node| (NodeId(node), 0)).collect();
         Stepper { inputs, activity: ActivityCounters::default(), step: None, has_changed_nodes: false }
     }
 
     /// Processes the next event, as [`Sim::process_next`] does, and stores what a node has done in it.
     /// Returns `false` if no event is due at `deadline` or earlier.
-    pub(crate) fn process_next<N: Node, W: EventCollector<EventOf<N>>>(
+    pub fn process_next<N: Node, W: EventCollector<EventOf<N>>>(
         &mut self,
         sim: &mut Sim<'_, N, W>,
         deadline: Time,
@@ -165,18 +165,18 @@ impl Stepper {
 
     /// Returns the step of the last event, if it was one.
     #[inline]
-    pub(crate) fn step(&self) -> Option<HandledStep> {
+    pub fn step(&self) -> Option<HandledStep> {
         self.step
     }
 
     /// Returns whether the last event may have changed a node, or taken one down.
     #[inline]
-    pub(crate) fn has_changed_nodes(&self) -> bool {
+    pub fn has_changed_nodes(&self) -> bool {
         self.has_changed_nodes
     }
 
     #[inline]
-    pub(crate) fn event_count(&self) -> u64 {
+    pub fn event_count(&self) -> u64 {
         self.activity.events
     }
 }

@@ -177,19 +177,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the nodes that have kept their power after a failed sync.
-    pub(crate) fn list_postponed_power_losses(&self) -> Vec<NodeId> {
+    pub fn list_postponed_power_losses(&self) -> Vec<NodeId> {
         let awaits = |id: &NodeId| self.hosts.files(*id).is_some_and(|files| files.awaits_power_loss);
         self.env.members.iter().filter(awaits).collect()
     }
 
     /// Lets a node lose power, and starts it at once unless something else keeps it down.
-    pub(crate) fn interrupt_power(&mut self, id: NodeId) {
+    pub fn interrupt_power(&mut self, id: NodeId) {
         self.take_down(id, DataLoss::SomeUnsynced);
         self.restart_node(id);
     }
 
     /// Returns how often nodes have stopped after errors of their disks.
-    pub(crate) fn count_exits(&self) -> usize {
+    pub fn count_exits(&self) -> usize {
         self.disks.exit_count
     }
 

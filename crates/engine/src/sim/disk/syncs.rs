@@ -29,9 +29,9 @@ pub(crate) struct LostWrites(Vec<String>);
 
 /// The durable state that a crash leaves.
 pub(crate) struct SurvivingState<D> {
-    pub(crate) state: D,
+    pub state: D,
     /// `Some` if its hash differs from that of the latest state.
-    pub(crate) lost_writes: Option<LostWrites>,
+    pub lost_writes: Option<LostWrites>,
     /// Whether it may differ from the latest state, also in a part that its hash leaves out.
     pub(crate) may_be_older: bool,
 }
@@ -48,7 +48,7 @@ struct PendingSync<N: Node> {
 
 /// The disk of a node that is up.
 #[derive(Debug)]
-pub(crate) struct Disk<N: Node> {
+pub struct Disk<N: Node> {
     /// The state of the last finished sync.
     pub(super) synced: N::Durable,
     /// Unfinished syncs, the next one first.
@@ -62,7 +62,7 @@ pub(crate) struct Disk<N: Node> {
 }
 
 impl<N: Node> Disk<N> {
-    pub(crate) fn new(synced: N::Durable) -> Box<Disk<N>> {
+    pub fn new(synced: N::Durable) -> Box<Disk<N>> {
         Box::new(Disk {
             synced,
             pending: VecDeque::new(),
@@ -77,7 +77,7 @@ impl<N: Node> Disk<N> {
     }
 
     /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
-    pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
+    pub fn snapshot(&self) -> Option<Box<Disk<N>>> {
         if !self.pending.is_empty() || self.blocks_node() {
             return None;
         }

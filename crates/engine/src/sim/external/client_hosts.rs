@@ -15,7 +15,7 @@ use crate::workload::{EventCollector, Operation, Phase};
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hosts of the client programs, if there are any.
-    pub(crate) fn client_hosts(&self) -> Option<&dyn ClientHosts<N>> {
+    pub fn client_hosts(&self) -> Option<&dyn ClientHosts<N>> {
         N::client_hosts(&self.config)
     }
 

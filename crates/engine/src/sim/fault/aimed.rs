@@ -14,7 +14,6 @@ use crate::sim::deviations::{default_nth, is_first};
 /// Takes nodes down just before one of them finishes a sync, or a stall. It happens at most once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct AimedFault {
     /// How the nodes go down.
     pub fault: Outage,
@@ -34,7 +33,6 @@ pub struct AimedFault {
 /// How nodes go down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Outage {
     /// As by the fault `crash`: writes that are not synced may be lost.
     Crash,
@@ -45,7 +43,6 @@ pub enum Outage {
 /// What an aimed fault waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Activity {
     /// A sync of a node's disk.
     Sync,
@@ -56,7 +53,7 @@ pub enum Activity {
 
 impl Outage {
     /// Returns the fault that takes these nodes down.
-    pub(crate) fn of(self, nodes: NodeSet) -> FaultKind {
+    pub fn of(self, nodes: NodeSet) -> FaultKind {
         match self {
             Outage::Crash => FaultKind::Crash(nodes),
             Outage::Kill => FaultKind::Kill(nodes),
@@ -66,7 +63,7 @@ impl Outage {
 
 impl Activity {
     /// Returns the word for it in scenario files.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Activity::Sync => "sync",
             Activity::Stall => "stall",

@@ -78,7 +78,7 @@ impl NemesisKind {
     }
 
     /// Returns whether this kind can draw the fault.
-    pub(crate) fn can_draw(self, fault: &FaultKind) -> bool {
+    pub fn can_draw(self, fault: &FaultKind) -> bool {
         use NemesisKind::{Kill, Partition, Pause};
         if let Some(cycle) = self.cycle() {
             return cycle.can_draw(fault);

@@ -13,7 +13,6 @@ use crate::base::time::{Offset, Span};
 /// A step of the wall clock, which is taken back when the fault ends. The monotonic clock does not change.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ClockStep {
     /// The nodes whose clocks step.
     pub nodes: NodeSet,
@@ -31,7 +30,6 @@ pub struct ClockStep {
 /// Disks that another program has filled. That program also takes all space that is freed meanwhile.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct FullDisk {
     /// The nodes whose disks are full.
     pub nodes: NodeSet,
@@ -61,7 +59,6 @@ impl ClockStep {
 /// A name server that answers late, with an error, or both.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct BadLookups {
     /// The nodes that ask the name server.
     pub nodes: NodeSet,
@@ -79,7 +76,6 @@ pub struct BadLookups {
 /// A kill after which nodes start with other IP addresses, as containers do.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct NewAddress {
     /// The nodes that are killed. They keep their names and their files.
     pub nodes: NodeSet,
@@ -91,7 +87,6 @@ pub struct NewAddress {
 /// SIGKILL for one child process, as from the kernel when memory runs out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ChildKill {
     /// The nodes on which the process may run.
     pub nodes: NodeSet,

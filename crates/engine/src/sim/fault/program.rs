@@ -112,7 +112,7 @@ impl ProgramFault<'_> {
     }
 
     /// Returns the facts about a fault that matches [`program_fault`].
-    pub(crate) fn of(fault: &FaultKind) -> ProgramFault<'_> {
+    pub fn of(fault: &FaultKind) -> ProgramFault<'_> {
         ProgramFault::find(fault).expect(OTHER_FAULT)
     }
 }
@@ -126,7 +126,7 @@ impl FaultTiming {
 
 impl FaultNeed {
     /// Returns what a run must have for this fault, or `None` if it is not a fault of programs.
-    pub(crate) fn of(fault: &FaultKind) -> Option<FaultNeed> {
+    pub fn of(fault: &FaultKind) -> Option<FaultNeed> {
         match fault {
             FaultKind::ClockStep(ClockStep { on: Hosts::Clients, .. }) => Some(FaultNeed::Clients),
             FaultKind::Lookups(bad) if bad.on == Hosts::Clients => Some(FaultNeed::Clients),
@@ -135,7 +135,7 @@ impl FaultNeed {
     }
 
     /// Returns words that follow "needs", with advice.
-    pub(crate) fn describe(self) -> &'static str {
+    pub fn describe(self) -> &'static str {
         match self {
             FaultNeed::VirtualTime => "virtual time; add --virtual",
             FaultNeed::Tracer => {
@@ -156,7 +156,7 @@ impl FaultNeed {
 }
 
 /// Returns the sets of nodes that a fault names. The fault must match `program_fault`.
-pub(crate) fn node_sets_mut(fault: &mut FaultKind) -> Vec<&mut NodeSet> {
+pub fn node_sets_mut(fault: &mut FaultKind) -> Vec<&mut NodeSet> {
     match fault {
         FaultKind::Reset(tcp) | FaultKind::Split(tcp) | FaultKind::SilentDrop(tcp) => {
             std::iter::once(&mut tcp.nodes).chain(&mut tcp.peers).collect()

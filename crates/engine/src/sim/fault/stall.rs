@@ -13,7 +13,6 @@ use crate::base::time::Span;
 /// Now and then holds back a thread of a program before a system call, while its other threads go on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct StallFault {
     /// The nodes whose threads stall.
     pub nodes: NodeSet,

@@ -11,7 +11,6 @@ use crate::sim::deviations::{default_nth, is_first};
 /// A command of the system file that runs on some nodes, such as a compaction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Action {
     /// Its name in `[actions]`, or "upgrade" for the rolling upgrade of the nodes.
     pub name: String,
@@ -23,7 +22,6 @@ pub struct Action {
 /// Its packets arrive when it ends, as TCP would repeat them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ClientCut {
     /// The nodes.
     pub nodes: NodeSet,
@@ -35,7 +33,6 @@ pub struct ClientCut {
 /// The packets of a link between a client and a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Direction {
     /// All packets.
     #[default]
@@ -49,7 +46,6 @@ pub enum Direction {
 /// A pause or a cut of a single client program, while the others go on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct OneClient {
     /// The nodes of which a client is paused, or from which a client is cut off.
     pub nodes: NodeSet,
@@ -69,7 +65,6 @@ pub struct OneClient {
 /// A graceful stop of servers, as in a deploy.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Stop {
     /// The nodes whose servers get SIGTERM.
     pub nodes: NodeSet,
@@ -113,7 +108,7 @@ impl ClientCut {
     }
 
     /// Says what the cut does.
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         match self.direction {
             Direction::Both => format!("clients are cut off from {}", self.nodes),
             Direction::Requests => format!("requests do not reach {}", self.nodes),

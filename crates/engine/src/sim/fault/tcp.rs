@@ -17,7 +17,6 @@ pub const TCP_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Split,
 /// Without `peers` and `clients`, these are all that the nodes have with other hosts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct TcpFault {
     /// The nodes at one end of the connections.
     pub nodes: NodeSet,
@@ -35,7 +34,7 @@ pub struct TcpFault {
 
 impl TcpFault {
     /// Returns the fault of all connections that these nodes have with other hosts.
-    pub(crate) fn new(nodes: NodeSet) -> TcpFault {
+    pub fn new(nodes: NodeSet) -> TcpFault {
         TcpFault { nodes, peers: None, clients: false, on: None }
     }
 
@@ -86,7 +85,7 @@ impl TcpFault {
 }
 
 impl FaultKind {
-    pub(crate) fn as_tcp_fault(&self) -> Option<(ConnectionEffect, &TcpFault)> {
+    pub fn as_tcp_fault(&self) -> Option<(ConnectionEffect, &TcpFault)> {
         match self {
             FaultKind::Reset(target) => Some((ConnectionEffect::Reset(target.on), target)),
             FaultKind::SilentDrop(target) => Some((ConnectionEffect::Drop(target.on), target)),

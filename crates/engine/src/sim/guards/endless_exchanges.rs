@@ -45,11 +45,11 @@ const MAX_SPIN: Span = Span::from_secs(2);
 
 /// Tells whether the nodes keep an exchange going without any request, as with a token. Its argument is the
 /// time for which they may be watched.
-pub(crate) type IdleControl = Arc<dyn Fn(Time) -> bool + Send + Sync>;
+pub type IdleControl = Arc<dyn Fn(Time) -> bool + Send + Sync>;
 
 /// What shows that an exchange does not end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sign {
+pub enum Sign {
     /// The same messages follow each other again and again.
     Repeats,
     /// It has far more messages than its data could need.
@@ -62,10 +62,10 @@ pub(crate) enum Sign {
 
 /// An exchange that has stopped its run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct EndlessExchange {
-    pub(crate) sign: Sign,
-    pub(crate) began: Time,
-    pub(crate) message_count: u64,
+pub struct EndlessExchange {
+    pub sign: Sign,
+    pub began: Time,
+    pub message_count: u64,
 }
 
 /// The messages from the start of an exchange to one of its messages, each caused by the one before.
@@ -268,19 +268,19 @@ fn count_exchanges(chains: &[Chain]) -> u64 {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// From now on, stops the run like a livelock if an exchange does not end.
-    pub(crate) fn check_exchanges(&mut self, control: IdleControl) {
+    pub fn check_exchanges(&mut self, control: IdleControl) {
         self.adjusts_deliveries = true;
         self.exchange_check.get_or_insert_with(|| ExchangeCheck::new(Design::Unknown(control)));
     }
 
     /// Returns whether a message is in flight, or may follow a sync that is under way.
-    pub(crate) fn may_have_exchange(&self) -> bool {
+    pub fn may_have_exchange(&self) -> bool {
         self.in_flight.len() > 0
             || self.env.members.iter().any(|node| self.hosts[node.index()].waits_for_sync())
     }
 
     /// Runs a new cluster without requests, and returns whether an exchange goes on while time passes.
-    pub(crate) fn has_perpetual_exchange(mut self) -> bool {
+    pub fn has_perpetual_exchange(mut self) -> bool {
         self.adjusts_deliveries = true;
         self.exchange_check = Some(ExchangeCheck::new(Design::UnderTest));
         self.run();
@@ -288,13 +288,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the exchange that has stopped the run, if any.
-    pub(crate) fn endless_exchange(&self) -> Option<EndlessExchange> {
+    pub fn endless_exchange(&self) -> Option<EndlessExchange> {
         self.exchange_check.as_ref()?.found
     }
 
     /// Returns the most hops of an exchange that began by `start`, and may still prove endless.
     /// Returns `None` if all have ended, or if the few that remain go on by design.
-    pub(crate) fn count_doubtful_hops(&mut self, start: Time) -> Option<u64> {
+    pub fn count_doubtful_hops(&mut self, start: Time) -> Option<u64> {
         let run = self.to_run_state();
         let chains = self.list_old_chains(start);
         let hops = chains.iter().map(|chain| chain.hops).max()?;
@@ -306,7 +306,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Stops the run if a long exchange that began by `start` is under way, and does not go on by design.
-    pub(crate) fn stop_at_long_exchange(&mut self, start: Time) {
+    pub fn stop_at_long_exchange(&mut self, start: Time) {
         let run = self.to_run_state();
         if let Some(chain) = self.list_old_chains(start).into_iter().find(|chain| chain.is_long(run))
             && self.exchange_check.as_mut().is_some_and(|check| !check.is_perpetual(run.now))

@@ -51,7 +51,7 @@ pub(in crate::sim) struct TimerPace {
 
 /// The evidence of a timer storm. It prints as a message for the user.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct TimerStorm {
+pub struct TimerStorm {
     at: Time,
     node: NodeId,
     delay: Span,
@@ -75,7 +75,7 @@ impl fmt::Display for TimerStorm {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the timer storm that has stopped the run, if any.
-    pub(crate) fn timer_storm(&self) -> Option<TimerStorm> {
+    pub fn timer_storm(&self) -> Option<TimerStorm> {
         self.livelock.timers.storm
     }
 

@@ -96,7 +96,7 @@ impl Override {
     }
 
     /// Returns whether the change applies to messages from `src` to `dst`.
-    pub(crate) fn covers(&self, src: NodeId, dst: NodeId) -> bool {
+    pub fn covers(&self, src: NodeId, dst: NodeId) -> bool {
         if let Some([a, b]) = &self.between {
             return (a.contains(src) && b.contains(dst)) || (a.contains(dst) && b.contains(src));
         }

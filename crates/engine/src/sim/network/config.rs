@@ -143,7 +143,7 @@ impl Default for NetworkConfig {
 
 impl NetworkConfig {
     /// Returns whether bandwidth or the size of messages is limited.
-    pub(crate) fn has_send_limits(&self) -> bool {
+    pub fn has_send_limits(&self) -> bool {
         self.bandwidth.is_some() || self.longest.is_some() || self.node_rates.is_some()
     }
 }

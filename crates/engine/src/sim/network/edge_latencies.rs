@@ -12,7 +12,7 @@ pub struct EdgeLatencies(IndexMap<(NodeId, NodeId), Span>);
 impl EdgeLatencies {
     /// Builds the table. If a pair is listed twice, the later latency applies.
     /// Returns `None` if there is no pair.
-    pub(crate) fn new(latencies: impl Iterator<Item = ([NodeId; 2], Span)>) -> Option<EdgeLatencies> {
+    pub fn new(latencies: impl Iterator<Item = ([NodeId; 2], Span)>) -> Option<EdgeLatencies> {
         let table: IndexMap<_, _> = latencies.map(|([a, b], span)| ((a.min(b), a.max(b)), span)).collect();
         if table.is_empty() { None } else { Some(EdgeLatencies(table)) }
     }

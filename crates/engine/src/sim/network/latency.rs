@@ -60,7 +60,7 @@ impl Latency {
     }
 
     /// Returns the mean latency, or the median of a log-normal distribution.
-    pub(crate) fn typical(self) -> Span {
+    pub fn typical(self) -> Span {
         match self {
             Latency::Constant(latency) => latency,
             Latency::Uniform { min, max } => Span::from_nanos(min.as_nanos().midpoint(max.as_nanos())),
@@ -71,7 +71,7 @@ impl Latency {
 
     /// Returns the constant latency that about a quarter of the drawn ones stay below.
     /// The mean would not do: timeouts may be so short that only lucky messages meet them.
-    pub(crate) fn to_steady(self) -> Latency {
+    pub fn to_steady(self) -> Latency {
         Latency::Constant(match self {
             Latency::Constant(latency) => latency,
             Latency::Uniform { min, max } => min + Span::from_nanos((max.as_nanos() - min.as_nanos()) / 4),

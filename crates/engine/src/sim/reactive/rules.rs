@@ -14,7 +14,7 @@ const CLIENT_CUT_SHARE: u64 = 5;
 
 /// What a rule does to its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Effect {
+pub enum Effect {
     Crash,
     Kill,
     Pause,
@@ -29,7 +29,7 @@ pub(crate) enum Effect {
 impl Effect {
     /// Returns the effect with which rules produce faults of this kind, or `None` if rules cannot produce
     /// them.
-    pub(crate) fn of(kind: NemesisKind) -> Option<Effect> {
+    pub fn of(kind: NemesisKind) -> Option<Effect> {
         use NemesisKind::*;
         match kind {
             Crash | CrashAll | CrashInSync | CrashInStall => Some(Effect::Crash),

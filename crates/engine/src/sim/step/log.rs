@@ -15,7 +15,7 @@ use crate::sim::script::{Anchor, AnchoredFault, TICK};
 pub(in crate::sim) const MAX_KEPT_STEPS: usize = 200_000;
 
 /// Maximum time from a step to a fault that may depend on it.
-pub(crate) const MAX_DELAY: Span = Span::from_millis(50);
+pub const MAX_DELAY: Span = Span::from_millis(50);
 
 /// Maximum number of faults of a run that gets anchors. Each looks at every event of a later run.
 const MAX_ANCHORED_FAULTS: usize = 256;
@@ -164,7 +164,7 @@ impl StepLog<'_> {
     /// Finds the step of a saved anchor in this run by counting from the end of its repetition.
     /// Returns the anchor of the step that `saved.later_count` steps of the same role follow, if there is
     /// one.
-    pub(crate) fn find_from_end(self, saved: &AnchoredFault) -> Option<Anchor> {
+    pub fn find_from_end(self, saved: &AnchoredFault) -> Option<Anchor> {
         let repetitions = self.list_steps_of_role(&saved.task, saved.node);
         let step = repetitions.get(&saved.repetition)?.iter().nth_back(saved.later_count?)?;
         let kind = self.finder.kind_of(step).to_owned();
@@ -229,7 +229,7 @@ fn choose_median_success(mut repetitions: Vec<Vec<Step>>) -> Vec<Step> {
 }
 
 /// Returns whether a fault is of a kind that may depend on the step before it.
-pub(crate) fn can_be_anchored(fault: &Fault) -> bool {
+pub fn can_be_anchored(fault: &Fault) -> bool {
     KindRow::of_fault(&fault.fault).can_follow_step && fault.lasts != Some(Span::FOREVER)
 }
 

@@ -24,8 +24,8 @@ struct DiskUse {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct DiskUsers {
     /// Those without a whole sync since then.
-    pub(crate) unsynced: Vec<NodeId>,
-    pub(crate) synced: Vec<NodeId>,
+    pub unsynced: Vec<NodeId>,
+    pub synced: Vec<NodeId>,
 }
 
 /// Follows the writes and the syncs of all nodes.
@@ -34,7 +34,7 @@ pub(crate) struct SyncWatch(IndexMap<NodeId, DiskUse>);
 
 impl SyncWatch {
     /// Records a write, or the start or end of a sync. A start of a node clears its record.
-    pub(crate) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+    pub fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Start(node, _) => {
                 self.0.swap_remove(&node);

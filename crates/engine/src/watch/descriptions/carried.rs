@@ -21,16 +21,16 @@ const MAX_DEPTH: usize = 8;
 const MIN_BYTES: usize = 32;
 
 /// A payload in the words of its sender. It is safe to print.
-pub(crate) struct CarriedText {
-    pub(crate) head: String,
+pub struct CarriedText {
+    pub head: String,
     /// The fields, each with its name, such as "term 3".
-    pub(crate) fields: Vec<String>,
+    pub fields: Vec<String>,
 }
 
 /// The part that a message of an async node has in a call, with the id of that call.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Rpc {
+pub enum Rpc {
     Send,
     Call(u64),
     Reply(u64),
@@ -38,23 +38,23 @@ pub(crate) enum Rpc {
 
 /// The body in which `rumormill-tokio` sends a message.
 #[derive(Deserialize)]
-pub(crate) struct AsyncEnvelope<'a> {
+pub struct AsyncEnvelope<'a> {
     #[serde(rename = "type")]
     tag: &'a str,
     #[serde(rename = "async")]
-    pub(crate) rpc: Rpc,
+    pub rpc: Rpc,
     content: &'a RawValue,
 }
 
 impl AsyncEnvelope<'_> {
     /// Returns `None` for any other body.
-    pub(crate) fn parse(body: &str) -> Option<AsyncEnvelope<'_>> {
+    pub fn parse(body: &str) -> Option<AsyncEnvelope<'_>> {
         if body.contains("\"async\"") { serde_json::from_str(body).ok() } else { None }
     }
 
     /// Returns whether the message only acknowledges the bytes of streams, or asks for more.
     /// Only the traces of version 0.1.8 have streams in such envelopes.
-    pub(crate) fn is_flow_control(&self) -> bool {
+    pub fn is_flow_control(&self) -> bool {
         matches!(self.tag, "stream:ack" | "stream:window")
     }
 
@@ -82,14 +82,14 @@ impl AsyncEnvelope<'_> {
 
 /// The ports of a segment of a byte stream, from the header that `Segment` writes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct StreamPorts {
-    pub(crate) source_port: u64,
-    pub(crate) port: u64,
+pub struct StreamPorts {
+    pub source_port: u64,
+    pub port: u64,
 }
 
 impl StreamPorts {
     /// Returns `None` unless the body is a segment that a task can notice.
-    pub(crate) fn parse(fields: &Fields<'_>) -> Option<StreamPorts> {
+    pub fn parse(fields: &Fields<'_>) -> Option<StreamPorts> {
         let name = string_field(fields, "type")?;
         if !matches!(name.strip_prefix(STREAM_PREFIX)?, "connect" | "data" | "end" | "reset") {
             return None;
@@ -101,7 +101,7 @@ impl StreamPorts {
     }
 
     /// Like [`parse`](StreamPorts::parse), but passes over most other bodies without parsing them.
-    pub(crate) fn from_body(body: &str) -> Option<StreamPorts> {
+    pub fn from_body(body: &str) -> Option<StreamPorts> {
         if body.contains(STREAM_PREFIX) {
             StreamPorts::parse(&serde_json::from_str(body).ok()?)
         } else {
@@ -113,7 +113,7 @@ impl StreamPorts {
 /// Removes the framing from the JSON body of a message of an async node or of a simulated connection.
 /// A frame with `content` is replaced by that content. A frame without content loses only its field `ends`,
 /// which identifies the connection. A body that is not a frame is returned unchanged.
-pub(crate) fn strip_frame(body: &str) -> Cow<'_, str> {
+pub fn strip_frame(body: &str) -> Cow<'_, str> {
     if let Some(envelope) = AsyncEnvelope::parse(body) {
         return Cow::Owned(envelope.to_plain_body());
     }
@@ -158,7 +158,7 @@ fn flatten_variant(json: &str) -> Option<String> {
 /// Returns the text that a payload carries about itself, or `None` if it has none.
 /// `fields` is the payload's JSON body. An `Opaque` has the `Debug` text of its content in `rust_debug`. A
 /// `Packet` may have a `text`, which is followed by its `values` if there are any.
-pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
+pub fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     if let Some(debug) = string_field(fields, "rust_debug") {
         let debug = printable(&debug);
         return Some(match DebugGroup::parse(&debug) {
@@ -187,7 +187,7 @@ fn string_field(fields: &Fields<'_>, key: &str) -> Option<String> {
 
 /// Replaces the `Debug` texts in a state, such as that of an `Opaque`, with JSON of the same structure.
 /// Any string that ends with a bracket is tried as such a text. Lists that look like tuples become objects.
-pub(crate) fn expand_debug_texts(state: Json) -> Json {
+pub fn expand_debug_texts(state: Json) -> Json {
     match state {
         // Such a string does not count as a whole state, so depth 1 keeps the name before its braces.
         Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, "", 1),
@@ -232,7 +232,7 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
 /// Describes a list that looks like encoded data by its size and a short hash, as in "57 bytes #0x04a2".
 /// An item is `None` if it is no byte. Sets have no equal items, and the counters of a vector lie close
 /// together, so neither is taken for data.
-pub(crate) fn describe_bytes(items: impl Iterator<Item = Option<u8>>) -> Option<String> {
+pub fn describe_bytes(items: impl Iterator<Item = Option<u8>>) -> Option<String> {
     let bytes: Vec<u8> = items.collect::<Option<_>>()?;
     let distinct: IndexSet<&u8> = bytes.iter().collect();
     let spread = bytes.iter().max()? - bytes.iter().min()?;

@@ -5,7 +5,7 @@ use crate::base::time::{Offset, Span};
 use crate::sim::network::{Latency, LinkOverride};
 
 /// Rounds a duration to three significant digits, but never rounds whole seconds away.
-pub(in crate::watch) fn round_span(span: Span) -> Span {
+pub fn round_span(span: Span) -> Span {
     if span == Span::FOREVER {
         return span;
     }
@@ -15,14 +15,14 @@ pub(in crate::watch) fn round_span(span: Span) -> Span {
     Span::from_nanos(nanos.saturating_add(step / 2) / step * step)
 }
 
-pub(in crate::watch) fn round_offset(offset: Offset) -> Offset {
+pub fn round_offset(offset: Offset) -> Offset {
     let size = round_span(Span::from_nanos(offset.as_nanos().unsigned_abs())).as_nanos();
     i64::try_from(size).map_or(offset, |size| Offset::from_nanos(size * offset.as_nanos().signum()))
 }
 
 /// Rounds a probability or a factor to three significant digits. Near 1, it keeps two digits of its distance
 /// from 1, so that a drifting clock does not look right, and a lossy link does not look dead.
-pub(in crate::watch) fn round_ratio(ratio: f64) -> f64 {
+pub fn round_ratio(ratio: f64) -> f64 {
     let distance = (ratio - 1.0).abs();
     let text = if distance > 0.0 && distance < 0.1 {
         let decimals = (1.0 - libm::floor(libm::log10(distance))) as usize;

@@ -11,15 +11,15 @@ pub(super) const MAX_WHOLE_CHARS: usize = 48;
 const CONTEXT_CHARS: usize = 12;
 
 /// What each of two states has, in words that follow "has".
-pub(crate) struct Difference {
-    pub(crate) odd: String,
-    pub(crate) usual: String,
+pub struct Difference {
+    pub odd: String,
+    pub usual: String,
 }
 
 impl Difference {
     /// Describes how the state `odd`, which few nodes have, differs from the `usual` state.
     /// Short states are shown whole. Of long states, only the first place at which they differ is shown.
-    pub(crate) fn between(odd: &Json, usual: &Json) -> Difference {
+    pub fn between(odd: &Json, usual: &Json) -> Difference {
         // The states differ by their own `==`, but that difference need not show in their JSON.
         let [odd, usual] = if odd == usual {
             [format!("a state that is not `==`, with the same JSON {}", show(Some(odd))), show(Some(usual))]

@@ -90,8 +90,9 @@ pub fn clamp(sum: i128) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::collections::BTreeSet;
+
+    use super::*;
 
     /// Computes the sum of every subset.
     fn brute_force(definite: i128, optional: &[i64]) -> BTreeSet<i64> {

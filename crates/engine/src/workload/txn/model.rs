@@ -327,9 +327,10 @@ pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use Shape::*;
     use TxnOrdering::*;
+
+    use super::*;
 
     fn forbidden(model: Model) -> Vec<String> {
         let plain = [

@@ -1,7 +1,8 @@
 //! Tests of [`rng`](super).
 
-use super::*;
 use expect_test::expect;
+
+use super::*;
 
 #[test]
 fn golden_vectors_pin_the_key_scheme() {

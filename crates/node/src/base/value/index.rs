@@ -322,8 +322,9 @@ pub(super) fn sum_by_bucket(hashes: &[u64], modulus: u64) -> Vec<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     proptest! {
         #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() })]

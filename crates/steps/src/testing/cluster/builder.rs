@@ -3,14 +3,6 @@
 use std::cell::Cell;
 use std::fmt;
 
-use rumormill_harness::panics::catch_node_panic;
-use rumormill_node::node::ambient::AmbientKind;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-
-use super::journal::Journal;
-use super::{Cluster, Simulation, or_panic};
-use crate::testing::durable::assert_durable;
 use rumormill_engine::base::byte_size::ByteSize;
 use rumormill_engine::base::distribution::Distribution;
 use rumormill_engine::base::ratio::Chance;
@@ -18,11 +10,6 @@ use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::base::topology::Topology;
 use rumormill_engine::node::Node;
 use rumormill_engine::node::log::LogQueue;
-use rumormill_engine::run::execution::build::NodeSubject;
-use rumormill_engine::run::execution::supervision::Supervision;
-use rumormill_engine::run::judging::warnings::DATE_WITHOUT_EFFECT;
-use rumormill_engine::run::search::explicit::explicit_schedule;
-use rumormill_engine::run::search::protocol::{Subject as _, check};
 use rumormill_engine::scenario::document::{Document, Raw};
 use rumormill_engine::scenario::groups::NodeGroup;
 use rumormill_engine::scenario::variation::to_rare_path_switch;
@@ -32,7 +19,20 @@ use rumormill_engine::sim::fault::Nemesis;
 use rumormill_engine::sim::network::{Latency, LinkOverride};
 use rumormill_engine::sim::{Setup, Sim, WhenBusy};
 use rumormill_engine::workload::{Phase, Workload};
+use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::roles::layout::show_to_handlers;
+use rumormill_search::execution::build::NodeSubject;
+use rumormill_search::execution::supervision::Supervision;
+use rumormill_search::explicit::explicit_schedule;
+use rumormill_search::judging::warnings::DATE_WITHOUT_EFFECT;
+use rumormill_search::protocol::{Subject as _, check};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::journal::Journal;
+use super::{Cluster, Simulation, or_panic};
+use crate::testing::durable::assert_durable;
 
 /// What errors have in place of a position in a file.
 const NAME_IN_ERRORS: &str = "the cluster";

@@ -1,13 +1,14 @@
 //! The faults that a test can begin and end by hand.
 
-use super::journal::Command;
-use super::{Cluster, or_panic, single_node};
 use rumormill_engine::base::id::{NodeId, NodeSet};
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::Node;
 use rumormill_engine::sim::fault::{Fault, FaultKind, Group, Partition};
 use rumormill_engine::sim::network::LinkOverride;
 use rumormill_engine::workload::Workload;
+
+use super::journal::Command;
+use super::{Cluster, or_panic, single_node};
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Takes a node down. It keeps its disk.

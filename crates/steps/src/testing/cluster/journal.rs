@@ -2,18 +2,18 @@
 
 use std::cell::Cell;
 
-use rumormill_harness::panics::{QuietThread, catch_node_panic};
-use rumormill_node::node::ambient::AmbientKind;
-
-use super::builder::build_sim;
-use super::{Cluster, FOREVER, Simulation};
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::log::LogQueue;
 use rumormill_engine::node::{Node, RequestOf};
-use rumormill_engine::run::search::determinism::describe_difference;
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::sim::{Digest, Observer};
 use rumormill_engine::workload::{Operation, Workload};
+use rumormill_harness::panics::{QuietThread, catch_node_panic};
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_search::determinism::describe_difference;
+
+use super::builder::build_sim;
+use super::{Cluster, FOREVER, Simulation};
 
 /// A request or a fault transition that a test adds to the schedule.
 pub(super) enum Command<Q> {

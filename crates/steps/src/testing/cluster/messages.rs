@@ -1,7 +1,5 @@
 //! Methods of a cluster that inspect messages and timers, and deliver or drop the next message of a link.
 
-use super::journal::Command;
-use super::{Cluster, NANOSECOND, single_node};
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::Node;
@@ -9,6 +7,9 @@ use rumormill_engine::sim::Envelope;
 use rumormill_engine::sim::fault::FaultKind;
 use rumormill_engine::sim::network::Profile;
 use rumormill_engine::workload::Workload;
+
+use super::journal::Command;
+use super::{Cluster, NANOSECOND, single_node};
 
 /// A message between nodes that has not arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,13 +3,14 @@
 //! A scenario file names a message by its sending, which is in the past. So each change becomes a deviation
 //! of the scenario, and the run so far is repeated with it. The message has not arrived, so no node can tell.
 
-use super::{Cluster, InFlight, NANOSECOND};
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::Node;
 use rumormill_engine::sim::Envelope;
 use rumormill_engine::sim::deviations::{Deviation, Late, Sent};
 use rumormill_engine::sim::network::Delivery;
 use rumormill_engine::workload::Workload;
+
+use super::{Cluster, InFlight, NANOSECOND};
 
 /// The time between messages that another one has overtaken. It leaves idle instants for the next commands of
 /// the test.

@@ -1,22 +1,22 @@
 //! Converts a manually driven run into a scenario, which is printed if the test fails.
 
-use rumormill_harness::panics::QuietThread;
-use rumormill_node::node::ambient::AmbientKind;
-
-use super::Cluster;
-use crate::testing::test_failure::{describe_failure, draw_until, type_in_code};
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::{LogLine, Node};
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::search::determinism::check_scenario;
-use rumormill_engine::run::search::explicit::explicit;
-use rumormill_engine::run::search::protocol::{Protocol, run_with_stories};
-use rumormill_engine::run::search::shrink::search::shrink_in_test;
 use rumormill_engine::scenario::document::Raw;
 use rumormill_engine::scenario::draw::explicit_operations;
 use rumormill_engine::scenario::{Choice, Scenario};
 use rumormill_engine::watch::descriptions::format_seconds;
 use rumormill_engine::workload::{Verdict, Workload};
+use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::ambient::AmbientKind;
+use rumormill_search::determinism::check_scenario;
+use rumormill_search::explicit::explicit;
+use rumormill_search::judging::Summary;
+use rumormill_search::protocol::{Protocol, run_with_stories};
+use rumormill_search::shrink::search::shrink_in_test;
+
+use super::Cluster;
+use crate::testing::test_failure::{describe_failure, draw_until, type_in_code};
 
 /// Number of notes that are printed after a test has failed.
 const PRINTED_NOTES: usize = 20;
@@ -139,12 +139,13 @@ fn plain_report(protocol: &dyn Protocol, scenario: &Scenario, now: Time) -> Stri
 
 #[cfg(test)]
 mod tests {
+    use rumormill_engine::node::{Call, Context, Invariants};
+    use rumormill_engine::workload::broadcast::{Broadcast, Request, Response};
     use rumormill_node::{NodeId, Value, ValueSet};
+    use rumormill_search::of;
 
     use super::*;
     use crate::testing::cluster::{ms, secs};
-    use rumormill_engine::node::{Call, Context, Invariants};
-    use rumormill_engine::workload::broadcast::{Broadcast, Request, Response};
 
     /// A buggy protocol: it forgets its values when it gets the third one.
     struct Forgetful(ValueSet);

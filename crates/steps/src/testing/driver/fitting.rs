@@ -1,6 +1,5 @@
 //! Compares a saved run with what its test has and allows today. This module runs nothing.
 
-use rumormill_engine::run::Protocol;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::renumbering::renumber;
@@ -11,6 +10,7 @@ use rumormill_node::base::id::NodeSet;
 use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_node::time::Span;
 use rumormill_node::{Members, NodeId};
+use rumormill_search::Protocol;
 use serde::Deserialize;
 
 use crate::fault::FaultSet as _;

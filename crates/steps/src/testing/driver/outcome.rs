@@ -3,10 +3,10 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_harness::further_failures::join_reports;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::text::{format_count, printable};
+use rumormill_search::reduction::FailingRun;
 
 use crate::session::lack::StepLack;
 use crate::testing::search::Search;

@@ -6,7 +6,6 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use rumormill_engine::run::search::protocol::check;
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::traits::{save_for_test, to_failure_folder};
@@ -17,6 +16,7 @@ use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::replay_request::{ReplayRequest, format_replay_row};
 use rumormill_harness::secret_variables::print_masked_note;
+use rumormill_search::protocol::check;
 
 use super::fitting::{fit_to_test, judge_forbidden_run, judge_ruled_out_fault};
 use super::outcome::Retests;

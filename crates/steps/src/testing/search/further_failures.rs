@@ -2,17 +2,17 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_engine::base::rng::Key;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::batch::Batch;
 use rumormill_harness::further_failures::FURTHER_SEARCH_DIVISOR;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::core_count;
 use rumormill_harness::variables::draw_first_seed;
+use rumormill_search::known_failures::{KnownFailure, isolate_further_failure};
+use rumormill_search::reduction::FailingRun;
 
 use super::Search;
-use rumormill_engine::base::rng::Key;
-use rumormill_engine::run::search::known_failures::{KnownFailure, isolate_further_failure};
-use rumormill_engine::run::search::reduction::FailingRun;
 
 /// Maximum number of cases in the search for one further failure, however large the budget is.
 const MAX_FURTHER_CASES: u64 = 20;

@@ -3,29 +3,29 @@
 //! A test goes on until that rule holds for all its cases so far, or is clearly broken. So any budget ends
 //! with enough verdicts.
 
-use rumormill_harness::abandonment::spare_work;
-use rumormill_harness::output::print_note;
-use rumormill_harness::panics::QuietThread;
-
-use crate::testing::notes::{describe_caveats, reword_for_test};
-use crate::testing::totals::RunTotals;
 use rumormill_engine::base::text::format_thousands;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::summary::count_forgiven;
-use rumormill_engine::run::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
-use rumormill_engine::run::search::explicit::explicit_schedule;
-use rumormill_engine::run::search::plan::{Plan, run_scripts};
-use rumormill_engine::run::search::protocol::Protocol;
-use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::search::tally::{CountedRun, Tally};
-use rumormill_engine::run::search::unknown_runs::{
-    UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small, lacks_drawn_faults,
-};
-use rumormill_engine::run::search::walks::FailingWalk;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::forgiven::{Forgivable, Forgiven};
+use rumormill_harness::abandonment::spare_work;
+use rumormill_harness::output::print_note;
+use rumormill_harness::panics::QuietThread;
+use rumormill_search::explicit::explicit_schedule;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::summary::count_forgiven;
+use rumormill_search::judging::warnings::groups::{Addition, WarningGroup, list_counted_in_search};
+use rumormill_search::plan::{Plan, run_scripts};
+use rumormill_search::protocol::Protocol;
+use rumormill_search::reduction::FailingRun;
+use rumormill_search::tally::{CountedRun, Tally};
+use rumormill_search::unknown_runs::{
+    UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small, lacks_drawn_faults,
+};
+use rumormill_search::walks::FailingWalk;
+
+use crate::testing::notes::{describe_caveats, reword_for_test};
+use crate::testing::totals::RunTotals;
 
 /// Minimum number of storms from which a test concludes that their faults leave too few verdicts.
 /// If they leave none in a fifth of all storms, about one test in 100,000 does so by chance.

@@ -1,12 +1,12 @@
 //! The faults that a property test adds to a scenario without a nemesis: all that apply.
 
 use rumormill_engine::node::Node;
-use rumormill_engine::run::search::protocol::{Protocol, of};
-use rumormill_engine::run::search::walks::OpenSettings;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::table::KindRow;
 use rumormill_engine::sim::fault::{Nemesis, NemesisKind};
 use rumormill_engine::workload::{FaultClass, Workload};
+use rumormill_search::protocol::{Protocol, of};
+use rumormill_search::walks::OpenSettings;
 
 /// What decides which faults apply to a type of node.
 pub(super) struct NodeTraits {

@@ -11,10 +11,18 @@ use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::{
     Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
 };
+use rumormill_engine::base::text::printable;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
+use rumormill_search::determinism::check_scenario;
+use rumormill_search::plan::{Plan, Scenarios, mix};
+use rumormill_search::reduction::FailingRun;
+use rumormill_search::shrink::Shrinker;
+use rumormill_search::walks::{FailingWalk, OpenSettings, SMALL_BATCH_COUNT};
 
 use super::{Budget, ScenarioTest, Storm, Storms};
 use crate::testing::cluster::or_panic;
@@ -23,14 +31,6 @@ use crate::testing::examination::{Examination, NO_LIMIT};
 use crate::testing::replay::{TestMode, replay_if_owned, replay_or_skip};
 use crate::testing::search::verdicts::{JudgedCase, StormVerdict};
 use crate::testing::unshrunk_file::UnshrunkFile;
-use rumormill_engine::base::text::printable;
-use rumormill_engine::run::search::determinism::check_scenario;
-use rumormill_engine::run::search::plan::{Plan, Scenarios, mix};
-use rumormill_engine::run::search::reduction::FailingRun;
-use rumormill_engine::run::search::shrink::Shrinker;
-use rumormill_engine::run::search::walks::{FailingWalk, OpenSettings, SMALL_BATCH_COUNT};
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::workload::Verdict;
 
 impl Strategy for Storms {
     type Tree = StormTree;
@@ -319,15 +319,15 @@ impl ValueTree for StormTree {
 mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::{RngSeed, TestError, TestRunner};
-
-    use super::super::storms;
-    use super::*;
     use rumormill_engine::base::id::NodeId;
     use rumormill_engine::base::time::Span;
     use rumormill_engine::node::{Call, Context, Node};
     use rumormill_engine::protocol::gossip::Gossip;
-    use rumormill_engine::run::search::protocol::{of, read};
     use rumormill_engine::workload::echo::{Echo, Request, Response};
+    use rumormill_search::protocol::{of, read};
+
+    use super::super::storms;
+    use super::*;
 
     fn scenario(anti_entropy: &str) -> String {
         format!(

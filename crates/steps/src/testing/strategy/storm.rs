@@ -4,9 +4,18 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
+use rumormill_engine::node::Node;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::document::Document;
+use rumormill_engine::scenario::test_source::to_property_test;
+use rumormill_engine::workload::{Verdict, Workload};
 use rumormill_harness::failure_file::{FailureFile, VIEW};
 use rumormill_harness::panics::QuietThread;
 use rumormill_node::node::ambient::AmbientKind;
+use rumormill_search::judging::Summary;
+use rumormill_search::judging::rare_paths::rare_path_uses;
+use rumormill_search::judging::summary::is_failure;
+use rumormill_search::protocol::{Protocol, of, read_file};
 
 use crate::testing::cluster::or_panic;
 use crate::testing::durable::assert_durable;
@@ -16,15 +25,6 @@ use crate::testing::test_failure::{
     FailureMessage, describe_failure, describe_unknown, explain, type_in_code,
 };
 use crate::testing::unshrunk_file::UnshrunkFile;
-use rumormill_engine::node::Node;
-use rumormill_engine::run::judging::Summary;
-use rumormill_engine::run::judging::rare_paths::rare_path_uses;
-use rumormill_engine::run::judging::summary::is_failure;
-use rumormill_engine::run::search::protocol::{Protocol, of, read_file};
-use rumormill_engine::scenario::Scenario;
-use rumormill_engine::scenario::document::Document;
-use rumormill_engine::scenario::test_source::to_property_test;
-use rumormill_engine::workload::{Verdict, Workload};
 
 /// The folder for storms that only a property of the user fails. It is hidden, because a retest does not know
 /// that property, and would pass them.

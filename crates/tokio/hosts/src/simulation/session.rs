@@ -11,12 +11,12 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::UNIX_EPOCH;
 
-use rumormill_engine::run::Protocol;
-use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_engine::scenario::Date;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_steps::outline::Outline;
+use rumormill_steps::search::Protocol;
+use rumormill_steps::search::walks::IdleCost;
 use rumormill_steps::session::Findings;
 
 use crate::address::to_ip;

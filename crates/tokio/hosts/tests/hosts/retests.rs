@@ -39,10 +39,7 @@ fn a_file_whose_fault_was_turned_off_keeps_its_test_from_passing() {
         let fixed = to_note(Test::new("turned-off", move |sim| add_fragile_host(sim, &[fault], false)));
         assert_says(Some(&fixed), &[RETESTED]);
         let hidden = check(Test::new("turned-off", |sim| add_fragile_host(sim, &[], true)), 1);
-        assert_says(
-            hidden.as_deref(),
-            &["UNKNOWN", "turned-off/", "no longer allows its fault"],
-        );
+        assert_says(hidden.as_deref(), &["UNKNOWN", "turned-off/", "no longer allows its fault"]);
     }
 }
 

@@ -4,10 +4,10 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill::run::{of, read};
-use rumormill_engine::run::search::reduction::Reduction;
 use rumormill_engine::workload::Verdict;
 use rumormill_hosts::{Budget, Fault, Sim, Test, probes};
 use rumormill_protocols::flood::Flood;
+use rumormill_steps::search::reduction::Reduction;
 
 use crate::{assert_says, check, is_in_own_process, new_test, run_in_own_process};
 

@@ -12,7 +12,7 @@ impl FaultKind {
     /// Returns simpler variants of this fault for the shrinker to try, each with one setting removed or
     /// reduced.
     /// The list never contains the fault itself, and is empty for kinds without such settings.
-    pub(crate) fn list_simpler(&self) -> Vec<FaultKind> {
+    pub fn list_simpler(&self) -> Vec<FaultKind> {
         let mut faults = match self {
             FaultKind::ClockStep(step) => simplify_step(step).into_iter().map(FaultKind::ClockStep).collect(),
             FaultKind::FullDisk(full) => vec![FaultKind::FullDisk(FullDisk { free: None, ..full.clone() })],

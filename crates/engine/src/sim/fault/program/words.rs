@@ -72,7 +72,7 @@ pub(crate) fn describe_beginning(fault: &FaultKind) -> String {
 
 /// Returns a sentence about the end of a fault of programs.
 /// Returns `None` if its end needs no words: the fault hits only once, or its nodes simply start again.
-pub(crate) fn describe_end(fault: &FaultKind) -> Option<String> {
+pub fn describe_end(fault: &FaultKind) -> Option<String> {
     Some(match fault {
         FaultKind::Split(_) => "TCP data arrives whole again".to_owned(),
         FaultKind::Stop(stop) => format!("{} may start again", stop.nodes),

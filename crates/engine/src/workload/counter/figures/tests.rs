@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use expect_test::expect;
 use test_size::few_or_many;
 
 use super::super::{Event, PnCounter, Slot};
@@ -12,7 +13,6 @@ use crate::base::value::{Value, ValueList};
 use crate::workload::EventCollector as _;
 use crate::workload::Workload;
 use crate::workload::set_full::tests::{SetStory, story};
-use expect_test::expect;
 
 fn to_i64(value: &Value) -> i64 {
     value.text().parse().unwrap()

@@ -1,7 +1,7 @@
 //! Counts the events of hosts in the last whole second before the end of a run, when no step is under way.
 
-use rumormill_engine::run::search::walks::IdleCost;
 use rumormill_node::time::Time;
+use rumormill_steps::search::walks::IdleCost;
 
 /// The events of an idle second from which its cost is high. Three nodes with a heartbeat every half second
 /// have more.

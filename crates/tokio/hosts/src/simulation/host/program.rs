@@ -15,6 +15,8 @@ use rumormill_node::node::Context;
 use rumormill_node::node::adapters::{DetachedContext, PanicSite, log_queue};
 use rumormill_node::node::file_support::{forbid_stop, wake_tasks};
 use rumormill_node::time::{Span, Time};
+use rumormill_steps::error::to_error;
+use rumormill_steps::process::{Process as _, abandon_steps};
 use rumormill_tokio::host_runtime::{HostRuntime, Lags, MAX_LAG};
 
 use super::machine::{Machine, Timer};
@@ -27,8 +29,6 @@ use crate::simulation::os::output::Output;
 use crate::simulation::os::threads::ended::CleanupTime;
 use crate::simulation::os::threads::lifecycle::describe_threads;
 use crate::simulation::session::refusal::Hint;
-use rumormill_steps::error::to_error;
-use rumormill_steps::process::{Process as _, abandon_steps};
 
 /// Minimum delay of a timer. On a clock that drifts, a shorter one may be rounded to nothing.
 const MIN_DELAY: Span = Span::from_nanos(1_000);

@@ -9,11 +9,11 @@ use std::pin::pin;
 use std::time::Duration;
 
 use rumormill_node::time::Span;
+use rumormill_steps::error::{is_unknown, to_error, to_unknown};
 use rumormill_tokio::host_runtime::MAX_LAG;
 
 use crate::simulation::os::current::with_kernel;
 use crate::{Error, Result};
-use rumormill_steps::error::{is_unknown, to_error, to_unknown};
 
 /// The time after which a trial of `.timeout(time)` cancels a closure.
 const TRIED_TIMEOUT: Duration = Duration::from_secs(20);

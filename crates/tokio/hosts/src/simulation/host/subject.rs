@@ -2,13 +2,13 @@
 
 use std::sync::{Arc, Weak};
 
-use rumormill_engine::run::execution::build::NodeSubject;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Item, Raw, ScenarioError};
 use rumormill_engine::scenario::source::NodeSource;
 use rumormill_engine::scenario::traits::{Patience, RarePathOwner, Traits, Wording};
 use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_steps::judge::workload::Settings;
+use rumormill_steps::search::execution::build::NodeSubject;
 use rumormill_steps::session::link::Link;
 
 use super::machine::Machine;

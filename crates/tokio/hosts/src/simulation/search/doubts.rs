@@ -2,10 +2,10 @@
 //!
 //! They fail no test, because a correct lease refuses in the same way.
 
-use rumormill_engine::run::search::cures::with_steady_clocks;
-use rumormill_engine::run::search::reduction::Reduction;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::forgiven::Forgivable;
+use rumormill_steps::search::cures::with_steady_clocks;
+use rumormill_steps::search::reduction::Reduction;
 use rumormill_steps::testing::search::Search;
 use rumormill_steps::testing::test_failure;
 

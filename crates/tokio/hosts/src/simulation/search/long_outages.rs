@@ -4,12 +4,12 @@
 //! Such a run is cheap if the hosts wait in silence, and takes minutes if they have short timers. So these
 //! runs are limited by their events, and a test that cannot afford one says so.
 
-use rumormill_engine::run::Summary;
-use rumormill_engine::run::search::reduction::FailingRun;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::Allowance;
 use rumormill_node::time::Span;
+use rumormill_steps::search::Summary;
+use rumormill_steps::search::reduction::FailingRun;
 use rumormill_steps::testing::search::Search;
 
 use super::has_reached_event_limit;

@@ -5,10 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_engine::run::search::plan::Scenarios;
-use rumormill_engine::run::search::plan::focused_runs::FocusedRuns;
-use rumormill_engine::run::search::protocol;
-use rumormill_engine::run::search::walks::{IdleCost, OpenSettings};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Raw;
 use rumormill_engine::scenario::traits::HOST_PROTOCOL;
@@ -20,6 +16,10 @@ use rumormill_harness::variables::SEEDS_PER_CYCLE;
 use rumormill_node::time::{Span, Time};
 use rumormill_steps::fault::FaultSet as _;
 use rumormill_steps::judge::workload::{REQUEST_TIMEOUT, Settings, Steps};
+use rumormill_steps::search::plan::Scenarios;
+use rumormill_steps::search::plan::focused_runs::FocusedRuns;
+use rumormill_steps::search::protocol;
+use rumormill_steps::search::walks::{IdleCost, OpenSettings};
 use rumormill_tokio::host_runtime::MAX_LAG;
 use serde::Deserialize;
 

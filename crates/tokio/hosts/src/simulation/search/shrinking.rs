@@ -3,11 +3,11 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-use rumormill_engine::run::search::known_failures::KnownFailure;
-use rumormill_engine::run::search::reduction::{Reduction, ReductionStage, StageLimit};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::thread_pool::lock;
+use rumormill_steps::search::known_failures::KnownFailure;
+use rumormill_steps::search::reduction::{Reduction, ReductionStage, StageLimit};
 use rumormill_steps::testing::examination::{Examination, ReportedFailure};
 
 use super::remedies::advise;

@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use rumormill_harness::callers::list_callers_in;
 use rumormill_harness::stack_text::format_stack;
 use rumormill_node::base::text::{format_thousands, printable};
+use rumormill_steps::session::remedy::Remedy;
 
 use super::sharing::Finding;
-use rumormill_steps::session::remedy::Remedy;
 
 /// Number of readings of the clocks in one handler from which a task is taken to wait for them.
 pub(crate) const MAX_CLOCK_READINGS: u64 = 2_000_000;

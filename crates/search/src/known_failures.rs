@@ -1,0 +1,177 @@
+//! Tells a further bug from those that a test has reported.
+//!
+//! A run shows a further bug if it has another symptom, or if it still fails without the classes of faults
+//! that the reported failures with its symptom need. The classes are coarse, because one missing retry shows
+//! with a cut, a pause or a lossy link alike.
+
+use std::collections::BTreeSet;
+
+use rumormill_engine::base::id::NodeSet;
+use rumormill_engine::scenario::Scenario;
+use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::fault::group::FaultGroup;
+use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::workload::Verdict;
+use rumormill_engine::workload::problem_kind::ProblemKind;
+
+use crate::explicit::explicit;
+use crate::judging::Summary;
+use crate::judging::summary::identify_failure;
+use crate::protocol::Protocol;
+use crate::reduction::{FailingRun, Reduction};
+use crate::shrink::without_faults;
+use crate::unknown_runs::is_lost_to_wipes;
+
+/// What faults do to a system. Different classes need different defences.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Harm {
+    /// Messages are lost, late or duplicated.
+    Messages,
+    /// A node loses its memory, or even its disk.
+    Restart,
+    Clock,
+    Disk,
+}
+
+impl Harm {
+    /// Returns `None` for a fault that only changes the members, or runs an action.
+    fn of_fault(fault: &Fault) -> Option<Harm> {
+        use FaultGroup::*;
+        if matches!(fault.fault, FaultKind::Join(_)) {
+            return None;
+        }
+        match FaultGroup::of(&fault.fault) {
+            Cut | Pause | BadLinks | Stall | Reset | Split | OneClient | Lookups | NewAddress
+            | SilentDrop | LongOutage => Some(Harm::Messages),
+            Crash | Kill | Wipe | Stop | KillChild => Some(Harm::Restart),
+            WrongClock | ClockStep => Some(Harm::Clock),
+            BadDisk | FullDisk => Some(Harm::Disk),
+            Action => None,
+        }
+    }
+
+    fn of_deviation(deviation: &Deviation) -> Harm {
+        use Deviation::*;
+        match deviation {
+            Lose(_) | Delay(_) | Duplicate(_) | Pause(_) => Harm::Messages,
+            Crash(_) | Wipe(_) => Harm::Restart,
+        }
+    }
+}
+
+/// A failure that has been shrunk and reported.
+#[derive(Clone, Debug)]
+pub struct KnownFailure {
+    identity: String,
+    /// If it is empty, the failure explains every run with its symptom.
+    needs: BTreeSet<Harm>,
+    /// The seed of the run that was found.
+    pub seed: u64,
+}
+
+impl KnownFailure {
+    /// Examines a run after its reduction. That may take one further run.
+    pub fn new(reduction: &Reduction<'_>) -> KnownFailure {
+        let Reduction { protocol, original, smallest, summary, position } = reduction;
+        let identity = identify_symptom(smallest, summary).unwrap_or_default();
+
+        // A panic names its cause by its place. A run that is not fully shrunk has needless faults.
+        let is_told_by_symptom = summary.worst_kind() == Some(ProblemKind::Panic) || position.is_some();
+        let needs = if is_told_by_symptom {
+            BTreeSet::new()
+        } else {
+            list_needed_harms(*protocol, smallest, summary)
+        };
+        KnownFailure { identity, needs, seed: original.seed }
+    }
+}
+
+/// Returns a run that fails for another cause than all `known` failures, if this run has one.
+/// The result may lack some of its faults.
+pub fn isolate_further_failure(
+    protocol: &dyn Protocol,
+    known: &[KnownFailure],
+    failing: FailingRun,
+) -> Option<FailingRun> {
+    let identity = identify_symptom(&failing.scenario, &failing.summary)?;
+    let alike: Vec<_> = known.iter().filter(|known| known.identity == identity).collect();
+    if alike.is_empty() {
+        return Some(failing);
+    }
+    if alike.iter().any(|known| known.needs.is_empty()) {
+        return None;
+    }
+
+    let known_needs: BTreeSet<Harm> = alike.iter().flat_map(|known| &known.needs).copied().collect();
+    let scenario = without_harms(&explicit(protocol, &failing.scenario), &known_needs);
+    let summary = protocol.run_without_digest(&scenario);
+    // Without the other faults, its wipes may destroy every copy, which no fix could prevent.
+    if summary.verdict != Verdict::Fail || is_lost_to_wipes(protocol, &scenario, &summary) {
+        return None;
+    }
+
+    let remaining = identify_symptom(&scenario, &summary)?;
+    let is_further = if remaining == identity {
+        let needs = list_needed_harms(protocol, &scenario, &summary);
+        !needs.is_empty() && needs.is_disjoint(&known_needs)
+    } else {
+        known.iter().all(|known| known.identity != remaining)
+    };
+    is_further.then(|| FailingRun::new(scenario, summary))
+}
+
+/// Returns what all runs with the symptom of this one have in common.
+///
+/// The judge of steps gives a failure the kind "REASON at PLACE". The reason depends on the faults of the
+/// run, so only the place counts.
+fn identify_symptom(scenario: &Scenario, summary: &Summary) -> Option<String> {
+    let identity = identify_failure(scenario, summary)?;
+    match identity.split_once(" at ") {
+        Some((_reason, place)) if scenario.traits.has_steps => Some(place.to_owned()),
+        Some(_) | None => Some(identity),
+    }
+}
+
+/// Returns the classes of the faults of a failing run. A node that is down also misses messages, so restarts
+/// count as lost messages if the run has the same failure with cuts in their place.
+fn list_needed_harms(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> BTreeSet<Harm> {
+    let mut harms: BTreeSet<Harm> = scenario.faults.iter().filter_map(Harm::of_fault).collect();
+    harms.extend(scenario.deviations.iter().map(Harm::of_deviation));
+    if summary.counters.lost + summary.counters.duplicated > 0 {
+        harms.insert(Harm::Messages);
+    }
+
+    if harms.contains(&Harm::Restart) {
+        let cut = with_cuts_for_restarts(scenario);
+        if identify_failure(&cut, &protocol.run_without_digest(&cut)) == identify_failure(scenario, summary) {
+            harms.remove(&Harm::Restart);
+            harms.insert(Harm::Messages);
+        }
+    }
+    harms
+}
+
+/// Returns an explicit scenario without the faults of these classes.
+fn without_harms(scenario: &Scenario, harms: &BTreeSet<Harm>) -> Scenario {
+    let mut rest = scenario.clone();
+    rest.faults.retain(|fault| Harm::of_fault(fault).is_none_or(|harm| !harms.contains(&harm)));
+    rest.deviations.retain(|deviation| !harms.contains(&Harm::of_deviation(deviation)));
+    if harms.contains(&Harm::Messages) {
+        rest.network = without_faults(scenario).network;
+    }
+    rest
+}
+
+/// Returns an explicit scenario in which nodes keep running, and only hear nothing while they were down.
+fn with_cuts_for_restarts(scenario: &Scenario) -> Scenario {
+    let mut cut = without_harms(scenario, &BTreeSet::from([Harm::Restart]));
+    let everyone = NodeSet::from_nodes(scenario.members().iter());
+    let of_deviations = scenario.deviations.iter().filter_map(|deviation| Some(deviation.to_node_fault()?.1));
+    for fault in scenario.faults.iter().cloned().chain(of_deviations) {
+        if let FaultKind::Crash(nodes) | FaultKind::Kill(nodes) | FaultKind::Wipe(nodes) = &fault.fault {
+            let kind = FaultKind::Cut { from: everyone.clone(), to: nodes.clone() };
+            cut.faults.push(Fault { fault: kind, ..fault });
+        }
+    }
+    cut
+}
