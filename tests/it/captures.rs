@@ -72,5 +72,5 @@ fn a_saved_failure_of_hosts_leads_to_its_test_and_its_trace() {
     let saved = r#"{"name": "x", "nodes": 1, "protocol": {"hosts": {}}, "workload": {"host-steps": {}}}"#;
     workspace.write("saved.json", saved);
     let error = workspace.run(["view", "saved.json"]).stderr;
-    assert!(error.contains("`cargo test` repeats this file") && !error.contains("cargo run"), "{error}");
+    assert!(error.contains("cargo test` repeats it") && !error.contains("cargo run"), "{error}");
 }

@@ -171,7 +171,7 @@ fn find_own_program() -> PathBuf {
 /// Returns the path in the row of a report that begins with this text.
 fn find_path<'a>(report: &'a str, start: &str) -> &'a str {
     let row = report.lines().find_map(|line| line.strip_prefix(start)).expect(report);
-    row.trim_end_matches(" cargo test").trim_matches('\'')
+    row.trim_end_matches(" cargo test --no-fail-fast").trim_matches('\'')
 }
 
 fn find_replay_path(report: &str) -> &str {

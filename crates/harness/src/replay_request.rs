@@ -9,7 +9,7 @@ use crate::failure_file::format_path;
 
 mod taker;
 
-pub use taker::{demand_taker, take_file};
+pub use taker::{demand_taker, release_file, take_file};
 
 /// The name of the variable. Its value is `FILE` or `FILE:EVENT`.
 pub const REPLAY_VARIABLE: &str = "RUMORMILL_REPLAY";

@@ -44,21 +44,21 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     let message = failure_of_property::<KEEPS_REMOVALS_TO_ITSELF>(passes);
     let explanation = between(&message, "a storm.\n\n", "\n  events");
     expect_test::expect![[r#"
-        FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
+        FAIL  the replicas do not converge: in the end n2 has [], but n0 has [7]. Nodes had `settle` (10 s) and another 120 s.
 
-                    n1  n2
-           0.000 s  │   ●  c2: update {Add {element 6}} → ok  ⇒ view gains 6, added gains [6, 774364]
-                    │◀──┤  merge tags {added [[6, 774364]], removed []}
-                    │   │    ⇒ view gains 6, added gains [6, 774364]
-           0.001 s  ●   │  c1: update {Remove {element 6}} → ok  ⇒ view loses 6, removed gains [6, 774364]
-                    ├──▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}
-           2.000 s  ├──▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x4, until 8.000 s)
-                    │◀──┤  merge tags {added [[6, 774364]], removed []}  (x4, until 8.000 s)
+                    n0  n2
+           0.000 s  ●   │  c0: update {Add {element 7}} → ok  ⇒ view gains 7, added gains [7, 163569]
+                    ├──▶│  merge tags {added [[7, 163569]], removed []}
+                    │   │    ⇒ view gains 7, added gains [7, 163569]
+           0.001 s  │   ●  c2: update {Remove {element 7}} → ok  ⇒ view loses 7, removed gains [7, 163569]
+                    │◀──┤  merge tags {added [[7, 163569]], removed [[7, 163569]]}
+           2.000 s  ├──▶│  merge tags {added [[7, 163569]], removed []}  (x4, until 8.000 s)
+                    │◀──┤  merge tags {added [[7, 163569]], removed [[7, 163569]]}  (x4, until 8.000 s)
                     ┆   ┆  8 s later
-          10.000 s  ├──▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (keeps repeating)
-                    │◀──┤  merge tags {added [[6, 774364]], removed []}  (keeps repeating)
-          10.002 s  ●   │  c1: read → []  ✗
-                    │   ●  c2: read → [6]
+          10.000 s  ├──▶│  merge tags {added [[7, 163569]], removed []}  (keeps repeating)
+                    │◀──┤  merge tags {added [[7, 163569]], removed [[7, 163569]]}  (keeps repeating)
+          10.002 s  ●   │  c0: read → [7]
+                    │   ●  c2: read → []  ✗
                     not shown: 10 timers
     "#]]
     .assert_eq(explanation);

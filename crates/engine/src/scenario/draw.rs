@@ -60,14 +60,19 @@ impl Scenario {
 
     /// Returns the faults of the file, with their random choices made.
     pub(super) fn resolve_listed_faults(&self) -> Vec<Fault> {
-        let members = self.members();
+        let server_count = self.traits.server_count.filter(|_| self.absent.is_empty());
+        let members = server_count.map_or_else(|| self.members(), Members::all);
         // For each start time, the number of faults seen so far that start then. The number is passed to
         // `resolve`, so that simultaneous faults draw independently.
         let mut counts: IndexMap<Time, u64> = IndexMap::default();
         let mut faults = Vec::new();
         for fault in &self.faults {
             let count = counts.entry(fault.at).or_default();
-            faults.push(fault.resolve(self.seed, &members, *count));
+            let mut resolved = fault.resolve(self.seed, &members, *count);
+            if server_count.is_some() && resolved != *fault {
+                resolved.name_nodes(&NodeSet::from_nodes(members.iter()));
+            }
+            faults.push(resolved);
             *count += 1;
         }
         faults
@@ -101,6 +106,7 @@ impl Scenario {
     }
 
     /// Returns what protocol `N` says about its settings.
+    #[doc(hidden)]
     pub fn review_settings<N: Node>(&self, config: &N::Config) -> SettingsReview {
         SettingsReview::of::<N>(config, Some(self.members().present_count()))
     }
@@ -259,6 +265,7 @@ pub(super) fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
 }
 
 impl ExplicitOperation {
+    #[doc(hidden)]
     pub fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
         let request = decode(&self.request_type(), &self.request.0).expect(ALREADY_VALIDATED);
         let client = ClientId(self.client);
@@ -292,4 +299,30 @@ struct RequestTag {
 
 pub fn read_or_write<W: Workload>(request: &W::Request) -> ReadOrWrite {
     if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::scenario::document::Document;
+    use crate::scenario::file::ScenarioFile;
+
+    #[test]
+    fn each_seed_draws_a_listed_partition_among_the_servers() {
+        const FILE: &str = r#"{ "name": "x", "nodes": 5, "protocol": { "x": {} }, "workload": { "echo": {} },
+            "faults": [{ "at": "1s", "fault": { "partition": "isolate-one" } }] }"#;
+        let mut scenario = ScenarioFile::read(&Document::parse("x", FILE).unwrap()).unwrap().scenario;
+        scenario.traits.server_count = Some(3);
+
+        let draw =
+            |seed| serde_json::to_string(&Scenario { seed, ..scenario.clone() }.resolve_listed_faults());
+        let drawn: BTreeSet<String> = (0..50).map(|seed| draw(seed).unwrap()).collect();
+        assert_eq!(drawn.len(), 3, "{drawn:?}");
+        assert!(
+            !drawn.iter().any(|text| ["n3", "n4", "rest"].iter().any(|name| text.contains(name))),
+            "{drawn:?}"
+        );
+    }
 }

@@ -31,9 +31,13 @@ pub fn renumber(file: &mut ScenarioFile, map: &dyn Fn(NodeId) -> NodeId) {
 
 fn renumber_deviation(deviation: &mut Deviation, map: &dyn Fn(NodeId) -> NodeId) {
     match deviation {
-        Deviation::Lose(sent) => (sent.from, sent.to) = (map(sent.from), map(sent.to)),
+        Deviation::Lose(sent) => {
+            sent.from = map(sent.from);
+            sent.to = map(sent.to);
+        }
         Deviation::Delay(late) | Deviation::Duplicate(late) => {
-            (late.from, late.to) = (map(late.from), map(late.to));
+            late.from = map(late.from);
+            late.to = map(late.to);
         }
         Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage) => {
             outage.node = map(outage.node);

@@ -25,6 +25,9 @@ pub struct Traits {
     pub sends_packets: bool,
     /// Whether its requests are steps, which clients among its nodes carry out and count.
     pub has_steps: bool,
+    /// If the last ids are those of clients, the number of the others. A listed partition is drawn among
+    /// those.
+    pub server_count: Option<u32>,
     /// Whether the subject decides by itself what follows the final requests.
     pub ends_its_runs: bool,
     /// Whether it has checks that judge it while it settles, and that choose its final requests.
@@ -89,6 +92,7 @@ impl Traits {
         rare_paths: RarePathOwner::Nodes,
         sends_packets: false,
         has_steps: false,
+        server_count: None,
         ends_its_runs: false,
         has_checks: false,
         knows_spare_nodes: false,

@@ -26,6 +26,13 @@ pub fn take_file() -> bool {
     !IS_TAKEN.swap(true, Ordering::Relaxed)
 }
 
+/// Lets a test that begins again take the file once more. Until one does, the process would fail.
+pub fn release_file() {
+    if IS_TAKEN.swap(false, Ordering::Relaxed) {
+        demand_taker();
+    }
+}
+
 /// Lets the process fail at its end, unless some test takes the file.
 pub fn demand_taker() {
     static REGISTRATION: Once = Once::new();

@@ -61,7 +61,7 @@ impl NodeTest<'_> {
     #[track_caller]
     fn to_search(&self) -> Search<'_> {
         let OpenTest { session, protocol, ambient } = &self.open;
-        let (mut scenario, open) = or_panic(draft(session, &**protocol, self.seed));
+        let (mut scenario, open) = or_panic(draft(session, &**protocol));
         // A replay makes no run but its own.
         if matches!(ReplayRequest::read(), Ok(None)) {
             self.count_copies(&scenario);

@@ -10,7 +10,7 @@ use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::traits::NODE_TEST_PROTOCOL;
 use rumormill_engine::scenario::variation::set_setting;
 use rumormill_engine::sim::active_faults::is_ruled_out;
-use rumormill_engine::sim::fault::{FaultKind, Group, Nemesis, NemesisKind, Partition};
+use rumormill_engine::sim::fault::{Nemesis, NemesisKind};
 use rumormill_engine::sim::network::{Latency, NetworkConfig};
 use rumormill_engine::workload::Workload as _;
 use rumormill_engine::workload::load::Load;
@@ -45,14 +45,13 @@ const LATENCY: Latency = Latency::Uniform { min: Span::from_millis(1), max: Span
 const CALM_LATENCY: Latency = Latency::Constant(Span::from_millis(1));
 const SYNC_TIME: Latency = Latency::Constant(Span::from_millis(5));
 
-/// Returns the scenario from which the search begins, and its open settings. `seed` is that of the test.
+/// Returns the scenario from which the search begins, and its open settings.
 ///
 /// # Errors
 /// The first invalid value of the test's file, with its line.
 pub(super) fn draft(
     session: &NodeSession,
     protocol: &dyn Protocol,
-    seed: u64,
 ) -> Result<(Scenario, OpenSettings), ScenarioError> {
     // The file is read for the nodes alone, so that it can name no client.
     let mut document = with_required_keys(session);
@@ -70,7 +69,7 @@ pub(super) fn draft(
     }
 
     if session.workload.is_none() {
-        add_clients(session, &mut scenario, seed);
+        add_clients(session, &mut scenario);
         scenario = to_paced(session, &scenario, open, PACES[0]);
         document =
             document.with_value(&format!("workload.{}", Steps::NAME), scenario.workload.config.0.clone());
@@ -151,36 +150,16 @@ fn choose_nemesis(session: &NodeSession, open: OpenSettings) -> Option<Nemesis> 
 }
 
 /// Adds the clients to a scenario of the nodes alone. Its listed faults keep to the nodes.
-fn add_clients(session: &NodeSession, scenario: &mut Scenario, seed: u64) {
-    let members = scenario.members();
-    for (ordinal, fault) in (0..).zip(&mut scenario.faults) {
-        *fault = fault.resolve(seed, &members, ordinal);
-        name_nodes(&mut fault.fault, &NodeSet::from_nodes(members.iter()));
+fn add_clients(session: &NodeSession, scenario: &mut Scenario) {
+    let nodes = NodeSet::from_nodes(scenario.members().iter());
+    for fault in &mut scenario.faults {
+        fault.name_nodes(&nodes);
     }
 
     scenario.nodes = session.outline.hosts.len() as u32;
     scenario.topology = Topology::Total;
     scenario.timeout = REQUEST_TIMEOUT;
     set_setting(&mut scenario.workload, "has_bursts", true);
-}
-
-/// Writes out which of these nodes a fault means by "rest", or by naming none.
-fn name_nodes(fault: &mut FaultKind, nodes: &NodeSet) {
-    match fault {
-        FaultKind::Partition(Partition::Groups(groups)) => {
-            let is_named =
-                |id| groups.iter().any(|group| matches!(group, Group::Nodes(set) if set.contains(id)));
-            let rest = NodeSet::from_nodes(nodes.iter().filter(|id| !is_named(*id)));
-            for group in groups.iter_mut().filter(|group| **group == Group::Rest) {
-                *group = Group::Nodes(rest.clone());
-            }
-        }
-        FaultKind::Link(link) if link.between.is_none() => {
-            link.from.get_or_insert_with(|| nodes.clone());
-            link.to.get_or_insert_with(|| nodes.clone());
-        }
-        _ => {}
-    }
 }
 
 /// Returns a scenario with steps whose faults have this interval, as far as its settings are open.

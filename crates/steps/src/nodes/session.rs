@@ -92,6 +92,7 @@ impl NodeSession {
     pub(super) fn to_traits(&self) -> Traits {
         Traits {
             has_steps: self.workload.is_none(),
+            server_count: self.workload.is_none().then(|| self.node_count()),
             patience: if self.has_deadline() { Patience::UntilSettled } else { Patience::Unlimited },
             wording: Wording::NodeCalls,
             own_folder: Some("node-failures"),

@@ -121,8 +121,8 @@ impl Storms {
     /// warnings of its runs, and what they were forgiven.
     ///
     /// With the variable `RUMORMILL_REPLAY=FILE` or `FILE:EVENT`, the test does not search. If the file is
-    /// one of its saved failures or a copy, it repeats that run on its own thread, stops a debugger before that event,
-    /// and fails. Otherwise it is skipped with a note.
+    /// one of its saved failures or a copy, it repeats that run on its own thread, stops a debugger before
+    /// that event, and fails. Otherwise it is skipped with a note.
     ///
     /// # Panics
     /// - If the scenario's own run misses a bound in `expect`.

@@ -5,7 +5,7 @@ use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::renumbering::renumber;
 use rumormill_engine::sim::active_faults::is_ruled_out;
 use rumormill_engine::sim::deviations::Deviation;
-use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::fault::{FaultKind, Group, Partition};
 use rumormill_node::base::id::NodeSet;
 use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_node::time::Span;
@@ -62,8 +62,8 @@ fn find_missing_step(outline: &Outline, saved: &Scenario) -> Option<String> {
         .find(|step| step != END_OF_RUN && !outline.roles.iter().any(|role| role.steps.contains_key(&**step)))
 }
 
-/// Gives each node of a saved run the id that its name has today. The test's other nodes are absent, as far as
-/// their roles can do without them.
+/// Gives each node of a saved run the id that its name has today. The test's other nodes are absent, as far
+/// as their roles can do without them.
 fn fit_cluster(file: &mut ScenarioFile, given: &Scenario, layout: &RoleLayout) -> Result<(), String> {
     let saved = &file.scenario;
     let mut ids = Vec::new();
@@ -79,6 +79,7 @@ fn fit_cluster(file: &mut ScenarioFile, given: &Scenario, layout: &RoleLayout) -
         ids.push(id);
     }
 
+    let saved_count = present.len();
     for role in layout.split_members(&Members::all(given.nodes)) {
         if !role.iter().any(|id| present.contains(id)) {
             present.push(role[0]);
@@ -89,12 +90,15 @@ fn fit_cluster(file: &mut ScenarioFile, given: &Scenario, layout: &RoleLayout) -
     let count = ids.iter().flatten().chain(&present).map(|id| id.0 + 1).max().unwrap_or(given.nodes);
     let has_moved = (0..).zip(&ids).any(|(old_id, id)| id.is_some_and(|id| id.0 != old_id));
     if has_moved {
+        if saved.regions.is_some() || !saved.groups.is_empty() || saved.edges.is_some() {
+            return Err("its regions, groups or edges name nodes whose ids have changed".to_owned());
+        }
         // A node that the test no longer has is absent, so nothing in the run names it.
         renumber(file, &|id| ids[id.index()].unwrap_or(id));
-        file.scenario.edges.clone_from(&given.edges);
     }
 
     let scenario = &mut file.scenario;
+    add_to_larger_sides(scenario, &present[saved_count..]);
     if given.traits.has_steps {
         for operation in scenario.operations.iter_mut().flatten().filter(|_| has_moved) {
             operation.client = operation.node.0;
@@ -104,6 +108,26 @@ fn fit_cluster(file: &mut ScenarioFile, given: &Scenario, layout: &RoleLayout) -
     scenario.names = layout.to_names(count);
     scenario.absent = NodeSet::from_nodes((0..count).map(NodeId).filter(|id| !present.contains(id)));
     Ok(())
+}
+
+/// Puts new nodes on the larger side of each cut. On no side, they would connect what the run has divided.
+fn add_to_larger_sides(scenario: &mut Scenario, new_nodes: &[NodeId]) {
+    for fault in &mut scenario.faults {
+        let sides: Vec<&mut NodeSet> = match &mut fault.fault {
+            FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => vec![from, to],
+            FaultKind::Partition(Partition::Groups(groups)) if !groups.contains(&Group::Rest) => groups
+                .iter_mut()
+                .filter_map(|group| if let Group::Nodes(nodes) = group { Some(nodes) } else { None })
+                .collect(),
+            _ => continue,
+        };
+
+        // The first node decides a tie, so that two opposite cuts agree.
+        let larger = sides.into_iter().max_by_key(|side| (side.iter().count(), side.iter().next()));
+        if let Some(side) = larger.filter(|_| !new_nodes.is_empty()) {
+            *side = NodeSet::from_nodes(side.iter().chain(new_nodes.iter().copied()));
+        }
+    }
 }
 
 /// Returns the result for a saved run that its test no longer allows, because it begins too early, needs a
@@ -221,5 +245,29 @@ fn needs_fault(saved: &Scenario, kind: NetworkFault, outline: &Outline) -> bool 
         NetworkFault::SilentDrop => has_fault(|it| matches!(it, SilentDrop(_))),
         // Other faults cause it, and the retest shows what they do without it.
         NetworkFault::LostReset => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rumormill_engine::scenario::document::Document;
+
+    use super::*;
+
+    #[test]
+    fn a_new_node_joins_one_side_of_each_cut() {
+        let read = |side: &str| {
+            let text = format!(
+                r#"{{ "name": "x", "nodes": 4, "protocol": {{ "x": {{}} }}, "workload": {{ "echo": {{}} }}, "faults": [
+                    {{ "at": "1s", "fault": {{ "partition": [["n0"], {side}] }} }},
+                    {{ "at": "2s", "fault": {{ "cut": {{ "from": {side}, "to": ["n0"] }} }} }}
+                ] }}"#
+            );
+            ScenarioFile::read(&Document::parse("x", &text).unwrap()).unwrap().scenario
+        };
+
+        let mut saved = read(r#"["n1", "n2"]"#);
+        add_to_larger_sides(&mut saved, &[NodeId(3)]);
+        assert_eq!(saved.faults, read(r#"["n1", "n2", "n3"]"#).faults);
     }
 }

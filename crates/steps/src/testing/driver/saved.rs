@@ -175,7 +175,9 @@ fn retest_file<T: TestKind>(
             if let Some(examination) = Examination::resume(search.protocol, path, &file, &limit) {
                 return Ok(Retest::Fails(test.report(search, examination, &limit)?.report));
             }
-            SavedFailure::of_test(search.protocol, file.clone(), &search.given).retest(keep_going)
+            let outcome =
+                SavedFailure::of_test(search.protocol, file.clone(), &search.given).retest(keep_going);
+            judge_ruled_out_fault(outline, search.protocol, scenario, outcome)
         }
     };
 
@@ -183,7 +185,7 @@ fn retest_file<T: TestKind>(
         Ok(Retest::Fails(report + &test.advise(search, failing)?))
     };
     let file_row = format_commands("file", path, &[]);
-    match judge_ruled_out_fault(outline, search.protocol, scenario, outcome) {
+    match outcome {
         Outcome::Fixed => Ok(Retest::Fixed),
         Outcome::Untested(reason) => Ok(Retest::Untested(reason)),
         Outcome::Outdated(reason) => {

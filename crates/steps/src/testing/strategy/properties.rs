@@ -19,6 +19,7 @@ use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::lock;
 use rumormill_search::determinism::check_scenario;
+use rumormill_search::lasting_outage::{LastingOutage, OutageChoice};
 use rumormill_search::plan::{Plan, Scenarios, mix};
 use rumormill_search::reduction::FailingRun;
 use rumormill_search::shrink::Shrinker;
@@ -31,6 +32,9 @@ use crate::testing::examination::{Examination, NO_LIMIT};
 use crate::testing::replay::{TestMode, replay_if_owned, replay_or_skip};
 use crate::testing::search::verdicts::{JudgedCase, StormVerdict};
 use crate::testing::unshrunk_file::UnshrunkFile;
+
+/// With the key `tolerates`, at least one in this many storms has nodes that are gone forever.
+const OUTAGE_SHARE: u64 = 5;
 
 impl Strategy for Storms {
     type Tree = StormTree;
@@ -125,6 +129,18 @@ impl Storms {
         // Updates conflict only among few keys, so half of the storms keep to the small values.
         if self.search.has_many_keys && seed.is_multiple_of(2) {
             given.load_ranges.get_or_insert_default().key_count = None;
+        }
+
+        // The plan counts on walks for most faults, so its share of such runs is too small without them.
+        if given.tolerates().is_some()
+            && seed.is_multiple_of(OUTAGE_SHARE)
+            && let Some(outage) = LastingOutage::draw(
+                self.search.protocol,
+                &Scenario { seed, ..given.clone() },
+                OutageChoice::Drawn,
+            )
+        {
+            return outage.scenario;
         }
 
         let open =

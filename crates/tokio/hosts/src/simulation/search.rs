@@ -10,6 +10,7 @@ use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::panics::QuietThread;
+use rumormill_harness::replay_request::release_file;
 use rumormill_harness::secret_variables::print_masked_note;
 use rumormill_harness::thread_pool::lock;
 use rumormill_harness::variables::choose_test_seed;
@@ -64,6 +65,7 @@ pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
     let result = check_session(&session, budget);
     if let Some(revised) = revise_test(&session, &result) {
         drop(session);
+        release_file();
         return check(revised, budget);
     }
 

@@ -54,6 +54,9 @@ fn the_test_of_a_row() {
         _ => Budget::Cases(1),
     };
 
+    // Hosts do not see real variables.
+    let has_bug = has("BUG");
+    let has_grown = has("GROWN");
     match &*kind {
         "scenario" => {
             rumormill::run::assert_all_fixed::<Parrot>("failures");
@@ -68,7 +71,7 @@ fn the_test_of_a_row() {
         .assert_pass_within(budget),
         "clients" => Test::<Parrot>::new(&name, move |sim| {
             sim.nodes(count, ());
-            if has("GROWN") {
+            if has_grown {
                 sim.clients("admin", 2, async |_| Ok(())).step("look", async |(), _| Ok(()));
             }
             sim.clients("app", 1, async |client| Ok(client))
@@ -76,11 +79,11 @@ fn the_test_of_a_row() {
         })
         .assert_pass_within(budget),
         _ => rumormill_hosts::Test::new(&name, move |sim| {
-            if has("GROWN") {
+            if has_grown {
                 sim.host("admin", async || Ok(())).step("look", async |(), _| Ok(()));
             }
-            sim.host("app", async || Ok(())).step("ask", async |(), _| {
-                assert!(!has("BUG"), "planted");
+            sim.host("app", async || Ok(())).step("ask", async move |(), _| {
+                assert!(!has_bug, "planted");
                 Ok(())
             });
         })

@@ -16,7 +16,10 @@ fn a_report_has_the_line_that_repeats_its_run() {
 
     let message = check(new_test("replayed", add_failing_host), 1).unwrap();
     let row = message.lines().find_map(|line| line.strip_prefix("  debug   RUMORMILL_REPLAY="));
-    let path = row.and_then(|row| row.strip_suffix(" cargo test")).expect(&message).trim_matches('\'');
+    let path = row
+        .and_then(|row| row.strip_suffix(" cargo test --no-fail-fast"))
+        .expect(&message)
+        .trim_matches('\'');
 
     let name = "replays::a_report_has_the_line_that_repeats_its_run";
     let output = run_in_own_process(name, &[("RUMORMILL_REPLAY", &format!("{path}:1"))]);

@@ -27,7 +27,7 @@ fn a_failure_is_drawn_and_saved_and_fails_the_test_until_it_is_fixed() {
 
     std::fs::write("host-failures/saved/other.json", "[]").unwrap();
     let message = check(Test::new("saved", |sim| _ = add_store(sim, Bug::None)), 1);
-    assert_says(message.as_deref(), &["other.json is no saved failure"]);
+    assert_says(message.as_deref(), &["other.json cannot be read"]);
 }
 
 #[test]

@@ -56,6 +56,6 @@ fn a_file_whose_host_was_renamed_keeps_its_test_from_passing() {
     assert_says(check(new_test("renamed", describe("db", true)), 1).as_deref(), &["saved   "]);
 
     let other_host = check(Test::new("renamed", describe("store", false)), 1);
-    assert_says(other_host.as_deref(), &["UNKNOWN", "renamed/", r#"["other","db"]"#]);
+    assert_says(other_host.as_deref(), &["UNKNOWN", "renamed/", "it has db, and the test has other, store"]);
     assert_eq!(check(Test::new("renamed", describe("db", false)), 1), None);
 }

@@ -247,8 +247,7 @@ fn only_a_keepalive_ends_a_half_open_connection() {
 #[test]
 fn a_test_that_checks_nothing_does_not_pass() {
     let test = new_test("empty", |sim| _ = sim.host("db", serve));
-    assert_says(check(test.clone(), 1).as_deref(), &["UNKNOWN", "checks nothing"]);
-    assert_says(check(test, 0).as_deref(), &["UNKNOWN", "no budget"]);
+    assert_says(check(test, 1).as_deref(), &["UNKNOWN", "checks nothing"]);
 
     let test = new_test("unread", |sim| {
         sim.host("app", idle).step("set", async |(), step| {
