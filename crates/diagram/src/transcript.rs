@@ -1,7 +1,7 @@
 //! A readable transcript of a run: one line for each event, optionally only for a time window or a node.
 //!
-//! Lines have the same order and the same event names as the [`trace`](rumormill_engine::watch::trace), except that a
-//! kill is not called a crash. This module knows no protocol.
+//! Lines have the same order and the same event names as the [`trace`](rumormill_engine::watch::trace),
+//! except that a kill is not called a crash. This module knows no protocol.
 
 use std::io::{self, Write};
 

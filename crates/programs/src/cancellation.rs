@@ -77,7 +77,7 @@ pub struct Cancellation {
 
 impl Cancellation {
     /// Creates the token for a run that begins now.
-    pub fn new() -> Cancellation {
+    pub fn begin() -> Cancellation {
         HAS_RUN_PROGRAMS.store(true, Ordering::Relaxed);
         Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }

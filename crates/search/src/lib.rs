@@ -1,7 +1,8 @@
-//! Runs a scenario to its verdict, and searches many runs for a failure, for a smaller one, and for its cause.
+//! Runs a scenario to its verdict, and searches many runs for a failure, for a smaller one, and for its
+//! cause.
 //!
-//! A node type and its workload are combined into a trait object, [`Protocol`]. The simulator is compiled once
-//! for each node type, and a search only once. A search never judges a run itself; [`judging`] does.
+//! A node type and its workload are combined into a trait object, [`Protocol`]. The simulator is compiled
+//! once for each node type, and a search only once. A search never judges a run itself; [`judging`] does.
 //!
 //! Commands and tests share five answers: `plan` says what a seed runs, `tally` what many runs have shown,
 //! `reduction` how small a failure can be, `finding` what is saved of it, and `retest` whether it is fixed.

@@ -35,7 +35,8 @@ pub use typed::of;
 /// the subject has not checked the scenario.
 pub trait Subject: Send + Sync {
     /// Validates the settings of the protocol and the workload. Returns a runnable scenario with all defaults
-    /// and with the subject's [`Traits`](rumormill_engine::scenario::traits::Traits), or else the first invalid value.
+    /// and with the subject's [`Traits`](rumormill_engine::scenario::traits::Traits), or else the first
+    /// invalid value.
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError>;
 
     /// Returns the operations and faults that are generated from the scenario's seed.
@@ -50,7 +51,8 @@ pub trait Subject: Send + Sync {
         None
     }
 
-    /// Returns the [keys](rumormill_engine::workload::Workload::keys) of a request. Empty if the workload has none.
+    /// Returns the [keys](rumormill_engine::workload::Workload::keys) of a request. Empty if the workload has
+    /// none.
     fn keys_of(&self, _operation: &ExplicitOperation) -> Vec<Value> {
         Vec::new()
     }

@@ -3,22 +3,18 @@
 
 use std::sync::Mutex;
 
-use rumormill::Value;
-use rumormill::run::{Protocol, RunOptions, Summary, of, read};
-use rumormill::scenario::document::ScenarioError;
-use rumormill::scenario::{ExplicitOperation, Scenario};
+use rumormill::run::{Protocol, of, read};
+use rumormill::scenario::Scenario;
 use rumormill::shrink::End;
 use rumormill::sim::Digest;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
-use rumormill_engine::scenario::document::Document;
 use rumormill_protocols::flood::Flood;
 use rumormill_protocols::swim::Swim;
 use rumormill_search::explicit::ExplicitRecorder;
 use rumormill_search::protocol::wrapped::{Wrapped, wrap};
 use rumormill_search::shrink::search::{Search, Shrunk};
 use rumormill_search::shrink::{Reference, without_faults};
-use rumormill_search::{DrawnSchedule, RepeatedRuns};
 use serde_json::{Value as Json, json};
 use support::{Workspace, assert_says, choose_cases};
 

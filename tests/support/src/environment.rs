@@ -25,7 +25,7 @@ const INHERITED_VARIABLES: &str = "TMPDIR CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAI
 /// Returns a command that runs in the root of the repository, and does not depend on the user's variables.
 /// Tests start all programs this way, except cargo.
 ///
-/// `crates/cli/src/test_mode.rs` keeps the date and the speed of the machine out of its results.
+/// `crates/programs/src/test_mode.rs` keeps the date and the speed of the machine out of its results.
 pub fn fixed_command(program: impl AsRef<OsStr>) -> std::process::Command {
     let inherited = INHERITED_VARIABLES.split(' ').filter_map(|name| Some((name, std::env::var_os(name)?)));
     let mut command = std::process::Command::new(program);

@@ -333,7 +333,8 @@ fn save_first_failure(
     // `merge` has no `--bin` to supply it, so fall back to the base scenario.
     let with_program =
         if loaded.scenario.program.is_some() { &loaded.scenario } else { &sweep.base.scenario };
-    let (program, traits) = (with_program.program.clone(), with_program.traits);
+    let program = with_program.program.clone();
+    let traits = with_program.traits;
     let mut scenario = Scenario { seed: first.seed, program, traits, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(sweep.base, protocol, &scenario)?;
     if let Some(system) = &mut scenario.system {

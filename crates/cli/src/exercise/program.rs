@@ -14,7 +14,9 @@ use rumormill_engine::workload::{Operation, Phase, Problem, ReadOrWrite};
 use rumormill_node::id::ClientId;
 use rumormill_node::time::Span;
 use rumormill_node::wire::DecodeError;
-pub use rumormill_programs::process::violations::{ViolationKind, is_caused_by_node, is_caused_by_slowness};
+pub(crate) use rumormill_programs::process::violations::{
+    ViolationKind, is_caused_by_node, is_caused_by_slowness,
+};
 use rumormill_programs::process::{
     Body, ErasedWorkload, ExternalNode, Observed, Program, ProgramPool, erase_workload, run_in_full,
 };

@@ -42,6 +42,7 @@ impl Scenario {
 
     /// Returns the neighbours of all nodes if `edges` or a seed determines them.
     /// `None` if the topology alone does.
+    #[doc(hidden)]
     pub fn explicit_adjacency(&self) -> Option<Adjacency> {
         if let Some(edges) = &self.edges {
             return Some(edges.adjacency(&self.members()));

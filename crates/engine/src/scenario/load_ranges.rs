@@ -114,12 +114,14 @@ fn with_settings(workload: &Choice, values: impl IntoIterator<Item = (&'static s
 
 impl Scenario {
     /// Returns each setting that this seed has drawn, with its key.
+    #[doc(hidden)]
     pub fn varied_settings(&self) -> impl Iterator<Item = (&'static str, u32)> {
         let settings = self.load_ranges.into_iter().flat_map(LoadRanges::settings);
         settings.map(|(key, bounds)| (key, draw(self.seed, key, bounds)))
     }
 
     /// Returns the number of clients that this seed has drawn, or else the key `concurrency`.
+    #[doc(hidden)]
     pub fn drawn_concurrency(&self) -> Option<u32> {
         match self.load_ranges.and_then(|ranges| ranges.concurrency) {
             Some(bounds) => Some(draw(self.seed, CONCURRENCY, bounds)),

@@ -24,6 +24,7 @@ pub enum OrderDependence {
 impl Scenario {
     /// Returns the key `order_dependence`, or its default. Other workloads than `convergence` have no such
     /// check.
+    #[doc(hidden)]
     pub fn order_dependence(&self) -> OrderDependence {
         if self.workload.name != convergence::NAME {
             return OrderDependence::Ignore;

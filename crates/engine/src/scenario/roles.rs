@@ -61,16 +61,19 @@ impl Scenario {
     }
 
     /// Returns whether each role has a member.
+    #[doc(hidden)]
     pub fn has_all_roles(&self, layout: Option<&RoleLayout>) -> bool {
         layout.is_none_or(|layout| layout.find_problem(&self.members()).is_none())
     }
 
     /// Returns the members of each role.
+    #[doc(hidden)]
     pub fn members_by_role(&self, layout: Option<&RoleLayout>) -> RoleMembers {
         layout.map_or_default(|layout| RoleMembers::new(layout, self))
     }
 
     /// Returns the nodes of the roles that clients never use. Clients use all nodes of a program.
+    #[doc(hidden)]
     pub fn nodes_of_inner_roles(&self, layout: Option<&RoleLayout>) -> NodeSet {
         let known = layout.filter(|_| self.traits.is_transparent);
         known.map_or_default(|layout| layout.nodes_without_clients(self.nodes))

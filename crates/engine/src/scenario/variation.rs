@@ -189,6 +189,7 @@ impl Choice {
 
     /// Returns the settings that the nodes of a run see: each `@vary` list is replaced by its value for this
     /// seed, and the other `@` keys are removed.
+    #[doc(hidden)]
     pub fn draw_settings(&self, seed: u64) -> Result<Item, ScenarioError> {
         let mut settings = Document::parse("the settings", &self.config.0)?.into_root();
         settings.take_field(RARE_PATHS);
@@ -201,6 +202,7 @@ impl Choice {
     }
 
     /// Returns each setting that has a `@vary` list, with the value that it has for this seed.
+    #[doc(hidden)]
     pub fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
         let Some(mut settings) = self.parse_if_has(VARY) else { return Vec::new() };
         settings.take_field(RARE_PATHS);
@@ -215,6 +217,7 @@ impl Choice {
     }
 
     /// Fixes the value of the setting with this index in [`list_varied`](Choice::list_varied).
+    #[doc(hidden)]
     pub fn fix_varied(&mut self, index: usize, json: &str) {
         let mut settings = parse(&self.config);
         let (_, object) = settings.find_objects_with(VARY).swap_remove(index);

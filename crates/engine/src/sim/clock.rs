@@ -97,14 +97,14 @@ impl Clocks {
     ///
     /// The step is immediate, even with `after_reads`. Only the tracer can count the reads of a clock, and it
     /// keeps its own clocks for the programs that it traces.
-    pub fn begin_step(&mut self, fault: FaultIndex, step: &ClockStep, node_count: u32) {
+    pub(super) fn begin_step(&mut self, fault: FaultIndex, step: &ClockStep, node_count: u32) {
         if step.on != Hosts::Clients {
             self.steps.insert(fault, (NodeBits::from_nodes(step.nodes.iter(), node_count), step.by));
         }
     }
 
     /// Ends the skew or the step that this fault caused, if any.
-    pub fn end(&mut self, fault: FaultIndex, now: Time) {
+    pub(super) fn end(&mut self, fault: FaultIndex, now: Time) {
         if self.skews.contains_key(&fault) {
             self.advance_monotonic_clocks(now);
         }

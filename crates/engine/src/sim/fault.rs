@@ -284,6 +284,7 @@ impl Fault {
 
     /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the
     /// scenario file.
+    #[doc(hidden)]
     pub fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
         let Some(hosts) = self.hosts() else { return Vec::new() };
         hosts.iter().filter(|node| members.contains(*node)).collect()

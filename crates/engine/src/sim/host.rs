@@ -108,7 +108,7 @@ pub(crate) enum NodeState<N: Node> {
 }
 
 impl<N: Node> Host<N> {
-    pub fn new() -> Host<N> {
+    pub(super) fn new() -> Host<N> {
         Host {
             state: NodeState::Down(N::Durable::default()),
             incarnation: 0,
@@ -121,7 +121,7 @@ impl<N: Node> Host<N> {
     }
 
     /// Returns a copy, or `None` if the node cannot be copied.
-    pub fn snapshot(&self) -> Option<Host<N>> {
+    pub(super) fn snapshot(&self) -> Option<Host<N>> {
         let state = match &self.state {
             NodeState::Up(node) => NodeState::Up(node.snapshot()?),
             NodeState::Down(disk) => NodeState::Down(disk.clone()),
@@ -282,7 +282,7 @@ impl<T> Default for HostTimers<T> {
 
 impl<T: Copy + Eq + Hash> HostTimers<T> {
     /// Sets a timer, or replaces its generation if it is already pending.
-    pub fn set(&mut self, timer: T, generation: u64) {
+    pub(super) fn set(&mut self, timer: T, generation: u64) {
         match self.find(timer) {
             Ok(i) => self.0[i].generation = generation,
             Err(i) => self.0.insert(i, PendingTimer { hash: hash_of(&timer), timer, generation }),

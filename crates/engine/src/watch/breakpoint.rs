@@ -11,7 +11,7 @@ use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
 use crate::sim::{Observer, TraceEvent};
 
-/// The place at which one run stops. It numbers events as a [transcript](super::transcript) does.
+/// The place at which one run stops. It numbers events as a transcript does.
 pub struct Breakpoint {
     event_number: NonZeroU64,
     stop: fn(NonZeroU64),

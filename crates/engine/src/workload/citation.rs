@@ -27,14 +27,20 @@ pub(crate) const MAX_CITATIONS_PER_KIND: usize = 100;
 #[must_use]
 #[non_exhaustive]
 pub struct Citation {
+    #[doc(hidden)]
     pub references: Vec<Reference>,
+    #[doc(hidden)]
     pub earliest: Time,
+    #[doc(hidden)]
     pub nodes: Vec<NodeId>,
     /// `None` stands for the keys of all cited requests.
+    #[doc(hidden)]
     pub keys: Option<Vec<Value>>,
     /// The node whose last final request is the offending operation.
+    #[doc(hidden)]
     pub silent_node: Option<NodeId>,
     /// A proof without its operations, and these operations.
+    #[doc(hidden)]
     pub proof: Option<(Proof, Vec<HistoryIndex>)>,
 }
 
@@ -67,6 +73,7 @@ impl Citation {
     }
 
     /// Cites the final request that a node did not answer.
+    #[doc(hidden)]
     pub fn of_silence(node: NodeId) -> Citation {
         Citation { silent_node: Some(node), ..Citation::default() }.with_nodes([node])
     }

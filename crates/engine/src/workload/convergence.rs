@@ -20,12 +20,14 @@ use crate::base::text::{format_count, printable, truncate_chars};
 use crate::node::Data;
 use crate::node::wire::Payload;
 
+#[doc(hidden)]
 pub mod difference;
 
 use difference::{Difference, MAX_WHOLE_CHARS};
 pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
 /// The name of the workload, whatever its types are.
+#[doc(hidden)]
 pub const NAME: &str = "convergence";
 
 /// The label of the rows that show what clients have read in a run that fails.
@@ -127,17 +129,20 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
 }
 
 /// Returns whether a workload is `convergence`, with any types.
+#[doc(hidden)]
 pub const fn is_convergence<W: Workload>() -> bool {
     matches!(W::NAME.as_bytes(), b"convergence")
 }
 
 /// Returns the state in the response to a read, or `None` for another response.
+#[doc(hidden)]
 pub fn to_state(response: &dyn Payload) -> Option<Json> {
     let mut body: Json = serde_json::from_str(&response.body()).ok()?;
     Some(body.get_mut("state")?.take())
 }
 
 /// Returns a state as a row of a report shows it.
+#[doc(hidden)]
 pub fn describe_view(state: &Json) -> String {
     printable(&truncate_chars(&state.to_string(), MAX_VIEW_CHARS))
 }

@@ -4,7 +4,7 @@
 use crate::base::value::Value;
 
 /// Returns whether a value is the default of a common type, such as 0 or an empty string.
-pub fn is_default(value: &Value) -> bool {
+pub(super) fn is_default(value: &Value) -> bool {
     let text = value.text();
     ["0", "0.0", "-0", "-0.0", "-1", "\"\"", "false", "[]", "{}"].contains(&text.as_ref())
 }

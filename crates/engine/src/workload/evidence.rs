@@ -61,6 +61,7 @@ impl Evidence {
     /// Replaces the `index` of every cited operation, including those of the proof, by `numbers[index]`.
     /// Before the call, `index` is a position in the history. Afterwards it is the operation's number in
     /// traces.
+    #[doc(hidden)]
     pub fn renumber(&mut self, numbers: &[usize]) {
         let of_proof = self.proof.iter_mut().flat_map(|proof| proof.operations_mut());
         for operation in self.operations.iter_mut().chain(of_proof) {
@@ -159,6 +160,7 @@ impl Proof {
         }
     }
 
+    #[doc(hidden)]
     pub fn operations_mut(&mut self) -> &mut Vec<CitedOperation> {
         match self {
             Proof::Linearizability(proof) => &mut proof.operations,

@@ -50,7 +50,7 @@ pub fn list_problem_kinds() -> Vec<String> {
 }
 
 /// Names for those faults of external programs whose identifiers do not speak for themselves
-/// (crates/cli/src/process/violations.rs).
+/// (crates/programs/src/process/violations.rs).
 const PROGRAM_TITLES: [(&str, &str); 13] = [
     ("not a message", "stray output"),
     ("blank line", "blank line on stdout"),

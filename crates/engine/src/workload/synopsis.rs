@@ -12,11 +12,16 @@ pub struct RunFigures<'a> {
     /// The figures of the run as lines of `--verbose`, each with a label and a text.
     pub rows: &'a [(&'static str, String)],
     /// Number of requests that were refused, or got no answer.
+    #[doc(hidden)]
     pub unsuccessful: u64,
+    #[doc(hidden)]
     pub metrics: &'a [(Figure, Metric)],
+    #[doc(hidden)]
     pub node_count: u32,
     /// The role of those nodes, if the system has other nodes, too.
+    #[doc(hidden)]
     pub served_role: Option<&'static str>,
+    #[doc(hidden)]
     pub has_permanent_outage: bool,
 }
 

@@ -100,7 +100,7 @@ impl ProcessTimeout {
             limit,
             initial_usage: None,
             next_check: limit,
-            cancellation: Cancellation::new(),
+            cancellation: Cancellation::begin(),
         }
     }
 

@@ -1,5 +1,5 @@
-//! What nodes in Rust [say that they wait for](rumormill_engine::node::Node::explain_silence), when a run ends without
-//! an answer or without some data. This module does not know which of the waits is the cause.
+//! What nodes in Rust [say that they wait for](rumormill_engine::node::Node::explain_silence), when a run
+//! ends without an answer or without some data. This module does not know which of the waits is the cause.
 
 use std::cmp::Reverse;
 

@@ -126,8 +126,8 @@ pub struct Summary {
     pub metrics: Vec<(Figure, Metric)>,
     /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
     pub times: Vec<Times>,
-    /// Conditions that [should hold sometimes](rumormill_engine::node::Invariants::sometimes), and whether they did in
-    /// this run.
+    /// Conditions that [should hold sometimes](rumormill_engine::node::Invariants::sometimes), and whether
+    /// they did in this run.
     pub reached: Vec<(&'static str, bool)>,
     /// Figures of the workload, formatted for the report.
     pub rows: Vec<(&'static str, String)>,

@@ -20,8 +20,8 @@ use super::{Protocol, Subject as _};
 use crate::execution::build::NodeSubject;
 
 /// Nodes of one type that have a durable state, but implement neither
-/// [`durable`](rumormill_engine::node::Node::durable) nor [`to_durable`](rumormill_engine::node::Node::to_durable).
-/// `Display` says what to write.
+/// [`durable`](rumormill_engine::node::Node::durable) nor
+/// [`to_durable`](rumormill_engine::node::Node::to_durable). `Display` says what to write.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct MissingDurable {

@@ -348,7 +348,8 @@ mod tests {
     #[test]
     fn an_interrupted_search_keeps_the_smallest_scenario_so_far() {
         let signal = Interrupt::new();
-        let (tenth_run, runs) = (signal.clone(), AtomicU32::new(0));
+        let tenth_run = signal.clone();
+        let runs = AtomicU32::new(0);
         let protocol = Box::leak(Box::new(wrap(of::<Gossip>(), move |scenario, options| {
             if runs.fetch_add(1, Ordering::Relaxed) == 9 {
                 tenth_run.flag().store(true, Ordering::Relaxed);

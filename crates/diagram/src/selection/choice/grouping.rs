@@ -65,7 +65,11 @@ pub fn count_rows(events: &Events<'_>, calls: &CallPlaces, chosen: &[&Candidate]
 /// Divides the events of the chosen candidates into rows, and returns the items of each row.
 /// An item joins the row with the other copies of its message, or else the last row, or else begins a new
 /// one. It never joins a row across the row of a call.
-pub fn group<'a>(events: &Events<'_>, calls: &CallPlaces, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
+pub(crate) fn group<'a>(
+    events: &Events<'_>,
+    calls: &CallPlaces,
+    chosen: &[&'a Candidate],
+) -> Vec<Vec<Item<'a>>> {
     let mut items = list_items(events, chosen);
     items.retain(|item| !calls.replaced.contains(&item.position));
     items.sort_by_key(|item| item.position);

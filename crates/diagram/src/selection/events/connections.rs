@@ -3,7 +3,7 @@
 use rumormill_engine::base::hash::{IndexMap, IndexSet};
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::text::format_thousands;
-pub use rumormill_engine::watch::descriptions::carried::StreamPorts;
+pub(crate) use rumormill_engine::watch::descriptions::carried::StreamPorts;
 
 use super::indices::Position;
 use crate::selection::timeline::{Entry, Event};
@@ -20,7 +20,7 @@ pub(crate) struct Connections(IndexMap<Position, (Pair, usize)>);
 
 impl Connections {
     /// Numbers the connections between each pair of nodes from 1, in the order of their first segments.
-    pub fn new(entries: &[Entry]) -> Connections {
+    pub(crate) fn new(entries: &[Entry]) -> Connections {
         let mut ports_by_pair: IndexMap<Pair, IndexSet<[(NodeId, u64); 2]>> = IndexMap::default();
         let mut connections = Connections::default();
         for (position, entry) in Position::enumerate(entries) {
@@ -50,7 +50,7 @@ impl Connections {
     }
 
     /// Returns a remark such as "connection 2" for a row that stands for these events.
-    pub fn describe(&self, positions: &[Position]) -> Option<String> {
+    pub(crate) fn describe(&self, positions: &[Position]) -> Option<String> {
         let numbers: IndexSet<usize> =
             positions.iter().filter_map(|position| Some(self.0.get(position)?.1)).collect();
         match numbers.len() {

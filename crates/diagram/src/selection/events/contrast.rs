@@ -48,7 +48,7 @@ impl Contrast {
     /// Finds what is new about each of `entries`, which are the first entries of `timeline`.
     /// An event is new if it has a feature that neither the passing run has, nor any event before the
     /// position `first_disturbance`.
-    pub fn new(
+    pub(crate) fn new(
         timeline: &Timeline,
         entries: &[Entry],
         texts: &Texts,

@@ -38,7 +38,7 @@ pub(crate) struct WrongPart {
 
 impl DifferingWrites {
     /// Returns `None` unless the problem cites two final reads that differ.
-    pub fn find(entries: &[Entry], requests: &[Request], focus: &Focus) -> Option<DifferingWrites> {
+    pub(crate) fn find(entries: &[Entry], requests: &[Request], focus: &Focus) -> Option<DifferingWrites> {
         let mut states: Vec<Json> = Vec::new();
         for request in requests {
             if focus.cited(request.operation).is_some_and(|cited| cited.is_final) {

@@ -6,7 +6,7 @@
 use rumormill_engine::base::hash::{IndexMap, IndexSet};
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::watch::descriptions::Fields;
-pub use rumormill_engine::watch::descriptions::carried::strip_frame;
+pub(crate) use rumormill_engine::watch::descriptions::carried::strip_frame;
 use serde_json::Value as Json;
 
 use super::differing::{DifferingWrites, WrongPart};
@@ -30,7 +30,7 @@ pub(crate) struct Sought {
 }
 
 impl Sought {
-    pub fn new(entries: &[Entry], requests: &[Request], focus: &Focus) -> Sought {
+    pub(crate) fn new(entries: &[Entry], requests: &[Request], focus: &Focus) -> Sought {
         let named: Vec<String> = focus.values.iter().map(|value| to_label(&value.text())).collect();
         if !named.is_empty() {
             let words = named.iter().flat_map(|value| words(value)).map(str::to_owned).collect();
@@ -96,7 +96,7 @@ pub(crate) struct Followed {
 }
 
 impl Followed {
-    pub fn new(
+    pub(crate) fn new(
         sought: Sought,
         entries: &[Entry],
         requests: &[Request],

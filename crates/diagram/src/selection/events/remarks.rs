@@ -68,7 +68,7 @@ pub(crate) struct Remarks {
 }
 
 impl Remarks {
-    pub fn new(timeline: &Timeline) -> Remarks {
+    pub(crate) fn new(timeline: &Timeline) -> Remarks {
         let entries = timeline.gapless_entries();
         let mut remarks = Remarks::default();
         for (serial, answer) in stores::check_answers(entries) {
@@ -105,7 +105,7 @@ impl Remarks {
     }
 
     /// Returns the remarks for a row that stands for these events. One that holds only for some has a count.
-    pub fn describe<'a>(&self, events: impl Iterator<Item = &'a Entry>) -> Vec<String> {
+    pub(crate) fn describe<'a>(&self, events: impl Iterator<Item = &'a Entry>) -> Vec<String> {
         let mut total = 0;
         let mut counts: IndexMap<Remark, u64> = IndexMap::default();
         // A request to a service and its answer count once.

@@ -44,7 +44,7 @@ impl Series {
 
 /// All series of a run.
 #[derive(Debug, Default)]
-pub struct Repeats {
+pub(crate) struct Repeats {
     /// The series, in order of position.
     pub(crate) series: Vec<Series>,
     /// For each event that is repeated, the position of its next repeat.
@@ -64,7 +64,7 @@ impl Repeats {
     }
 
     /// Returns the series, split so that a new one begins at each of the positions `firsts`.
-    pub fn split_at(&self, firsts: &IndexSet<Position>) -> Vec<Series> {
+    pub(crate) fn split_at(&self, firsts: &IndexSet<Position>) -> Vec<Series> {
         let mut parts: Vec<Series> = Vec::new();
         for series in &self.series {
             for position in self.list_members(series) {

@@ -6,7 +6,7 @@
 use rumormill_engine::base::hash::{IndexMap, hash_of};
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::text::printable;
-pub use rumormill_engine::watch::descriptions::carried::strip_frame;
+pub(crate) use rumormill_engine::watch::descriptions::carried::strip_frame;
 
 use super::identifiers::find_identifiers;
 use super::indices::Position;
@@ -69,7 +69,7 @@ enum TextFormat {
 }
 
 impl Texts {
-    pub fn new(entries: &[Entry], labeller: Labeller<'_>) -> Texts {
+    pub(crate) fn new(entries: &[Entry], labeller: Labeller<'_>) -> Texts {
         let mut known: IndexMap<(TextFormat, &str), u32> = IndexMap::default();
         let mut distinct = Vec::new();
         let mut indices = Vec::new();

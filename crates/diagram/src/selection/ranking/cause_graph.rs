@@ -7,7 +7,7 @@
 use rumormill_engine::base::hash::{IndexMap, IndexSet, hash_of};
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::time::Time;
-pub use rumormill_engine::watch::descriptions::carried::{AsyncEnvelope, Rpc, StreamPorts};
+pub(crate) use rumormill_engine::watch::descriptions::carried::{AsyncEnvelope, Rpc, StreamPorts};
 use rumormill_engine::workload::ReadOrWrite;
 
 use crate::selection::events::Events;
@@ -16,7 +16,7 @@ use crate::selection::events::repeats::Series;
 use crate::selection::timeline::{Event, Fate, Life, Note, Outcome};
 use crate::selection::wording::labels::Content;
 
-pub mod links;
+pub(crate) mod links;
 
 /// The place of a step in the graph of causes, in the order of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -103,7 +103,7 @@ enum Beginning {
 
 impl CauseGraph {
     /// Divides a run into steps, links each step to the one that has sent its input, and classifies them.
-    pub fn new(events: &Events<'_>) -> CauseGraph {
+    pub(crate) fn new(events: &Events<'_>) -> CauseGraph {
         let mut graph = CauseGraph { steps: list_steps(events), ..CauseGraph::default() };
         for (index, step) in StepId::enumerate(&graph.steps) {
             if let Some(input) = step.input {

@@ -7,7 +7,7 @@ use rumormill_engine::base::hash::{IndexMap, IndexSet};
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::inspection::{InspectedState, Output, count_values};
-pub use rumormill_engine::watch::descriptions::carried::expand_debug_texts;
+pub(super) use rumormill_engine::watch::descriptions::carried::expand_debug_texts;
 use rumormill_engine::workload::convergence::to_state;
 use serde_json::{Value as Json, json};
 

@@ -306,7 +306,7 @@ fn show_items(items: &[&Json]) -> String {
 
 #[cfg(test)]
 mod tests {
-    pub use rumormill_engine::watch::descriptions::carried::expand_debug_texts;
+    pub(super) use rumormill_engine::watch::descriptions::carried::expand_debug_texts;
     use serde_json::json;
 
     use super::*;

@@ -102,7 +102,7 @@ fn label_carried(fields: &Fields<'_>) -> Option<Label> {
 impl Labeller<'_> {
     /// Returns the label of a JSON body, and how much that label says about the data.
     /// A body may be a packet, a message with a text from its sender, an HTTP message, or any other JSON.
-    pub fn label(self, body: &str) -> (Label, Content) {
+    pub(crate) fn label(self, body: &str) -> (Label, Content) {
         if AsyncEnvelope::parse(body).is_some_and(|envelope| envelope.is_flow_control()) {
             return (Label::plain("stream ack"), Content::TcpControl);
         }

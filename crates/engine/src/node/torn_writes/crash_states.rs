@@ -62,7 +62,7 @@ impl Content {
 impl<D: Data> CrashStates<D> {
     /// Lists the states that a crash can leave. `versions` has the synced state, then the unsynced ones.
     /// With `FilesOnSync`, a state may mix the files of several versions. Otherwise it is one whole version.
-    pub fn new(versions: Vec<D>, durability: Durability) -> CrashStates<D> {
+    pub(crate) fn new(versions: Vec<D>, durability: Durability) -> CrashStates<D> {
         let mut hashes = IndexSet::default();
         let mut distinct = Vec::new();
         for (index, version) in versions.iter().enumerate() {
@@ -91,7 +91,7 @@ impl<D: Data> CrashStates<D> {
 
     /// Returns the state with this number.
     /// The highest possible number, `MAX_STATES`, always stands for the state with all writes.
-    pub fn get(&self, number: u32) -> D {
+    pub(crate) fn get(&self, number: u32) -> D {
         let number = number as usize;
         match &self.states {
             _ if number == MAX_STATES => self.versions[self.versions.len() - 1].clone(),

@@ -85,6 +85,7 @@ impl ScenarioError {
         }
     }
 
+    #[doc(hidden)]
     pub fn is_unknown_key(&self) -> bool {
         *self.cause == Cause::UnknownKey
     }

@@ -48,7 +48,7 @@ struct PendingSync<N: Node> {
 
 /// The disk of a node that is up.
 #[derive(Debug)]
-pub struct Disk<N: Node> {
+pub(crate) struct Disk<N: Node> {
     /// The state of the last finished sync.
     pub(super) synced: N::Durable,
     /// Unfinished syncs, the next one first.
@@ -62,7 +62,7 @@ pub struct Disk<N: Node> {
 }
 
 impl<N: Node> Disk<N> {
-    pub fn new(synced: N::Durable) -> Box<Disk<N>> {
+    pub(crate) fn new(synced: N::Durable) -> Box<Disk<N>> {
         Box::new(Disk {
             synced,
             pending: VecDeque::new(),
@@ -77,7 +77,7 @@ impl<N: Node> Disk<N> {
     }
 
     /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
-    pub fn snapshot(&self) -> Option<Box<Disk<N>>> {
+    pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
         if !self.pending.is_empty() || self.blocks_node() {
             return None;
         }

@@ -78,6 +78,7 @@ impl NemesisKind {
     }
 
     /// Returns whether this kind can draw the fault.
+    #[doc(hidden)]
     pub fn can_draw(self, fault: &FaultKind) -> bool {
         use NemesisKind::{Kill, Partition, Pause};
         if let Some(cycle) = self.cycle() {

@@ -5,6 +5,7 @@ use super::{FaultKind, NemesisKind};
 
 impl NemesisKind {
     /// Returns the name that scenario files and `--nemesis` use, such as "crash-all".
+    #[doc(hidden)]
     pub fn name(self) -> &'static str {
         super::table::KindRow::of(self).name
     }

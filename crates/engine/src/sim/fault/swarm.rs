@@ -45,6 +45,7 @@ fn is_outage(kind: NemesisKind) -> bool {
 impl Nemesis {
     /// Returns the kinds that "swarm" and "reactive" choose from.
     /// These are the other kinds in the list, or the basic default kinds if the list has no others.
+    #[doc(hidden)]
     pub fn kinds_to_mix(&self) -> Vec<NemesisKind> {
         let mut kinds = self.kinds.clone();
         kinds.retain(|kind| !matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive));
@@ -78,6 +79,7 @@ impl Nemesis {
 
     /// Returns the effects that the rules of "reactive" may have, such as a crash or a cut, without
     /// duplicates.
+    #[doc(hidden)]
     pub fn effects(&self) -> Vec<Effect> {
         let effects: IndexSet<Effect> = self.kinds_to_mix().into_iter().filter_map(Effect::of).collect();
         effects.into_iter().collect()

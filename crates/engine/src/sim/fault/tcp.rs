@@ -85,6 +85,7 @@ impl TcpFault {
 }
 
 impl FaultKind {
+    #[doc(hidden)]
     pub fn as_tcp_fault(&self) -> Option<(ConnectionEffect, &TcpFault)> {
         match self {
             FaultKind::Reset(target) => Some((ConnectionEffect::Reset(target.on), target)),

@@ -60,6 +60,7 @@ impl Latency {
     }
 
     /// Returns the mean latency, or the median of a log-normal distribution.
+    #[doc(hidden)]
     pub fn typical(self) -> Span {
         match self {
             Latency::Constant(latency) => latency,
@@ -71,6 +72,7 @@ impl Latency {
 
     /// Returns the constant latency that about a quarter of the drawn ones stay below.
     /// The mean would not do: timeouts may be so short that only lucky messages meet them.
+    #[doc(hidden)]
     pub fn to_steady(self) -> Latency {
         Latency::Constant(match self {
             Latency::Constant(latency) => latency,

@@ -76,7 +76,7 @@ pub(crate) struct CueFinder {
 impl CueFinder {
     /// Creates a finder for a cluster with `id_count` ids.
     /// `first` counts as the busiest node until there are messages.
-    pub fn new(id_count: u32, first: NodeId) -> CueFinder {
+    pub(crate) fn new(id_count: u32, first: NodeId) -> CueFinder {
         CueFinder {
             peer_count: id_count.saturating_sub(1).max(1) as usize,
             busiest: BusiestFinder::new(id_count, first),
@@ -88,13 +88,13 @@ impl CueFinder {
     }
 
     /// Returns the node that takes part in most of the latest messages.
-    pub fn busiest(&self) -> NodeId {
+    pub(crate) fn busiest(&self) -> NodeId {
         self.busiest.busiest()
     }
 
     /// Returns the cues of an event.
     #[inline]
-    pub fn find(&mut self, event: &TraceEvent<'_>) -> EventCues {
+    pub(crate) fn find(&mut self, event: &TraceEvent<'_>) -> EventCues {
         match *event {
             TraceEvent::Deliver(envelope, body) => self.add_message(envelope, body),
             TraceEvent::Drop(envelope, _, body) => {

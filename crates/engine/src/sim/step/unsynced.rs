@@ -34,7 +34,7 @@ pub(crate) struct SyncWatch(IndexMap<NodeId, DiskUse>);
 
 impl SyncWatch {
     /// Records a write, or the start or end of a sync. A start of a node clears its record.
-    pub fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+    pub(crate) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Start(node, _) => {
                 self.0.swap_remove(&node);

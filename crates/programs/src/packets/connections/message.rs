@@ -10,11 +10,11 @@ const MAX_VALUE_CHARS: usize = 300;
 const MIN_WORD_BYTES: usize = 6;
 
 /// The text of a response that only says that its request has succeeded.
-pub const OK: &str = "ok";
+pub(crate) const OK: &str = "ok";
 
 /// An end of a connection. The client has opened it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Side {
+pub(crate) enum Side {
     Client,
     Server,
 }
@@ -29,7 +29,7 @@ impl Side {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Protocol {
+pub(crate) enum Protocol {
     /// That of PostgreSQL or of MySQL.
     Sql,
     Redis,
@@ -42,14 +42,14 @@ pub enum Protocol {
 }
 
 impl Protocol {
-    pub fn is_known(self) -> bool {
+    pub(crate) fn is_known(self) -> bool {
         matches!(self, Protocol::Sql | Protocol::Redis | Protocol::Http)
     }
 }
 
 /// What a request does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Effect {
+pub(crate) enum Effect {
     Reads,
     /// It may change data.
     Writes,
@@ -60,7 +60,7 @@ pub enum Effect {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageKind {
+pub(crate) enum MessageKind {
     Request(Effect),
     Response,
     Error,
@@ -69,7 +69,7 @@ pub enum MessageKind {
 }
 
 #[derive(Clone, Debug)]
-pub struct Message {
+pub(crate) struct Message {
     pub kind: MessageKind,
     /// A number within the connection, which only a request and its response share.
     pub call: usize,
@@ -85,7 +85,7 @@ impl Message {
 }
 
 /// Shortens a text. Its end stays, because that has the condition of a statement, or the keys of a script.
-pub fn without_middle(text: &str, max_chars: usize) -> String {
+pub(crate) fn without_middle(text: &str, max_chars: usize) -> String {
     let count = text.chars().count();
     if count <= max_chars {
         return text.to_owned();

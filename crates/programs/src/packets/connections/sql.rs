@@ -123,7 +123,7 @@ fn find_effect(statement: &str) -> Effect {
 
 /// Shortens what object-relational mappers write: quoted names, the name of the only table before each
 /// column, and long lists of columns.
-pub fn abbreviate(statement: &str) -> String {
+pub(crate) fn abbreviate(statement: &str) -> String {
     let lower = statement.to_ascii_lowercase();
     let table = [" from ", "update ", " into "].iter().find_map(|word| Some(lower.find(word)? + word.len()));
     let table = table.and_then(|start| statement[start..].split(' ').next());

@@ -28,7 +28,7 @@ use crate::test_mode::extend_in_tests;
 const FIRST_NOTE_DELAY: Duration = Duration::from_secs(20);
 
 /// Starts the servers, and runs them until they are ready and set up.
-pub fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
+pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
     let count = setup.members.id_count();
     let is_absent = |node: &NodeId| !lock(servers).readiness.first_nodes.contains(node);
     let limit = lock(servers).site.timeline.patience.limit;
@@ -43,7 +43,7 @@ pub fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
 
     lock(servers).begin_boot();
     let mut sim = Sim::new(boot_setup, ());
-    let cancellation = Cancellation::new();
+    let cancellation = Cancellation::begin();
     let began = read_clock();
     let mut next_note = extend_in_tests(FIRST_NOTE_DELAY);
     let problem = run_until(&mut sim, setup.max_events, || {

@@ -36,7 +36,7 @@ type PreparedDisks = IndexMap<(NodeId, Vec<NodeId>, Date), Result<Disks, Prepara
 
 /// The results so far.
 #[derive(Debug, Default)]
-pub struct Preparations {
+pub(crate) struct Preparations {
     /// What `requests` has printed for a seed, a number and a date.
     requests: Mutex<IndexMap<(u64, u64, Date), Lines>>,
     /// The disk that `prepare` has filled for a node, the members of its cluster, and a date.
@@ -44,7 +44,7 @@ pub struct Preparations {
 }
 
 /// What a command needs to run alone.
-pub struct Preparer<'a> {
+pub(crate) struct Preparer<'a> {
     pub pool: &'a TracedPool,
     pub deployment: &'static Deployment,
     pub disk: &'a DiskOptions,
@@ -52,7 +52,7 @@ pub struct Preparer<'a> {
 
 impl Preparer<'_> {
     /// Returns the lines that `command` prints when it is asked for this many requests.
-    pub fn print_requests(&self, command: &str, scenario: &Scenario, count: u64) -> Lines {
+    pub(crate) fn print_requests(&self, command: &str, scenario: &Scenario, count: u64) -> Lines {
         let seed = scenario.seed;
         let start_date = scenario.start_date.unwrap_or(Date::DEFAULT);
         let kept = &self.pool.preparations.requests;
@@ -64,7 +64,7 @@ impl Preparer<'_> {
             .export_variables(self.deployment.first_node(self.deployment.served_role()));
         let command = format!("{} {seed} {count}", command.trim_end());
         let incarnation = Incarnation { seed, start_date, ..Incarnation::first(SPARE_HOST) };
-        let cancellation = Cancellation::new();
+        let cancellation = Cancellation::begin();
         let lines =
             self.run("clients.requests", &variables, &command, incarnation).map(|(end, _)| end.stdout);
         if cancellation.check().is_some() {
@@ -81,7 +81,7 @@ impl Preparer<'_> {
     }
 
     /// Lets the disks of a run begin with the data of each role's `prepare`.
-    pub fn prepare_disks(&self, disks: &Disks, scenario: &Scenario) -> Result<(), PreparationError> {
+    pub(crate) fn prepare_disks(&self, disks: &Disks, scenario: &Scenario) -> Result<(), PreparationError> {
         let deployment = self.deployment;
         let start_date = scenario.start_date.unwrap_or(Date::DEFAULT);
         for node in scenario.members().iter() {
@@ -98,7 +98,7 @@ impl Preparer<'_> {
             };
 
             // Other runs wait meanwhile, since they need the same disk.
-            let cancellation = Cancellation::new();
+            let cancellation = Cancellation::begin();
             let mut known = lock(&self.pool.preparations.disks);
             let key = (node, scenario.members().iter().collect::<Vec<_>>(), start_date);
             let prepared = known.entry(key.clone()).or_insert_with(prepare).clone();
@@ -125,7 +125,7 @@ impl Preparer<'_> {
             quote: Some(LogQuote { heading: "It printed".to_owned(), lines }),
         };
 
-        let cancellation = Cancellation::new();
+        let cancellation = Cancellation::begin();
         let disks = Disks::new(self.disk);
         let mut now = Time::ZERO;
         let shell = HostShell::start(

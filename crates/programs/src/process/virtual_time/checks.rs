@@ -66,7 +66,7 @@ pub(super) fn aim_final_requests(
 }
 
 /// A cluster of programs that takes further requests.
-pub type Cluster<'a> = dyn EndedCluster<Body, Body> + 'a;
+pub(crate) type Cluster<'a> = dyn EndedCluster<Body, Body> + 'a;
 
 /// A run whose final requests have ended.
 pub struct EndedRun<'a> {

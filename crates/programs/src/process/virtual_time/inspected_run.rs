@@ -54,7 +54,7 @@ pub(super) fn finish(
 
     let mut nodes = state.lock();
     let (run, machines) = nodes.parts();
-    if Cancellation::new().check().is_none() {
+    if Cancellation::begin().check().is_none() {
         machines.inspect_alone(run, ended.min(at));
     }
     run.inspection.take()

@@ -87,7 +87,7 @@ impl Baseline {
 }
 
 /// Returns the type under which a saved failure lists the deletes of the writes of a type.
-pub fn to_deleted_kind(kind: &str) -> String {
+pub(crate) fn to_deleted_kind(kind: &str) -> String {
     format!("{kind}{KIND_SEPARATOR}DELETE")
 }
 

@@ -29,7 +29,7 @@ use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::lock;
 
 /// Texts for the report, each with the kind by which it groups them.
-pub type Warnings = Vec<(String, WarningKind)>;
+pub(crate) type Warnings = Vec<(String, WarningKind)>;
 
 /// All nodes of a run: programs that speak JSON (`message_nodes`), or servers with their clients (`servers`).
 pub trait Nodes: Send {

@@ -11,7 +11,7 @@ use crate::deployment::Deployment;
 
 /// The limits of one run.
 #[derive(Clone, Copy)]
-pub struct Patience {
+pub(crate) struct Patience {
     /// The longest wait for anything: a boot, a command, a recovery, or an answer that keeps changing.
     pub limit: Span,
     /// The time to settle, if the user has chosen it.
@@ -19,22 +19,22 @@ pub struct Patience {
 }
 
 impl Patience {
-    pub fn of(deployment: &Deployment, scenario: &Scenario) -> Patience {
+    pub(crate) fn of(deployment: &Deployment, scenario: &Scenario) -> Patience {
         let chosen_settle = deployment.settle.map(|_| scenario.settle).or(find_chosen_settle(scenario));
         Patience { limit: deployment.patience(), chosen_settle }
     }
 
-    pub fn is_settle_chosen(self) -> bool {
+    pub(crate) fn is_settle_chosen(self) -> bool {
         self.chosen_settle.is_some()
     }
 
     /// Returns the limit with its key, in words such as "600 s (`patience`)".
-    pub fn name_limit(self) -> String {
+    pub(crate) fn name_limit(self) -> String {
         format!("{} (`patience`)", format_span(self.limit))
     }
 
     /// Returns a sentence for a system that has not recovered in time.
-    pub fn advise_on_recovery(self) -> String {
+    pub(crate) fn advise_on_recovery(self) -> String {
         format!(
             "It had `settle` and another {} to recover; `patience` in the system file raises that",
             format_span(self.limit)
@@ -42,7 +42,7 @@ impl Patience {
     }
 
     /// Begins the retries after a wrong answer at this time.
-    pub fn begin_retries(self, now: Time) -> Retries {
+    pub(crate) fn begin_retries(self, now: Time) -> Retries {
         Retries::new(self.limit, self.chosen_settle, now)
     }
 }
@@ -50,6 +50,6 @@ impl Patience {
 /// Returns the pause before the next attempt at something that has failed for the time `waited`.
 ///
 /// It grows with that time, so ten times the wait costs only ten more attempts.
-pub fn stretch_pause(shortest: Span, waited: Span) -> Span {
+pub(crate) fn stretch_pause(shortest: Span, waited: Span) -> Span {
     shortest.max(Span::from_nanos(waited.as_nanos() / 4))
 }

@@ -293,7 +293,7 @@ impl ExternalProtocol {
             return listed.clone();
         }
 
-        let cancellation = cancellation::Cancellation::new();
+        let cancellation = cancellation::Cancellation::begin();
         let recorded = Arc::new(Mutex::new(ListedWrites::default()));
         let extras = Extras { baseline: Some(&Baseline::Recording(recorded.clone())), ..Extras::default() };
         let inspection = self.pool.replace_inspection(None);

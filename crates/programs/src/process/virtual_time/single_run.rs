@@ -308,7 +308,7 @@ impl SingleRun<'_> {
     fn begin(&self) -> Start {
         let ExternalProtocol { pool, judge, .. } = *self.protocol;
         let system = self.system();
-        let cancellation = Cancellation::new();
+        let cancellation = Cancellation::begin();
 
         let (resolved, preparation_error) = self.protocol.resolve_with_error(self.scenario).unzip();
         let mut setup =

@@ -87,7 +87,7 @@ pub struct StepOutput {
     pub timer_updates: TimerUpdates,
 }
 
-pub type StepResult = Result<StepOutput, ProcessFailure>;
+pub(crate) type StepResult = Result<StepOutput, ProcessFailure>;
 
 /// The timers that a program sets and cancels at the end of a step.
 #[derive(Debug, Default)]

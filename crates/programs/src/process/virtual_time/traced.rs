@@ -36,9 +36,9 @@ mod stalls;
 mod startup;
 
 use fork_server::KeepAlive;
-pub use host_faults::Host;
-pub use machines::TracedMachines;
-pub use pool::TracedPool;
+pub(crate) use host_faults::Host;
+pub(crate) use machines::TracedMachines;
+pub(crate) use pool::TracedPool;
 pub(super) use pool::start_probe;
 use startup::{Invocation, Launch};
 
@@ -57,7 +57,7 @@ const LIMIT_CHECK_PERIOD: u32 = 64;
 
 /// A traced process.
 #[derive(Debug)]
-pub struct TracedProcess {
+pub(crate) struct TracedProcess {
     pub process: Process,
     pub tracer: Tracer,
     /// Input that did not fit into the pipe yet, because the program has not read the earlier lines.
@@ -88,7 +88,7 @@ pub struct TracedProcess {
 
 /// What a traced process has done with one input.
 #[derive(Default)]
-pub struct TracedOutput {
+pub(crate) struct TracedOutput {
     pub lines: Vec<Vec<u8>>,
     /// What the program has sent through simulated sockets, with the receivers.
     pub packets: Vec<(NodeId, Body)>,
@@ -103,25 +103,25 @@ pub struct TracedOutput {
 
 impl TracedProcess {
     /// Gives each input as much real time as a start. Any input may let a script start a program.
-    pub fn allow_long_steps(&mut self) {
+    pub(crate) fn allow_long_steps(&mut self) {
         self.step_timeout = STARTUP_TIMEOUT;
     }
 
     /// Lets blocked threads try again in the next step, because a process of another tracer may have released
     /// a lock.
-    pub fn retry_waits(&mut self) {
+    pub(crate) fn retry_waits(&mut self) {
         self.tracer.retry_waits();
         self.has_waits_to_retry = true;
     }
 
     /// Kills the node's processes, and returns their closed sockets if these are simulated.
-    pub fn into_orphans(mut self) -> Option<OrphanedSockets> {
+    pub(crate) fn into_orphans(mut self) -> Option<OrphanedSockets> {
         self.kill();
         self.tracer.take_orphans()
     }
 
     /// Describes a failure, in words that follow the program's name, such as "was still busy after ...".
-    pub fn describe_failure(&mut self, failure: ProcessFailure) -> String {
+    pub(crate) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
         if self.tracer.has_ended() {
             self.kill();
         }
@@ -148,7 +148,7 @@ impl TracedProcess {
     }
 
     /// Sets the clocks, delivers the input, and runs the program until it is idle.
-    pub fn step(
+    pub(crate) fn step(
         &mut self,
         clocks: ClockReading,
         input: StepInput<'_>,

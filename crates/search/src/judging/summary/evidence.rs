@@ -63,8 +63,8 @@ impl Summary {
 
     /// Returns the evidence for one of the [`problems`](Summary::problems).
     ///
-    /// It is `None` if the judge [cited](rumormill_engine::workload::RunContext::cite) nothing, and after the first 100
-    /// problems of a kind.
+    /// It is `None` if the judge [cited](rumormill_engine::workload::RunContext::cite) nothing, and after the
+    /// first 100 problems of a kind.
     pub fn evidence_of(&self, problem: &Problem) -> Option<&Evidence> {
         self.evidence_table.by_problem.get(problem)
     }

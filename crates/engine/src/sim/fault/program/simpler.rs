@@ -12,6 +12,7 @@ impl FaultKind {
     /// Returns simpler variants of this fault for the shrinker to try, each with one setting removed or
     /// reduced.
     /// The list never contains the fault itself, and is empty for kinds without such settings.
+    #[doc(hidden)]
     pub fn list_simpler(&self) -> Vec<FaultKind> {
         let mut faults = match self {
             FaultKind::ClockStep(step) => simplify_step(step).into_iter().map(FaultKind::ClockStep).collect(),

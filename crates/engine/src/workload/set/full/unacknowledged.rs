@@ -36,7 +36,7 @@ type UnacknowledgedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>>;
 
 /// Returns the values that clients tried to add, but that no node acknowledged.
 /// A value has a `rejection` only if every add of it was definitely rejected.
-pub fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> UnacknowledgedValues<'_> {
+pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> UnacknowledgedValues<'_> {
     let mut values = UnacknowledgedValues::default();
     let mut indeterminate = Vec::new();
     for operation in history {
@@ -81,7 +81,7 @@ pub fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> UnacknowledgedValu
 /// Returns the problems with values that were never acknowledged, but that some read shows.
 /// Such a value is a problem if a node had rejected it, or if a final read lacks it and its loss is not
 /// forgiven.
-pub fn problems<'a>(
+pub(crate) fn problems<'a>(
     mut values: UnacknowledgedValues<'a>,
     reads: &'a [Read<'a>],
     log: &PropagationLog,

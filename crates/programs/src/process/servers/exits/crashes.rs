@@ -16,7 +16,7 @@ const MAX_UNEXPLAINED_CRASHES: usize = 3;
 const MIN_UPTIME: Span = Span::from_secs(2);
 
 /// The crashes of all servers.
-pub struct Crashes {
+pub(crate) struct Crashes {
     /// The record of each node, by index.
     records: Vec<Record>,
 }
@@ -39,21 +39,21 @@ struct Crash {
 
 /// Whether a fault may have caused a crash.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Cause {
+pub(crate) enum Cause {
     Fault,
     Unexplained,
 }
 
 impl Crashes {
-    pub fn new(node_count: usize) -> Crashes {
+    pub(crate) fn new(node_count: usize) -> Crashes {
         Crashes { records: (0..node_count).map(|_| Record::default()).collect() }
     }
 
-    pub fn note_start(&mut self, node: NodeId, now: Time) {
+    pub(crate) fn note_start(&mut self, node: NodeId, now: Time) {
         self.records[node.index()].started_at = now;
     }
 
-    pub fn note_clean_exit(&mut self, node: NodeId, now: Time) {
+    pub(crate) fn note_clean_exit(&mut self, node: NodeId, now: Time) {
         let record = &mut self.records[node.index()];
         let exit = Crash {
             at: now,
@@ -70,24 +70,24 @@ impl Crashes {
     }
 
     /// Returns whether a server has exited with status 0 several times, but never before this time.
-    pub fn has_begun_to_quit(&self, node: NodeId, time: Time) -> bool {
+    pub(crate) fn has_begun_to_quit(&self, node: NodeId, time: Time) -> bool {
         matches!(&self.records[node.index()].clean_exits[..], [first, _, ..] if first.at >= time)
     }
 
     /// Lets all exits of a server count as crashes.
-    pub fn require_to_stay_up(&mut self, node: NodeId) {
+    pub(crate) fn require_to_stay_up(&mut self, node: NodeId) {
         let record = &mut self.records[node.index()];
         record.must_stay_up = true;
         record.crashes.append(&mut record.clean_exits);
         record.crashes.sort_by_key(|crash| crash.at);
     }
 
-    pub fn must_stay_up(&self, node: NodeId) -> bool {
+    pub(crate) fn must_stay_up(&self, node: NodeId) -> bool {
         self.records[node.index()].must_stay_up
     }
 
     /// Returns the nodes whose servers have exited in any way.
-    pub fn list_exited(&self) -> Vec<NodeId> {
+    pub(crate) fn list_exited(&self) -> Vec<NodeId> {
         let has_exited = |record: &Record| !record.crashes.is_empty() || !record.clean_exits.is_empty();
         (0..)
             .map(NodeId)
@@ -97,13 +97,13 @@ impl Crashes {
             .collect()
     }
 
-    pub fn note_crash(&mut self, node: NodeId, end: ProcessEnd, cause: Cause, now: Time) {
+    pub(crate) fn note_crash(&mut self, node: NodeId, end: ProcessEnd, cause: Cause, now: Time) {
         let record = &mut self.records[node.index()];
         record.crashes.push(Crash { at: now, end, uptime: now.since(record.started_at), cause });
     }
 
     /// Returns whether a server has crashed too often where no fault could reach it.
-    pub fn keeps_crashing(&self, node: NodeId) -> bool {
+    pub(crate) fn keeps_crashing(&self, node: NodeId) -> bool {
         let counts = |crash: &&Crash| crash.cause == Cause::Unexplained && crash.uptime >= MIN_UPTIME;
         self.records[node.index()].crashes.iter().filter(counts).count() >= MAX_UNEXPLAINED_CRASHES
     }
@@ -112,7 +112,7 @@ impl Crashes {
     /// last crash.
     ///
     /// One crash under a fault is no reason for that doubt.
-    pub fn is_watched(&self, node: NodeId, now: Time) -> bool {
+    pub(crate) fn is_watched(&self, node: NodeId, now: Time) -> bool {
         let Record { started_at, crashes, clean_exits, .. } = &self.records[node.index()];
         let Some(last) = crashes.last() else { return false };
         let is_suspect = crashes.len() > 1 || last.cause == Cause::Unexplained;
@@ -122,13 +122,13 @@ impl Crashes {
             && (last.at >= *started_at || now.since(*started_at) <= last.uptime + last.uptime)
     }
 
-    pub fn count_crashes_since(&self, node: NodeId, time: Time) -> usize {
+    pub(crate) fn count_crashes_since(&self, node: NodeId, time: Time) -> usize {
         self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time).count()
     }
 
     /// Returns words such as "its server ended 3 times after the faults, and last exited with status 1 at 8
     /// s".
-    pub fn describe_crashes_since(&self, node: NodeId, time: Time) -> Option<String> {
+    pub(crate) fn describe_crashes_since(&self, node: NodeId, time: Time) -> Option<String> {
         let crashes: Vec<_> =
             self.records[node.index()].crashes.iter().filter(|crash| crash.at >= time).collect();
         let last = crashes.last()?;

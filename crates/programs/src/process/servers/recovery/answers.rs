@@ -14,7 +14,7 @@ use crate::process::Body;
 use crate::process::line::{shorten_line, type_tag};
 
 /// Virtual time from which a request that has failed may have waited for something.
-pub const MIN_WAIT: Span = Span::from_millis(100);
+pub(crate) const MIN_WAIT: Span = Span::from_millis(100);
 
 /// Number of failed requests in a row that is more than bad luck.
 pub(super) const MIN_SERIES: usize = 3;
@@ -24,7 +24,7 @@ const MAX_TYPES: usize = 32;
 
 /// How a request has ended, the best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reply {
+pub(crate) enum Reply {
     /// A success, or an error that tells the state.
     Served,
     /// The deliberate answer of a working node, such as that of a follower.
@@ -40,7 +40,7 @@ pub enum Reply {
 
 /// The part of a run to which a request belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub(crate) enum Origin {
     Load,
     Final,
     Probe,
@@ -48,7 +48,7 @@ pub enum Origin {
 
 /// One request to one node.
 #[derive(Clone)]
-pub struct Attempt {
+pub(crate) struct Attempt {
     /// The position in the history.
     pub position: usize,
     pub node: NodeId,
@@ -66,7 +66,7 @@ pub struct Attempt {
 }
 
 /// The requests with one `type`, in order of time.
-pub struct RequestType {
+pub(crate) struct RequestType {
     pub name: String,
     pub attempts: Vec<Attempt>,
     /// Whether a request can be sent again. Otherwise an error may only mean "duplicate".
@@ -78,7 +78,7 @@ pub struct RequestType {
 }
 
 /// The requests of a run by type. Those that can be repeated come first.
-pub struct Answers {
+pub(crate) struct Answers {
     pub types: Vec<RequestType>,
     /// The nodes that should answer.
     pub nodes: Vec<NodeId>,
@@ -90,13 +90,13 @@ pub struct Answers {
 
 /// The time from the start of the first fault to the end of the last one.
 #[derive(Clone, Copy)]
-pub struct FaultyTime {
+pub(crate) struct FaultyTime {
     pub start: Time,
     pub end: Time,
 }
 
 impl Reply {
-    pub fn of(entry: &Entry<Body, Body>) -> Reply {
+    pub(crate) fn of(entry: &Entry<Body, Body>) -> Reply {
         if matches!(entry.outcome, Outcome::Ok(_)) {
             return Reply::Served;
         }
@@ -121,12 +121,12 @@ impl Reply {
     }
 
     /// Returns whether the node has evidently read the request, and declined it.
-    pub fn is_decline(self) -> bool {
+    pub(crate) fn is_decline(self) -> bool {
         matches!(self, Reply::Refused | Reply::Denied | Reply::NotFound)
     }
 }
 
-pub fn find_rejection(entry: &Entry<Body, Body>) -> Option<&Rejection> {
+pub(crate) fn find_rejection(entry: &Entry<Body, Body>) -> Option<&Rejection> {
     match &entry.outcome {
         Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => Some(error),
         Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
@@ -154,7 +154,7 @@ fn describe_failure(entry: &Entry<Body, Body>) -> String {
 }
 
 impl Attempt {
-    pub fn of_run(position: usize, entry: &Entry<Body, Body>) -> Attempt {
+    pub(crate) fn of_run(position: usize, entry: &Entry<Body, Body>) -> Attempt {
         let json = &entry.request.text;
         let content = match find_generated_id(json) {
             Some(id) => stable_hash(&json.replace(&id, "")),
@@ -176,11 +176,11 @@ impl Attempt {
         }
     }
 
-    pub fn of_probe(position: usize, entry: &Entry<Body, Body>) -> Attempt {
+    pub(crate) fn of_probe(position: usize, entry: &Entry<Body, Body>) -> Attempt {
         Attempt { origin: Origin::Probe, ..Attempt::of_run(position, entry) }
     }
 
-    pub fn is_served(&self) -> bool {
+    pub(crate) fn is_served(&self) -> bool {
         self.reply == Reply::Served
     }
 
@@ -212,7 +212,7 @@ impl RequestType {
         requests
     }
 
-    pub fn add(&mut self, attempt: Attempt) {
+    pub(crate) fn add(&mut self, attempt: Attempt) {
         if attempt.is_served() {
             let is_new = self.served.insert((attempt.node, attempt.content));
             self.is_repeatable |= !is_new;
@@ -221,7 +221,7 @@ impl RequestType {
     }
 
     /// Returns the attempts on a node, the latest first.
-    pub fn latest_on(&self, node: NodeId) -> impl Iterator<Item = &Attempt> {
+    pub(crate) fn latest_on(&self, node: NodeId) -> impl Iterator<Item = &Attempt> {
         self.attempts.iter().rev().filter(move |attempt| attempt.node == node)
     }
 
@@ -230,7 +230,7 @@ impl RequestType {
     ///
     /// One success does not show that a shard or a pool has recovered. So after the faults a failure counts
     /// until the node has served that very request again, and a series of requests.
-    pub fn find_decisive(&self, node: NodeId) -> Option<&Attempt> {
+    pub(crate) fn find_decisive(&self, node: NodeId) -> Option<&Attempt> {
         let last = self.latest_on(node).next()?;
         if !self.is_repeatable || !last.is_served() {
             return Some(last);
@@ -261,11 +261,11 @@ impl RequestType {
     }
 
     /// Returns whether the latest request to a node was a probe, and has succeeded.
-    pub fn is_serving(&self, node: NodeId) -> bool {
+    pub(crate) fn is_serving(&self, node: NodeId) -> bool {
         self.latest_on(node).next().is_some_and(|last| last.is_served() && last.origin == Origin::Probe)
     }
 
-    pub fn has_served_probe(&self, node: NodeId) -> bool {
+    pub(crate) fn has_served_probe(&self, node: NodeId) -> bool {
         self.latest_on(node).any(|attempt| attempt.is_served() && attempt.origin == Origin::Probe)
     }
 
@@ -279,14 +279,14 @@ impl RequestType {
     }
 
     /// Returns the one of these nodes whose latest request has ended worst, unless all have succeeded.
-    pub fn find_failing_node(&self, nodes: &[NodeId]) -> Option<NodeId> {
+    pub(crate) fn find_failing_node(&self, nodes: &[NodeId]) -> Option<NodeId> {
         let worst = nodes.iter().copied().max_by_key(|node| self.last_reply_of(*node))?;
         (self.last_reply_of(worst) > Some(Reply::Served)).then_some(worst)
     }
 
     /// Returns a request that can succeed: the one that the node fails although it has served it, or else the
     /// latest that it or any node has served, or else the first one.
-    pub fn choose_known_request(&self, node: NodeId) -> &Body {
+    pub(crate) fn choose_known_request(&self, node: NodeId) -> &Body {
         let lost = self
             .find_decisive(node)
             .filter(|attempt| attempt.reply >= Reply::Failed && self.was_served(attempt));
@@ -298,7 +298,7 @@ impl RequestType {
     /// Returns the request for a round of probes that begins with this node.
     ///
     /// If a duplicate may be rejected, or none has succeeded, the latest that have not succeeded come first.
-    pub fn choose_request(&self, node: NodeId, round: usize) -> Body {
+    pub(crate) fn choose_request(&self, node: NodeId, round: usize) -> Body {
         let mut candidates = Vec::new();
         if !self.is_repeatable || self.served.is_empty() {
             let served: IndexSet<_> = self.served.iter().map(|(_, content)| *content).collect();
@@ -321,7 +321,7 @@ fn is_safe_to_repeat(request: &Body) -> bool {
 }
 
 impl Answers {
-    pub fn new(attempts: Vec<Attempt>, nodes: Vec<NodeId>, faults: Option<FaultyTime>) -> Answers {
+    pub(crate) fn new(attempts: Vec<Attempt>, nodes: Vec<NodeId>, faults: Option<FaultyTime>) -> Answers {
         let healed_at = faults.map_or(Time::ZERO, |faults| faults.end);
         let mut by_name: IndexMap<String, Vec<Attempt>> = IndexMap::default();
         for attempt in attempts {
@@ -340,7 +340,7 @@ impl Answers {
     }
 
     /// Returns the end of the last fault, or time 0.
-    pub fn healed_at(&self) -> Time {
+    pub(crate) fn healed_at(&self) -> Time {
         self.faults.map_or(Time::ZERO, |faults| faults.end)
     }
 
@@ -375,7 +375,7 @@ impl Answers {
     }
 
     /// Returns the nodes that have yet to show that they answer this type.
-    pub fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
+    pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
         let find_last = |node: NodeId| requests.find_decisive(node);
         let lasts: Vec<_> = self.nodes.iter().filter_map(|node| find_last(*node)).collect();
 
@@ -431,7 +431,7 @@ impl Answers {
     }
 
     /// Returns the number of requests by which the state may differ from that of a run without faults.
-    pub fn count_differing_requests(&self) -> usize {
+    pub(crate) fn count_differing_requests(&self) -> usize {
         let attempts = self.types.iter().flat_map(|requests| &requests.attempts);
         attempts.filter(|attempt| attempt.origin == Origin::Probe || !attempt.is_served()).count()
     }

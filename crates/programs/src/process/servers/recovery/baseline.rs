@@ -25,17 +25,17 @@ pub(super) enum Habit {
 
 /// The habit of each node, by type of request. Whatever it lacks is taken to work.
 #[derive(Default)]
-pub struct Baseline(IndexMap<String, IndexMap<NodeId, Habit>>);
+pub(crate) struct Baseline(IndexMap<String, IndexMap<NodeId, Habit>>);
 
 impl Baseline {
     /// Returns the record of a whole run without faults, with its probes.
-    pub fn of_run(answers: &Answers) -> Baseline {
+    pub(crate) fn of_run(answers: &Answers) -> Baseline {
         Baseline::collect(answers, |requests, node| find_habit(requests, &list_attempts(requests, node)))
     }
 
     /// Returns what is certain from the time before the first fault of a run. That is enough for most runs of
     /// systems with followers, or with a limited stock.
-    pub fn before_faults(answers: &Answers) -> Baseline {
+    pub(crate) fn before_faults(answers: &Answers) -> Baseline {
         let is_early = |attempt: &&Attempt| answers.faults.is_none_or(|faults| attempt.ended < faults.start);
         Baseline::collect(answers, |requests, node| {
             let mut early = list_attempts(requests, node);

@@ -7,18 +7,18 @@ use rumormill_engine::sim::fault::Fault;
 use rumormill_node::id::NodeId;
 
 /// The groups of nodes that packets connect, directly or through other nodes.
-pub struct Contacts {
+pub(crate) struct Contacts {
     /// The label of each node's group, by index.
     groups: Vec<usize>,
 }
 
 impl Contacts {
-    pub fn new(node_count: usize) -> Contacts {
+    pub(crate) fn new(node_count: usize) -> Contacts {
         Contacts { groups: (0..node_count).collect() }
     }
 
     /// Notes a packet between two nodes, or from a client of one to the other.
-    pub fn connect(&mut self, one: NodeId, other: NodeId) {
+    pub(crate) fn connect(&mut self, one: NodeId, other: NodeId) {
         let Some((&kept, &joined)) = self.groups.get(one.index()).zip(self.groups.get(other.index())) else {
             return;
         };
@@ -31,7 +31,7 @@ impl Contacts {
 
     /// Returns whether a fault hits this node or one that is connected with it.
     /// A fault that names no node hits all.
-    pub fn can_reach(&self, fault: &Fault, node: NodeId) -> bool {
+    pub(crate) fn can_reach(&self, fault: &Fault, node: NodeId) -> bool {
         let named = RefCell::new(Vec::new());
         fault.clone().map_nodes(|named_node| {
             named.borrow_mut().push(named_node);

@@ -11,7 +11,7 @@ use crate::process::stderr::Tail;
 
 /// What is known about the server of a node, since its last start.
 #[derive(Default)]
-pub struct Server {
+pub(crate) struct Server {
     pub is_ready: bool,
     /// Whether the stage or an upgrade waits for this node.
     pub is_awaited: bool,

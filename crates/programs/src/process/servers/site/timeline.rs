@@ -6,7 +6,7 @@ use rumormill_search::judging::recovery::RECOVERY_TIME;
 use crate::process::virtual_time::patience::Patience;
 
 /// The planned end of a run, and how its servers have delayed that.
-pub struct Timeline {
+pub(crate) struct Timeline {
     pub storm_end: Time,
     pub settle: Span,
     pub patience: Patience,
@@ -25,7 +25,7 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    pub fn new(storm_end: Time, settle: Span, patience: Patience) -> Timeline {
+    pub(crate) fn new(storm_end: Time, settle: Span, patience: Patience) -> Timeline {
         Timeline {
             storm_end,
             settle,
@@ -40,17 +40,17 @@ impl Timeline {
     }
 
     /// Returns the end of `settle`. It begins when the last fault has really ended.
-    pub fn settled_at(&self) -> Time {
+    pub(crate) fn settled_at(&self) -> Time {
         self.storm_end.max(self.healed_at).max(self.late_ready_at) + self.settle
     }
 
     /// Returns the time by which the servers must have recovered from the faults.
-    pub fn recovery_deadline(&self) -> Time {
+    pub(crate) fn recovery_deadline(&self) -> Time {
         self.storm_end.max(self.healed_at) + self.settle + self.patience.limit
     }
 
     /// Notes that something works at `now`, for which the run has waited since `start`.
-    pub fn note_recovery_since(&mut self, start: Time, now: Time) {
+    pub(crate) fn note_recovery_since(&mut self, start: Time, now: Time) {
         if now > start + RECOVERY_TIME {
             self.recovered_at = now;
         }

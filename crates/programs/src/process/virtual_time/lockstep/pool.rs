@@ -25,7 +25,7 @@ use crate::process::virtual_time::worker::Worker;
 use crate::process::virtual_time::{BegunRun, Launcher, SpawnMode, StartError};
 
 #[derive(Debug)]
-pub struct LockstepPool {
+pub(crate) struct LockstepPool {
     /// Processes that can serve as any node.
     idle: Mutex<Vec<Lockstep>>,
     /// The thread that spawns processes.
@@ -39,7 +39,7 @@ pub struct LockstepPool {
 
 impl LockstepPool {
     /// Offers the lockstep protocol to a process of the program. Returns `None` if it declines.
-    pub fn offer(system: &System, members: &Members) -> Result<Option<LockstepPool>, StartError> {
+    pub(crate) fn offer(system: &System, members: &Members) -> Result<Option<LockstepPool>, StartError> {
         let system = system.clone();
         let spawner = Worker::start(move |()| Lockstep::start(&system)).map_err(StartError::NotStarted)?;
         let mut pool =

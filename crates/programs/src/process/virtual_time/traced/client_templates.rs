@@ -17,11 +17,15 @@ const MAX_FORK_SERVERS: usize = 32;
 /// A fork server for each list of the shell's arguments.
 /// They differ in the variables that they set, which a fork cannot change.
 #[derive(Debug, Default)]
-pub struct ClientTemplates(Mutex<IndexMap<Vec<String>, Option<Arc<ForkServer>>>>);
+pub(crate) struct ClientTemplates(Mutex<IndexMap<Vec<String>, Option<Arc<ForkServer>>>>);
 
 impl ClientTemplates {
     /// Returns a process of `shell`.
-    pub fn spawn(&self, shell: &Invocation, incarnation: Incarnation) -> Result<TracedProcess, StartError> {
+    pub(crate) fn spawn(
+        &self,
+        shell: &Invocation,
+        incarnation: Incarnation,
+    ) -> Result<TracedProcess, StartError> {
         let server = {
             let mut servers = lock(&self.0);
             let has_room = servers.len() < MAX_FORK_SERVERS || servers.contains_key(&shell.program.args);

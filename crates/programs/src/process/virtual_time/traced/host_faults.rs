@@ -26,7 +26,7 @@ use crate::process::external_node::ExternalNode;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{Excuse, ExitCause};
 
-pub struct HostFaults {
+pub(crate) struct HostFaults {
     key: Key,
     node_count: u32,
     storm_end: Time,
@@ -42,7 +42,7 @@ pub struct HostFaults {
 
 /// The host on which a process runs.
 #[derive(Clone, Copy)]
-pub struct Host {
+pub(crate) struct Host {
     pub id: NodeId,
     /// The node that the host is, or to which its client talks.
     pub node: NodeId,
@@ -88,7 +88,7 @@ impl FirstProcess {
 }
 
 impl Host {
-    pub fn of_node(node: NodeId) -> Host {
+    pub(crate) fn of_node(node: NodeId) -> Host {
         Host { id: node, node }
     }
 
@@ -185,7 +185,7 @@ impl HostFaults {
     }
 
     /// Returns the clocks of a host after the steps that have happened.
-    pub fn apply_steps(&mut self, host: Host, now: Time, mut clocks: ClockReading) -> ClockReading {
+    pub(crate) fn apply_steps(&mut self, host: Host, now: Time, mut clocks: ClockReading) -> ClockReading {
         for period in self.periods.iter_mut().filter(|period| period.is_active(now)) {
             let Some(step) = period.find_step(host) else { continue };
             if step.reads_left == 0 {
@@ -202,7 +202,7 @@ impl HostFaults {
 
     /// Gives a process the faults for its next step.
     /// Of several faults of the disk or of look-ups, the first applies.
-    pub fn begin_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
+    pub(crate) fn begin_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) {
         self.excuses.expire(now);
         process.is_collecting = self.releases.contains(&now);
         if self.periods.is_empty() {
@@ -244,7 +244,7 @@ impl HostFaults {
 
     /// Records which faults have hit since [`begin_step`](HostFaults::begin_step).
     /// Returns the number of reads of the wall clock that a waiting step of the clock has counted.
-    pub fn end_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) -> u32 {
+    pub(crate) fn end_step(&mut self, process: &mut TracedProcess, host: Host, now: Time) -> u32 {
         if self.excuses.is_starting(host.id) && !process.tracer.listeners().is_empty() {
             self.excuses.note_listening(host.id, now);
         }

@@ -119,7 +119,7 @@ impl TracedMachines {
         shell.boot(run.read_clocks(node, start)).map_err(describe)?;
         let mut input = StepInput::Script(&script);
         let mut now = start;
-        let cancellation = Cancellation::new();
+        let cancellation = Cancellation::begin();
 
         while inspection.end.is_none() && now < start + MAX_COMMAND_TIME && cancellation.check().is_none() {
             let mut output = shell

@@ -37,7 +37,7 @@ use crate::process::virtual_time::stepped_process::{
 };
 use crate::process::virtual_time::{SpawnMode, StartError};
 
-pub struct TracedMachines {
+pub(crate) struct TracedMachines {
     pub pool: &'static TracedPool,
     seed: u64,
     start_date: Date,
@@ -143,13 +143,13 @@ impl TracedMachines {
         }
     }
 
-    pub fn incarnation(&self, node: NodeId, restart_count: u32) -> Incarnation {
+    pub(crate) fn incarnation(&self, node: NodeId, restart_count: u32) -> Incarnation {
         let move_count = self.host.subnet().count_moves(node);
         Incarnation { seed: self.seed, node, restart_count, move_count, start_date: self.start_date }
     }
 
     /// The first half of [`step`](Machines::step): runs the process. Returns `None` if the node has none.
-    pub fn run_process(
+    pub(crate) fn run_process(
         &mut self,
         run: &mut RunState,
         input: StepInput<'_>,
@@ -197,12 +197,12 @@ impl TracedMachines {
     }
 
     /// Keeps the end of a child from an earlier step.
-    pub fn add_child_exit(&mut self, exit: ChildExit, context: ProgramError) {
+    pub(crate) fn add_child_exit(&mut self, exit: ChildExit, context: ProgramError) {
         self.child_exits.add(exit, || context);
     }
 
     /// The second half of a step that has succeeded: keeps what the tracer has noticed, and returns the rest.
-    pub fn end_step(&mut self, mut output: TracedOutput, ctx: &mut NodeContext<'_>) -> StepOutput {
+    pub(crate) fn end_step(&mut self, mut output: TracedOutput, ctx: &mut NodeContext<'_>) -> StepOutput {
         let node = ctx.me();
         let at = Some(ctx.host_time());
         let log = &mut self.processes[&node].process.stderr_log;
@@ -219,7 +219,7 @@ impl TracedMachines {
         }
     }
 
-    pub fn record_caveats_and_stalls(&mut self, output: &mut TracedOutput, ctx: &mut NodeContext<'_>) {
+    pub(crate) fn record_caveats_and_stalls(&mut self, output: &mut TracedOutput, ctx: &mut NodeContext<'_>) {
         let is_clean = self.pool.invocation.variables.is_clean;
         output.caveats.retain(|caveat| *caveat != Caveat::InheritedVariables || !is_clean);
         add_new(&mut self.caveats, ctx.me(), std::mem::take(&mut output.caveats));
@@ -229,20 +229,20 @@ impl TracedMachines {
     }
 
     /// Returns the end of an error that names the calls which were refused so far, or an empty text.
-    pub fn describe_refusals(&self) -> String {
+    pub(crate) fn describe_refusals(&self) -> String {
         let refused = self.gaps.iter().copied().filter(|(_, gap)| matches!(gap, Gap::Refused(_)));
         describe_gaps(&refused.into_iter().collect::<Vec<_>>())
             .map(|words| format!("; {words}"))
             .unwrap_or_default()
     }
 
-    pub fn record_gaps(&mut self, node: NodeId, process: &mut TracedProcess) {
+    pub(crate) fn record_gaps(&mut self, node: NodeId, process: &mut TracedProcess) {
         add_new(&mut self.gaps, node, process.tracer.take_gaps());
     }
 
     /// Tells the simulator what the processes of this node have done to its disk.
     /// The node gets a tick at the end of each sync.
-    pub fn report_disk_use(&self, ctx: &mut NodeContext<'_>) {
+    pub(crate) fn report_disk_use(&self, ctx: &mut NodeContext<'_>) {
         if let Some(disks) = &self.private_files {
             // Without faults of disks they explain nothing, and would only use memory.
             disks.take_operations(ctx.me());
@@ -261,7 +261,7 @@ impl TracedMachines {
     }
 
     /// Lets the sockets that a process has left handle a packet, or only the passing of time.
-    pub fn step_orphans(
+    pub(crate) fn step_orphans(
         &mut self,
         run: &RunState,
         input: StepInput<'_>,

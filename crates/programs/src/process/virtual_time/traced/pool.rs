@@ -24,7 +24,7 @@ use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::{BegunRun, Launcher, PreparationError, Probe, StartError};
 
 #[derive(Debug)]
-pub struct TracedPool {
+pub(crate) struct TracedPool {
     /// How the first process of each node is started.
     pub invocation: Invocation,
     /// The probe, until [`prepare`](Launcher::prepare) has examined it.
@@ -43,7 +43,7 @@ pub struct TracedPool {
 }
 
 /// Starts a traced process of the system's first node, and examines it.
-pub fn start_probe(system: &System) -> Result<Probe, StartError> {
+pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
     let invocation = Invocation::of_node(system);
     let disks = system.disk.as_ref().map(Disks::new);
     let process = TracedProcess::start_alone(&invocation, system.probe_date, disks.as_ref())?;

@@ -13,7 +13,12 @@ const MAX_SHOWN_WORD_BYTES: usize = 3;
 
 impl TracedProcess {
     /// Reports the cuts of the last step. `client` is `None` for the program of a node.
-    pub fn report_splits(&mut self, client: Option<ClientId>, secrets: &Secrets, ctx: &NodeContext<'_>) {
+    pub(crate) fn report_splits(
+        &mut self,
+        client: Option<ClientId>,
+        secrets: &Secrets,
+        ctx: &NodeContext<'_>,
+    ) {
         let cuts = self.tracer.take_cuts();
         let Some(queue) = log_queue(ctx) else { return };
         let prefix = client.map(|client| format!("{client}: ")).unwrap_or_default();

@@ -13,7 +13,7 @@ use rumormill_node::time::{Span, Time};
 
 /// The stalls of one node during a whole run.
 #[derive(Clone, Debug)]
-pub struct NodeStalls {
+pub(crate) struct NodeStalls {
     key: Key,
     /// The node's `stall` faults, sorted by their start.
     periods: Vec<Period>,
@@ -49,7 +49,7 @@ impl NodeStalls {
 
     /// Returns how threads stall now, if at all. Of several faults the newest applies.
     /// `now` must not decrease.
-    pub fn pace_at(&mut self, now: Time) -> Option<StallPace> {
+    pub(crate) fn pace_at(&mut self, now: Time) -> Option<StallPace> {
         while let Some(period) = self.periods.get(self.begun_count).filter(|period| period.time.start <= now)
         {
             self.active.push(period.clone());

@@ -71,7 +71,7 @@ const SOCKETS_DENIED: &str = "cannot have simulated sockets: they need Linux 5.6
 
 /// What is started as a traced process, and how.
 #[derive(Clone, Debug)]
-pub struct Invocation {
+pub(crate) struct Invocation {
     pub program: Program,
     pub(super) launch: Launch,
     pub(super) variables: Arc<ChosenVariables>,
@@ -180,7 +180,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the program cannot be started or traced, or the disk cannot be created.
-    pub fn spawn(
+    pub(crate) fn spawn(
         invocation: &Invocation,
         incarnation: Incarnation,
         disks: Option<&Disks>,
@@ -291,7 +291,7 @@ impl TracedProcess {
 
     /// Makes the process part of a run whose nodes share `host`.
     /// A restarted node sees the current date already while it starts.
-    pub fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
+    pub(crate) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
         self.tracer.share_host(host);
         self.tracer.align_uptime(clocks.monotonic);
         if self.tracer.incarnation().restart_count > 0 {
@@ -306,7 +306,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
-    pub fn run_until_reading(&mut self) -> Result<(), StartError> {
+    pub(crate) fn run_until_reading(&mut self) -> Result<(), StartError> {
         let timeout = &mut ProcessTimeout::start(STARTUP_TIMEOUT);
         self.tracer.update_file_time();
         self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
@@ -328,7 +328,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
-    pub fn boot(&mut self, clocks: ClockReading) -> Result<(), StartError> {
+    pub(crate) fn boot(&mut self, clocks: ClockReading) -> Result<(), StartError> {
         self.tracer.align_uptime(Time::ZERO);
         self.tracer.set_wall_offset(clocks.wall_offset_nanos);
         self.tracer.advance_to(clocks.monotonic.as_nanos());
@@ -337,7 +337,7 @@ impl TracedProcess {
     }
 
     /// Runs the program until it first waits. No virtual time passes.
-    pub fn run_until_waiting(&mut self) -> Result<(), ProcessFailure> {
+    pub(crate) fn run_until_waiting(&mut self) -> Result<(), ProcessFailure> {
         self.tracer.update_file_time();
         self.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT))
     }
