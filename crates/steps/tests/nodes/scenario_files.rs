@@ -52,12 +52,12 @@ fn a_whole_scenario_file_works_with_clients() {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn each_written_limit_holds_with_a_workload() {
-    // These nodes set no timer when they start.
-    const RESTARTS: [Fault; 2] = [Fault::Crash, Fault::Kill];
+    // These nodes set no timer when they start, and a slow clock would prolong their minute.
+    const HARMFUL: [Fault; 3] = [Fault::Crash, Fault::Kill, Fault::ClockSkew];
     capture_notes(|| {
         let with_keys = |keys: &'static str| {
             new_test("limits", move |sim: &mut Sim<Set>| {
-                sim.scenario(keys).workload().nodes(3, Repair::AfterAMinute).without_faults(RESTARTS);
+                sim.scenario(keys).workload().nodes(3, Repair::AfterAMinute).without_faults(HARMFUL);
             })
         };
         assert_eq!(check(with_keys("{}"), 4), None);
@@ -68,7 +68,7 @@ fn each_written_limit_holds_with_a_workload() {
             new_test("limits", move |sim: &mut Sim<Set>| {
                 sim.workload()
                     .nodes(3, Repair::AfterAMinute)
-                    .without_faults(RESTARTS)
+                    .without_faults(HARMFUL)
                     .recovers_within(Duration::from_secs(seconds));
             })
         };
