@@ -291,11 +291,6 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     fn review_settings(_config: &Self::Config, _review: &mut SettingsReview) {}
 
-    /// Whether the node stands for an external program.
-    /// The simulator's code for kernels, stalls and the hosts of clients is compiled only for such nodes.
-    #[doc(hidden)]
-    const IS_EXTERNAL: bool = false;
-
     /// Returns whether a timer only wakes the node to check its own deadlines.
     /// Such timers are left out of traces and digests.
     #[doc(hidden)]
@@ -307,25 +302,6 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     fn as_any_role(&self) -> &dyn std::any::Any {
         self
-    }
-
-    /// Returns what acts for the node while it is killed. Only external programs with sockets have a kernel.
-    #[doc(hidden)]
-    fn kernel(_config: &Self::Config) -> Option<kernel::Kernel<Self>> {
-        None
-    }
-
-    /// Returns the disks that hold files in place of the durable state. Only external programs have them.
-    #[doc(hidden)]
-    fn program_disks(_config: &Self::Config) -> Option<&dyn program_disks::ProgramDisks> {
-        None
-    }
-
-    /// Returns what takes the requests of clients in place of the node.
-    /// Only external servers have such hosts.
-    #[doc(hidden)]
-    fn client_hosts(_config: &Self::Config) -> Option<&dyn client_hosts::ClientHosts<Self>> {
-        None
     }
 }
 

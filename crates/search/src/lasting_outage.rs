@@ -259,7 +259,7 @@ impl Candidates {
         }
 
         // It takes two replicas to see whether they converge.
-        let kept_count = if scenario.workload.name == convergence::NAME { 2 } else { 1 };
+        let kept_count = if scenario.traits.compares_views { 2 } else { 1 };
         let spare_count = members.present_count().saturating_sub(kept_count);
         let max_count = scenario.tolerates().unwrap_or(1).min(spare_count) as usize;
         if roles.is_empty() || kinds.is_empty() || max_count == 0 {

@@ -167,7 +167,7 @@ impl<'a> Reduction<'a> {
     /// Removes the latency of a run of replicas that answer each other without end. That shows after far
     /// fewer messages if they take no time, so all later runs are cheaper.
     fn remove_latency_of_livelock(&mut self) {
-        let is_endless_exchange = self.smallest.workload.name == convergence::NAME
+        let is_endless_exchange = self.smallest.traits.compares_views
             && self.summary.worst_kind() == Some(ProblemKind::Livelock);
         if is_endless_exchange && self.smallest.network.latency != Latency::ZERO {
             let mut scenario = self.smallest.clone();

@@ -48,7 +48,7 @@ pub fn has_too_little_to_judge(scenario: &Scenario, summary: &Summary) -> bool {
     let is_about_lack = |problem: &Problem| match ProblemKind::of(problem) {
         Some(ProblemKind::NoFinalAnswer) => true,
         // This judge only compares, so unlike the others it never gives up.
-        Some(ProblemKind::Undecided) => scenario.workload.name == convergence::NAME,
+        Some(ProblemKind::Undecided) => scenario.traits.compares_views,
         Some(_) | None => false,
     };
 

@@ -28,7 +28,7 @@ pub(super) fn add_views(
     summary: &Summary,
     timeline: &mut Timeline,
 ) {
-    if scenario.workload.name != convergence::NAME {
+    if !scenario.traits.compares_views {
         return;
     }
 

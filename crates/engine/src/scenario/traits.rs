@@ -25,6 +25,8 @@ pub struct Traits {
     pub sends_packets: bool,
     /// Whether its requests are steps, which clients among its nodes carry out and count.
     pub has_steps: bool,
+    /// Whether the nodes are replicas, whose views the judge compares.
+    pub compares_views: bool,
     /// If the last ids are those of clients, the number of the others. A listed partition is drawn among
     /// those.
     pub server_count: Option<u32>,
@@ -92,6 +94,7 @@ impl Traits {
         rare_paths: RarePathOwner::Nodes,
         sends_packets: false,
         has_steps: false,
+        compares_views: false,
         server_count: None,
         ends_its_runs: false,
         has_checks: false,

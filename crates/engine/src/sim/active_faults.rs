@@ -18,7 +18,7 @@ use super::fault::{
 use super::handlers::NodeEnvironment;
 use super::host::{NodeState, QueuedInput};
 use super::network::{Network, Override};
-use super::{Cause, Envelope, Sim, TraceEvent};
+use super::{Programs, Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
@@ -208,7 +208,7 @@ impl FaultTargets<'_> {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     fn fault_targets(&mut self) -> FaultTargets<'_> {
         let Sim { now, faults, network, env, disks, .. } = self;
         FaultTargets { now: *now, faults, network, env, disks }
@@ -272,7 +272,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         }
         // The clock of a traced program begins at a date, so it can go back further.
-        if const { !N::IS_EXTERNAL } {
+        if const { !P::EXIST } {
             self.env.clocks.limit_setback(&mut self.faults.all[index].fault, self.now);
         }
 
@@ -285,7 +285,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let narrowed = roles.map(|roles| spare_roles(&fault, &roles));
         self.fault_targets().begin(index, narrowed.as_ref().unwrap_or(&fault));
         // The hosts of programs watch these faults themselves.
-        if const { !N::IS_EXTERNAL }
+        if const { !P::EXIST }
             && (fault.fault.as_tcp_fault().is_some() || matches!(fault.fault, FaultKind::FullDisk(_)))
         {
             self.faults.untouched.watch(index);
@@ -586,7 +586,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.unblock(id);
         }
         // A program has one queue on its stdin, or else chooses among its sockets itself.
-        if const { !N::IS_EXTERNAL } {
+        if const { !P::EXIST } {
             self.shuffle_senders(id, inbox.make_contiguous());
         }
         while let Some(input) = inbox.pop_front() {
@@ -637,7 +637,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             QueuedInput::Timer { timer, generation } => self.fire_timer(id, timer, generation),
             QueuedInput::ServiceResponse(slot) => self.deliver_service_response(slot),
             QueuedInput::FromClientHost(input) => {
-                if const { N::IS_EXTERNAL } {
+                if const { P::EXIST } {
                     self.receive_from_client_host(id, input);
                 }
             }

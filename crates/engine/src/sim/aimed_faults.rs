@@ -1,7 +1,7 @@
 //! Applies [aimed faults](super::fault::AimedFault): when a node begins a sync or a stall, a plain crash or
 //! kill is appended to the schedule.
 
-use super::Sim;
+use super::{Programs, Sim};
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Activity, AimedFault, Fault, FaultKind};
 use crate::base::id::NodeId;
@@ -35,11 +35,11 @@ pub struct AimedHit {
 }
 
 /// Returns the aimed faults that have taken their nodes down.
-pub fn aimed_hits<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<AimedHit> {
+pub fn aimed_hits<N: Node, W, P>(sim: &Sim<'_, N, W, P>) -> Vec<AimedHit> {
     sim.faults.hits.clone()
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Triggers the faults that wait for this activity of a node, which begins now and ends at `due`.
     pub fn aim_at(&mut self, node: NodeId, activity: Activity, due: Time) {
         if !self.faults.waiting.is_empty() {

@@ -10,7 +10,7 @@ use super::maelstrom::backlog::CAPACITY;
 use super::maelstrom::deliverer::DeliveryItem;
 use super::network::RpcDirection;
 use super::pending::ScheduledEvent;
-use super::{Sim, TraceEvent};
+use super::{Programs, Sim, TraceEvent};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::wire::Payload;
 use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
@@ -25,7 +25,7 @@ pub(super) struct PendingResponse<A> {
     pub(super) answer: ClientResponse<A>,
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns the client of an operation that has begun, and the node that it asks.
     pub(super) fn endpoints_of(&self, operation: usize) -> (ClientId, NodeId) {
         let entry = self.clients.entry(operation);
@@ -81,14 +81,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Ends an operation whose timeout is due, unless it has ended or the timeout is postponed.
     #[inline(always)]
     pub(super) fn handle_timeout(&mut self, operation: usize) {
-        if const { N::IS_EXTERNAL } && self.postpone_timeout(operation) {
+        if const { P::EXIST } && self.postpone_timeout(operation) {
             return;
         }
 
         let has_timed_out = self.clients.expire(operation, self.now);
         if has_timed_out {
             self.record_operation(TraceEvent::TimedOut, operation);
-            if const { N::IS_EXTERNAL } && self.has_client_hosts() {
+            if const { P::EXIST } && self.has_client_hosts() {
                 self.report_timeout_to_client_host(operation);
             }
             self.dispatch_next_client_op();
@@ -113,7 +113,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
-        if const { N::IS_EXTERNAL } && self.has_client_hosts() {
+        if const { P::EXIST } && self.has_client_hosts() {
             // A client program sends the request to the node, in packets of its own.
             self.pass_request_to_client_host(operation);
             return;

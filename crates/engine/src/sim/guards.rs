@@ -16,7 +16,7 @@ mod quiescence;
 pub(super) mod serialization_check;
 pub(super) mod timer_storm;
 
-impl<N: Node, W> Sim<'_, N, W> {
+impl<N: Node, W, P> Sim<'_, N, W, P> {
     /// Makes the simulation write to this status, which an earlier one may have used.
     pub fn report_handlers_to(&mut self, status: &Arc<HandlerStatus>) {
         status.reset();

@@ -12,7 +12,7 @@ use super::clock::Clocks;
 use super::disk::Disk;
 use super::disk::file_faults::excuse;
 use super::host::NodeState;
-use super::{Observer as _, Sim, TraceEvent};
+use super::{Programs, Observer as _, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
@@ -90,7 +90,7 @@ impl NodeEnvironment {
 /// Why `Sim::outbox` is present when a handler begins: only a running handler takes it.
 pub(super) const ONE_HANDLER: &str = "one handler runs at a time";
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Runs the node's handler for an input, and applies its effects.
     /// Not inlined, because it is rarely called: most inputs go through
     /// [`dispatch_message`](Sim::dispatch_message).
@@ -150,7 +150,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Reports the state of a node in Rust after its handler, if the observer wants states.
     #[inline(always)]
     fn report_state(&mut self, id: NodeId, outbox: &Outbox<N>) {
-        if const { !N::IS_EXTERNAL }
+        if const { !P::EXIST }
             && self.observer.as_ref().is_some_and(|attached| attached.observer.wants_states())
         {
             let view = self.read_view(id);
@@ -190,7 +190,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Starts a node that is down, from the state on its disk.
     pub(super) fn start(&mut self, id: NodeId) {
-        if const { N::IS_EXTERNAL } {
+        if const { P::EXIST } {
             self.report_hosted_packets();
         }
 
@@ -322,8 +322,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     }
                 }
                 QueuedEffect::Emit(event) => self.emit_event(id, event),
-                QueuedEffect::Stall(stall) if const { N::IS_EXTERNAL } => self.begin_stall(id, stall),
-                QueuedEffect::File(operation) if const { N::IS_EXTERNAL } => {
+                QueuedEffect::Stall(stall) if const { P::EXIST } => self.begin_stall(id, stall),
+                QueuedEffect::File(operation) if const { P::EXIST } => {
                     self.notify_observer(TraceEvent::File(id, operation))
                 }
                 // Only external programs have these effects.

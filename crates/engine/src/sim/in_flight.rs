@@ -7,14 +7,14 @@ use super::client_requests::PendingResponse;
 use super::digest::rejection_parts;
 use super::host::QueuedInput;
 use super::network::pack_ids;
-use super::{Cause, Envelope, Sim, TraceEvent};
+use super::{Programs, Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::{WordHasher, absorb};
 use crate::base::id::NodeId;
 use crate::node::wire::Payload;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Visits the messages that were neither delivered nor dropped: those in flight, and those that wait for
     /// a killed or paused node.
     fn for_each_undelivered<'s>(&'s self, visit: &mut dyn FnMut(Envelope, &'s N::Message)) {
@@ -99,7 +99,7 @@ fn sort_by_sending(messages: &mut [(Envelope, &dyn Payload)]) {
 
 /// Returns the number of messages that the network carries.
 /// Those that wait for a killed or paused node have left it.
-pub fn count_in_flight<N: Node, W>(sim: &Sim<'_, N, W>) -> usize {
+pub fn count_in_flight<N: Node, W, P>(sim: &Sim<'_, N, W, P>) -> usize {
     sim.in_flight.len()
 }
 

@@ -15,7 +15,7 @@ use rumormill_node::node::invariants::history::{Exposure, StateLoss};
 use rumormill_node::node::invariants::{ChangedNodes, HostedNodes};
 use rumormill_node::node::roles::layout::{RoleLayout, find_role_disk};
 
-use super::Sim;
+use super::{Programs, Sim};
 use super::host::NodeState;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::Time;
@@ -55,7 +55,7 @@ impl<N> ClusterState<N> for RemainingNodes<'_, N> {
     }
 }
 
-impl<N: Node, W> HostedNodes for Sim<'_, N, W> {
+impl<N: Node, W, P> HostedNodes for Sim<'_, N, W, P> {
     fn find_disk(&self, node: NodeId, role: TypeId) -> Option<&dyn Any> {
         if !self.env.members.contains(node) {
             return None;
@@ -72,7 +72,7 @@ impl<N: Node, W> HostedNodes for Sim<'_, N, W> {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Checks these invariants from now on, in place of any earlier ones.
     pub fn attach_invariants(&mut self, invariants: Invariants<N>) {
         self.invariant_checks = None;
@@ -92,7 +92,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Continues the checks of another simulation, whose handlers this one has repeated.
-    pub fn take_invariants_from(&mut self, other: &mut Sim<'_, N, W>) {
+    pub fn take_invariants_from(&mut self, other: &mut Sim<'_, N, W, P>) {
         self.invariant_checks = other.invariant_checks.take();
         if let Some(checks) = &mut self.invariant_checks {
             checks.checked_events.set(None);

@@ -18,7 +18,7 @@ use super::maelstrom::backlog::CAPACITY;
 use super::maelstrom::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::network::Delivery;
 use super::pending::{PackedEvent, ScheduledEvent};
-use super::{Cause, Envelope, Observer as _, Sim, TraceEvent};
+use super::{Programs, Cause, Envelope, Observer as _, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;
@@ -26,7 +26,7 @@ use crate::node::kernel::KernelEvent;
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Sends one copy of a multicast message, cloning it directly into its `in_flight` slot.
     #[inline(always)]
     pub(super) fn send_copy(&mut self, src: NodeId, dst: NodeId, repeat: MayRepeat, message: &N::Message) {

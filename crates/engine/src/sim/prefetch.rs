@@ -4,14 +4,14 @@
 //! The event queue sorts upcoming events in batches. After each batch, all its messages and hosts are read at
 //! once, so that the cache misses overlap. This changes no result.
 
-use super::Sim;
+use super::{Programs, Sim};
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 /// Minimum cluster size for prefetching. Smaller clusters fit into the CPU cache.
 const MIN_PREFETCH_HOSTS: usize = 8_192;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Reads the messages that are due next and their hosts, so that the cache misses overlap.
     #[inline]
     pub(super) fn prefetch(&mut self) {

@@ -4,7 +4,7 @@
 //! rounds. This module appends its faults to the schedule as they begin. They are plain faults, so a scenario
 //! that lists them has the same run.
 
-use super::Sim;
+use super::{Programs, Sim};
 use super::active_faults::FaultSchedule;
 use super::active_faults::untouched::untouched_faults;
 use super::fault::Fault;
@@ -39,7 +39,7 @@ pub struct ListedFaults {
 /// Returns the first `planned_count` faults of a run, followed by those that its reactor or scripts have
 /// added.
 /// The faults that deviations and aimed faults have added are left out, because a replay adds them again.
-pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> ListedFaults {
+pub fn list_faults<N: Node, W, P>(sim: &Sim<'_, N, W, P>, planned_count: usize) -> ListedFaults {
     list_scheduled(&sim.faults, &sim.network, planned_count)
 }
 
@@ -66,7 +66,7 @@ fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: us
 
 /// Returns the cluster with `reactor` attached, or unchanged for `None`. Snapshots do not include the
 /// reactor.
-pub fn with_reactor<N: Node, W>(mut sim: Sim<'_, N, W>, reactor: Option<Reactor>) -> Sim<'_, N, W> {
+pub fn with_reactor<N: Node, W, P>(mut sim: Sim<'_, N, W, P>, reactor: Option<Reactor>) -> Sim<'_, N, W, P> {
     if let Some(reactor) = reactor {
         sim.observer.get_or_insert_with(AttachedObserver::default).reactor = Some(Box::new(reactor));
         sim.bounds.reacts = true;
@@ -75,7 +75,7 @@ pub fn with_reactor<N: Node, W>(mut sim: Sim<'_, N, W>, reactor: Option<Reactor>
 }
 
 /// Returns the cluster with a driver, if there is one.
-pub fn with_driver<N: Node, W>(mut sim: Sim<'_, N, W>, driver: Option<SharedDriver>) -> Sim<'_, N, W> {
+pub fn with_driver<N: Node, W, P>(mut sim: Sim<'_, N, W, P>, driver: Option<SharedDriver>) -> Sim<'_, N, W, P> {
     if driver.is_some() {
         sim.observer.get_or_insert_with(AttachedObserver::default).driver = driver;
         sim.bounds.reacts = true;
@@ -119,7 +119,7 @@ impl AttachedObserver<'_> {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns when the reactor or the driver next wants to act, or [`Time::MAX`].
     #[inline(always)]
     pub(super) fn next_reaction(&self) -> Time {
@@ -134,7 +134,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn react(&mut self, at: Time) {
         if let Some(observer) = &mut self.observer
             && let Some(moved) = observer.react(at, &mut self.faults)
-            && const { N::IS_EXTERNAL }
+            && const { P::EXIST }
         {
             self.clients.move_request(moved, self.now);
         }

@@ -10,7 +10,7 @@ use super::host::QueuedInput;
 use super::maelstrom::deliverer::DeliveryItem;
 use super::network::{RpcDirection, pack_ids};
 use super::pending::{ScheduledEvent, Slab};
-use super::{Sim, TraceEvent};
+use super::{Programs, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
 use crate::base::rng::{DomainKeys, OccurrenceCounter, Reseed};
@@ -95,7 +95,7 @@ impl ServiceQueue {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Sends a node's request to a service.
     #[cold]
     #[inline(never)]

@@ -12,13 +12,13 @@ use rumormill_node::node::tcp::Peer;
 use super::fault::program::FaultTiming;
 use super::fault::tcp::to_connection_fault;
 use super::host::{NodeState, QueuedInput};
-use super::{Cause, Envelope, Observer as _, Sim, TraceEvent};
+use super::{Programs, Cause, Envelope, Observer as _, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     pub(super) const HAS_STREAMS: bool = N::FIND_STREAM_KERNEL.is_some();
 
     fn find_stream_kernel(&self, id: NodeId) -> Option<KernelOf<N>> {

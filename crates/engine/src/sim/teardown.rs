@@ -93,7 +93,7 @@ fn run_deferred_destructors(earlier_count: u64, handler: Option<&HandlerStatus>)
     }
 }
 
-impl<N: Node, W> Sim<'_, N, W> {
+impl<N: Node, W, P> Sim<'_, N, W, P> {
     /// Runs the destructor of each node as its last handler, unless a handler has panicked.
     /// The simulation has no hosts afterwards.
     pub fn drop_nodes(&mut self) {

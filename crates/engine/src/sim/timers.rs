@@ -5,7 +5,7 @@ use super::deviations::InputSource;
 use super::guards::timer_storm::SHORT_DELAY;
 use super::host::{NodeState, QueuedInput};
 use super::pending::{Alarm, ScheduledEvent};
-use super::{Sim, TraceEvent};
+use super::{Programs, Sim, TraceEvent};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::Span;
@@ -13,7 +13,7 @@ use crate::node::kernel::KernelEvent;
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Schedules a timer to fire after `delay` on the node's own clock.
     /// If the timer is already pending, its earlier alarm stays in the queue, but is ignored because of its
     /// older generation.
@@ -62,7 +62,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         // Only its kernel sets timers for a node that is down.
-        if N::kernel(&self.config).is_some() && matches!(host.state, NodeState::Down(_)) {
+        if P::kernel(&self.config).is_some() && matches!(host.state, NodeState::Down(_)) {
             self.notify_kernel(id, KernelEvent::Wake);
             return;
         }

@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rumormill_harness::handler_status::InputKind;
 
-use super::Sim;
+use super::{Programs, Sim};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::{
@@ -24,7 +24,7 @@ pub struct ViewProbe<N: Node> {
     pub until: Time,
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Adds a view to each state that the observer gets.
     pub fn probe_views(&mut self, probe: ViewProbe<N>) {
         self.view_probe = Some(Box::new(probe));

@@ -27,8 +27,7 @@ use difference::{Difference, MAX_WHOLE_CHARS};
 pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
 /// The name of the workload, whatever its types are.
-#[doc(hidden)]
-pub const NAME: &str = "convergence";
+pub(crate) const NAME: &str = "convergence";
 
 /// The label of the rows that show what clients have read in a run that fails.
 #[doc(hidden)]
@@ -50,6 +49,7 @@ const MIN_IGNORED_UPDATES: usize = 10;
 
 impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     const NAME: &'static str = NAME;
+    const COMPARES_VIEWS: bool = true;
     const ABOUT: &'static str = "clients update replicas; in the end all must have the same state";
     const METRICS: &'static [Figure] = &[
         Figure::gain("acknowledged", "updates that were acknowledged"),
@@ -126,12 +126,6 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
             .with("acknowledged", Metric::Count(findings.acknowledged.len() as u64))
             .with("final_states", Metric::Count(findings.final_states.len() as u64))
     }
-}
-
-/// Returns whether a workload is `convergence`, with any types.
-#[doc(hidden)]
-pub const fn is_convergence<W: Workload>() -> bool {
-    matches!(W::NAME.as_bytes(), b"convergence")
 }
 
 /// Returns the state in the response to a read, or `None` for another response.

@@ -3,6 +3,7 @@
 //! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its
 //! run. In real time, the runner manages the processes and uses only the types of this module.
 
+use rumormill_engine::sim::{Programs, Sim};
 use rumormill_engine::node::service::Answer;
 use rumormill_linux::PACKET_SENDER;
 use rumormill_node::id::NodeId;
@@ -68,7 +69,6 @@ impl Interface for ExternalNode {
 
 impl Node for ExternalNode {
     type Workload = ExternalNode;
-    const IS_EXTERNAL: bool = true;
     type Config = SharedRunState;
     type Message = Body;
     type Timer = Timer;
@@ -100,12 +100,19 @@ impl Node for ExternalNode {
     fn is_tick(timer: &Timer) -> bool {
         *timer == Timer::Tick
     }
+}
+
+/// A simulated cluster of programs.
+pub type ProgramSim<'a> = Sim<'a, ExternalNode, (), ExternalNode>;
+
+impl Programs<ExternalNode> for ExternalNode {
+    const EXIST: bool = true;
 
     fn kernel(state: &SharedRunState) -> Option<Kernel<Self>> {
         state.has_sockets.then_some(run_kernel)
     }
 
-    fn program_disks(state: &SharedRunState) -> Option<&dyn ProgramDisks> {
+    fn disks(state: &SharedRunState) -> Option<&dyn ProgramDisks> {
         Some(state.disks.as_deref()?)
     }
 

@@ -10,7 +10,6 @@ use rumormill_engine::scenario::variation::to_rare_path_switch;
 use rumormill_engine::scenario::{DEFAULT_SETTLE, Scenario, default_max_events};
 use rumormill_engine::sim::network::RandomLoss;
 use rumormill_engine::sim::{IdleControl, Setup, Sim};
-use rumormill_engine::workload::convergence::is_convergence;
 use rumormill_engine::workload::{EventCollector as _, RunContext, Workload};
 use rumormill_harness::panics::catch_node_panic;
 use rumormill_node::base::id::labels::NodeLabels;
@@ -100,7 +99,7 @@ impl<N: Node<Workload: Workload>> SimBuilder<N> {
         sim.report_handlers_to(self.supervision.status());
 
         // Replicas merge documents, so an exchange that never ends would make their runs too slow to finish.
-        if const { is_convergence::<N::Workload>() } {
+        if const { N::Workload::COMPARES_VIEWS } {
             self.check_exchanges(&mut sim, scenario);
         }
         (sim, invariants)

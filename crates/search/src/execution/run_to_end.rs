@@ -3,7 +3,7 @@
 
 use rumormill_engine::node::{EventOf, Node, Violation};
 use rumormill_engine::sim::in_flight::count_in_flight;
-use rumormill_engine::sim::{Observer, RunOutcome, Sim};
+use rumormill_engine::sim::{Programs, Observer, RunOutcome, Sim};
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{EventCollector, Evidence, Problem};
 use rumormill_harness::panics::{catch_node_panic, locate_described_panic};
@@ -26,7 +26,7 @@ pub(crate) struct Ending {
 /// A cluster after its run.
 pub struct FinishedRun<'a, N: Node, W> {
     /// The cluster.
-    pub sim: Sim<'a, N, W>,
+    pub sim: Sim<'a, N, W, P>,
     /// The problem that ended the run early, or the broken invariant.
     pub problem: Option<Problem>,
     /// Conditions that should hold sometimes, and whether they did.
@@ -34,18 +34,18 @@ pub struct FinishedRun<'a, N: Node, W> {
 }
 
 /// Decides after each event whether a run ends with a problem.
-pub(crate) type Guard<'g, 'a, N, W> = &'g mut dyn FnMut(&Sim<'a, N, W>) -> Option<Problem>;
+pub(crate) type Guard<'g, 'a, N, W, P> = &'g mut dyn FnMut(&Sim<'a, N, W, P>) -> Option<Problem>;
 
 /// Runs a cluster to its end, or until it breaks an invariant. Asks the guard after each event.
 ///
 /// Whenever the simulation reaches its end, `go_on` may postpone that end, and returns true if it has. The
 /// `eventually` invariants are checked after the last end. A panic of a node becomes the problem of the
 /// result.
-pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &mut Sim<'a, N, W>,
+pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &mut Sim<'a, N, W, P>,
     max_events: u64,
-    mut guard: Option<Guard<'_, 'a, N, W>>,
-    go_on: &mut dyn FnMut(&mut Sim<'a, N, W>) -> bool,
+    mut guard: Option<Guard<'_, 'a, N, W, P>>,
+    go_on: &mut dyn FnMut(&mut Sim<'a, N, W, P>) -> bool,
 ) -> Ending {
     let mut aborted = None;
     // After a panic the simulator is in an inconsistent state, and is only read.
@@ -53,7 +53,7 @@ pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
         loop {
             let outcome = match &mut guard {
                 None => Some(sim.run()),
-                Some(guard) => sim.run_with_checks(|sim: &Sim<'a, N, W>| {
+                Some(guard) => sim.run_with_checks(|sim: &Sim<'a, N, W, P>| {
                     aborted = guard(sim);
                     aborted.is_none()
                 }),
@@ -90,11 +90,11 @@ pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
 }
 
 /// Runs a cluster, and checks the invariants of its nodes. The guard may end the run early.
-pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
-    mut sim: Sim<'a, N, W>,
+pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    mut sim: Sim<'a, N, W, P>,
     max_events: u64,
     observer: Option<&'a mut dyn Observer>,
-    guard: Option<Guard<'_, 'a, N, W>>,
+    guard: Option<Guard<'_, 'a, N, W, P>>,
 ) -> FinishedRun<'a, N, W> {
     if let Some(observer) = observer {
         sim = sim.with_observer(observer);
@@ -107,8 +107,8 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
 
 /// Runs a simulation until `is_done`, which is asked after each event.
 /// Returns the problem that has stopped it before that, if any.
-pub fn run_until<N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &mut Sim<'_, N, W>,
+pub fn run_until<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &mut Sim<'_, N, W, P>,
     max_events: u64,
     mut is_done: impl FnMut() -> bool,
 ) -> Option<Problem> {
@@ -121,8 +121,8 @@ pub(crate) fn to_problem(violation: &Violation) -> Problem {
 }
 
 /// Returns an `eventually` invariant that does not hold now. One that panics does not hold.
-pub(crate) fn find_unmet_invariant<N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &Sim<'_, N, W>,
+pub(crate) fn find_unmet_invariant<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &Sim<'_, N, W, P>,
 ) -> Option<Violation> {
     let panic = match catch_node_panic(|| sim.check_end()) {
         Ok(unmet) => return unmet,
@@ -134,8 +134,8 @@ pub(crate) fn find_unmet_invariant<N: Node, W: EventCollector<EventOf<N>>>(
 }
 
 /// Drops the nodes after their run. Returns the problem and its evidence if a destructor panics.
-pub(crate) fn find_destructor_panic<N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &mut Sim<'_, N, W>,
+pub(crate) fn find_destructor_panic<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &mut Sim<'_, N, W, P>,
 ) -> Option<(Problem, Evidence)> {
     let panic = catch_node_panic(|| sim.drop_nodes()).err()?;
     let problem = describe_panic(&*panic, sim.handler_status(), None, sim.now());
@@ -146,8 +146,8 @@ pub(crate) fn find_destructor_panic<N: Node, W: EventCollector<EventOf<N>>>(
 }
 
 /// Returns the problem if an invariant, a panic or a limit has stopped the simulation.
-fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &Sim<'_, N, W>,
+fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &Sim<'_, N, W, P>,
     outcome: std::thread::Result<RunOutcome>,
     max_events: u64,
 ) -> Option<Problem> {
@@ -175,8 +175,8 @@ fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
 }
 
 /// Returns the evidence for the problem that has just stopped a run.
-pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &Sim<'_, N, W>,
+pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &Sim<'_, N, W, P>,
     problem: &Problem,
 ) -> Evidence {
     let is_of_whole_cluster = match ProblemKind::of(problem) {

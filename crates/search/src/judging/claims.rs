@@ -60,7 +60,7 @@ impl Claims {
 
         let has_churn = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Churn));
         // It takes two replicas to see whether they converge.
-        let needs_all = scenario.workload.name == convergence::NAME && scenario.nodes <= 2;
+        let needs_all = scenario.traits.compares_views && scenario.nodes <= 2;
         let may_lose_nodes = scenario.traits.is_transparent && !has_churn && !needs_all;
         let has_gone_nodes = summary.verdict == Verdict::Pass && !scenario.list_gone_nodes().is_empty();
         Claims {

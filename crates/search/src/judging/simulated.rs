@@ -18,7 +18,6 @@ use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::network::RandomLoss;
 use rumormill_engine::sim::reactive::{ListedFaults, list_faults};
 use rumormill_engine::sim::{Observer, SerializationCheck, Setup};
-use rumormill_engine::workload::convergence::is_convergence;
 use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_engine::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
 use rumormill_harness::panics::catch_node_panic;
@@ -408,7 +407,7 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
     }
 
     fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>> {
-        if const { !is_convergence::<N::Workload>() } {
+        if const { !N::Workload::COMPARES_VIEWS } {
             return None;
         }
 

@@ -185,7 +185,7 @@ pub(super) fn vary_sizes(scenarios: &mut Scenarios) {
 pub(super) fn favour_few_keys(scenarios: &mut Scenarios) {
     let Scenarios { usual, variants, .. } = scenarios;
     let Some([least, greatest]) = usual.load_ranges.and_then(|ranges| ranges.key_count) else { return };
-    if usual.workload.name != convergence::NAME || least == greatest {
+    if !usual.traits.compares_views || least == greatest {
         return;
     }
 

@@ -112,7 +112,7 @@ impl Plan<'_> {
 /// They do not if they are listed, have no numbers or strings, or come from the user's own `draw`.
 pub fn omits_many_keys(protocol: &dyn Protocol, scenario: &Scenario) -> bool {
     let has_key_count = scenario.load_ranges.is_some_and(|ranges| ranges.key_count.is_some());
-    if scenario.workload.name != convergence::NAME || has_key_count {
+    if !scenario.traits.compares_views || has_key_count {
         return false;
     }
 

@@ -23,7 +23,6 @@ use rumormill_engine::sim::{InjectionPoint, Observer, SerializationCheck, Setup,
 use rumormill_engine::watch::breakpoint::BreakpointObserver;
 use rumormill_engine::watch::log_sink::LogObserver;
 use rumormill_engine::watch::traffic::Traffic;
-use rumormill_engine::workload::convergence::is_convergence;
 use rumormill_engine::workload::{Verdict, Workload};
 use rumormill_harness::overflow_checks::has_overflow_checks;
 use rumormill_harness::panics::catch_node_panic;
@@ -239,7 +238,7 @@ fn build_steered_sim<'a, N: Node<Workload: Workload>>(
         sim = sim.without_digest();
     }
 
-    if const { is_convergence::<N::Workload>() }
+    if const { N::Workload::COMPARES_VIEWS }
         && let (Some(until), Some(read)) = (additions.views_until, N::Workload::final_request())
     {
         sim.probe_views(ViewProbe { read, until });

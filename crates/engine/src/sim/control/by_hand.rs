@@ -15,7 +15,7 @@ use crate::node::wire::type_of;
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
 use crate::sim::fault::{Fault, FaultHistory, FaultKind, TransitionKind};
 use crate::sim::pending::{Alarm, PackedEvent, ScheduledEvent};
-use crate::sim::{Envelope, RunOutcome, Sim};
+use crate::sim::{Programs, Envelope, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Operation};
 
 /// What kind of event was due. It may have been dropped, queued or ignored.
@@ -28,7 +28,7 @@ pub(in crate::sim) enum ProcessedEvent {
     Other,
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> ClusterState<N> for Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> ClusterState<N> for Sim<'_, N, W, P> {
     fn time(&self) -> Time {
         self.now
     }
@@ -42,7 +42,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> ClusterState<N> for Sim<'_, N, W> {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Processes the next event that is due at `deadline` or earlier.
     /// Returns `false` if there is no such event.
     ///

@@ -12,14 +12,14 @@ use crate::sim::network::RandomLoss;
 use crate::sim::observer::AttachedObserver;
 use crate::sim::outcomes::LateAnswers;
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{Observer, Sim};
+use crate::sim::{Programs, Observer, Sim};
 use crate::workload::{EventCollector, ReadOrWrite};
 
 /// Returns the cluster with another observer, which gets log lines if the earlier one did.
-pub fn with_next_observer<'b, N: Node, W>(
-    sim: Sim<'_, N, W>,
+pub fn with_next_observer<'b, N: Node, W, P>(
+    sim: Sim<'_, N, W, P>,
     observer: Option<&'b mut dyn Observer>,
-) -> Sim<'b, N, W> {
+) -> Sim<'b, N, W, P> {
     Sim { observer: attach_next(sim.observer.as_ref(), observer), ..sim }
 }
 
@@ -34,7 +34,7 @@ fn attach_next<'b>(
     Some(AttachedObserver { observer, log, reactor: None, driver: None })
 }
 
-impl<'a, N: Node, W> Sim<'a, N, W> {
+impl<'a, N: Node, W, P> Sim<'a, N, W, P> {
     /// Like [`with_next_observer`], in place.
     pub fn replace_observer(&mut self, observer: Option<&'a mut dyn Observer>) {
         self.observer = attach_next(self.observer.as_ref(), observer);
@@ -57,7 +57,7 @@ impl FaultSchedule {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Cancels the faults that have not begun, and allows `event_budget` more events.
     /// Returns when the last fault ends, or the end of the run if that is later.
     pub fn prepare_continuation(&mut self, event_budget: u64) -> Time {

@@ -14,7 +14,7 @@ use crate::node::wire::type_of;
 use crate::node::{Effect, EventOf, Node, Outbox, QueuedEffect};
 use crate::sim::deviations::{Deviation, Late, Sent};
 use crate::sim::network::Delivery;
-use crate::sim::{Cause, Envelope, Sim};
+use crate::sim::{Programs, Cause, Envelope, Sim};
 use crate::workload::EventCollector;
 
 /// The number of tickets, of which each message draws one.
@@ -349,7 +349,7 @@ fn draw_distance(stream: &mut Stream) -> Span {
     Span::from_nanos(1 + stream.below(MAX_DISTANCE_NANOS))
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Makes some of the messages late that are sent from `start` on. Call it before the nodes start.
     ///
     /// The run must have the ideal profile, links without an order or a bandwidth, and no deviations.

@@ -9,13 +9,13 @@ use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node, Outbox};
 use crate::sim::teardown::Hosts;
-use crate::sim::{RunOutcome, Sim};
+use crate::sim::{Programs, RunOutcome, Sim};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns a copy of the cluster, which continues in the same way. Observers of this run do not see the
     /// copy. Returns `None` if the nodes, the clients or the event collector cannot be copied.
-    pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
+    pub fn snapshot(&self) -> Option<Sim<'static, N, W, P>> {
         // The copy of a node would share its open files.
         if const { Self::HAS_FILES } {
             return None;
@@ -32,6 +32,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let collector = self.collector.snapshot()?;
         let rare_paths = self.rare_paths.as_ref().map(RarePathSwitch::snapshot);
         Some(Sim {
+            programs: self.programs,
             now,
             bounds,
             livelock,

@@ -13,7 +13,7 @@ use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
-use crate::sim::Sim;
+use crate::sim::{Programs, Sim};
 use crate::workload::EventCollector;
 
 /// An event in which a node has handled an input, has finished a sync, or has changed a file.
@@ -87,9 +87,9 @@ impl Stepper {
 
     /// Processes the next event, as [`Sim::process_next`] does, and stores what a node has done in it.
     /// Returns `false` if no event is due at `deadline` or earlier.
-    pub fn process_next<N: Node, W: EventCollector<EventOf<N>>>(
+    pub fn process_next<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
         &mut self,
-        sim: &mut Sim<'_, N, W>,
+        sim: &mut Sim<'_, N, W, P>,
         deadline: Time,
     ) -> bool {
         let Some(event) = sim.process_next_event(deadline) else { return false };

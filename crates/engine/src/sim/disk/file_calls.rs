@@ -12,7 +12,7 @@ use crate::base::time::{Span, Time};
 use crate::node::program_disks::SyncOutcome;
 use crate::node::{EventOf, Node, Outbox};
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{FileCall, Sim, TraceEvent};
+use crate::sim::{Programs, FileCall, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
 /// The time before a change that follows another call or an effect, and the shortest time of a sync.
@@ -73,7 +73,7 @@ impl<N: Node> HeldHandler<N> {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     pub(in crate::sim) const HAS_FILES: bool = has_files::<N>();
 
     pub(super) fn file_disk(&mut self, id: NodeId) -> &mut FileDisk {

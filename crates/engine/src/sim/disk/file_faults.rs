@@ -16,7 +16,7 @@ use crate::base::byte_size::ByteSize;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, Outbox};
-use crate::sim::Sim;
+use crate::sim::{Programs, Sim};
 use crate::sim::host::NodeState;
 use crate::sim::network::FaultIndex;
 use crate::workload::EventCollector;
@@ -65,7 +65,7 @@ pub(in crate::sim) fn excuse(files: Option<&NodeFiles>, panic: Box<dyn Any + Sen
     text.or_else(|| panic.downcast_ref().copied()).unwrap_or("a panic").to_owned()
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns the guard during which a handler must run, and gives its files the active faults.
     pub(in crate::sim) fn enter_files(&mut self, id: NodeId) -> Option<Scope> {
         let files = self.hosts.files_mut(id)?;

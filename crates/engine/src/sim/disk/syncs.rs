@@ -20,7 +20,7 @@ use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
 use crate::sim::active_faults::untouched::Contact;
 use crate::sim::fault::Activity;
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{Observer as _, Sim, TraceEvent};
+use crate::sim::{Programs, Observer as _, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
 /// The changes that a crash has undone, in words.
@@ -116,7 +116,7 @@ impl<N: Node> Disk<N> {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     pub(super) fn disk_mut(&mut self, id: NodeId) -> Option<&mut Disk<N>> {
         self.hosts[id.index()].cold_state_mut().disk.as_deref_mut()
     }
@@ -187,7 +187,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.faults.note_contact(id, Contact::SyncEnds);
         let outcome =
             if self.disks.check_sync_failure(id) { SyncOutcome::Failed } else { SyncOutcome::Durable };
-        if let Some(disks) = N::program_disks(&self.config) {
+        if let Some(disks) = P::disks(&self.config) {
             // A program gets the error, and goes on.
             disks.end_sync(id, outcome);
         } else if outcome == SyncOutcome::Failed {
@@ -265,7 +265,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// A node in Rust has been down since the failure. An external program has kept running, so it crashes
     /// first.
     pub(crate) fn restart_after_failed_sync(&mut self, id: NodeId) {
-        if N::program_disks(&self.config).is_some() {
+        if P::disks(&self.config).is_some() {
             self.take_down(id, DataLoss::SomeUnsynced);
             self.notify_kernel(id, KernelEvent::Crash);
         }
@@ -280,7 +280,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let lost = if const { Self::HAS_FILES } {
             self.take_files_down(id, loss)
         } else {
-            let Some(disks) = N::program_disks(&self.config) else { return };
+            let Some(disks) = P::disks(&self.config) else { return };
             disks.take_down(id, self.now, loss, &mut self.disks.key(id, self.now).stream())
         };
 
@@ -298,7 +298,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let (Some(disk), Some(node)) = (disk, self.node(id)) else { return 0 };
 
         let _ambient = self.env.begin_ambient::<N>(id, self.now);
-        match N::program_disks(&self.config) {
+        match P::disks(&self.config) {
             Some(disks) => disks.last_crash_state(id),
             None => {
                 let of_files = self.hosts.files(id).map_or(0, |files| files.disk.last_crash_state());
@@ -340,7 +340,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             DataLoss::AllUnsynced => versions.swap_remove(0),
             // For an external program, the number refers to its files, and `lose_files` applies it.
-            DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions.swap_remove(0),
+            DataLoss::AllButState(_) if P::disks(&self.config).is_some() => versions.swap_remove(0),
             // Files may have more states than the durable state.
             DataLoss::AllButState(number) if const { Self::HAS_FILES } => {
                 let states = CrashStates::new(versions, N::DURABILITY);

@@ -10,24 +10,24 @@ use crate::node::{Call, Context, EventOf, Input, Node, Source};
 use crate::sim::deviations::InputSource;
 use crate::sim::handlers::ONE_HANDLER;
 use crate::sim::host::{NodeState, QueuedInput};
-use crate::sim::{Observer as _, Sim, TraceEvent};
+use crate::sim::{Programs, Observer as _, Sim, TraceEvent};
 use crate::workload::{EventCollector, Operation, Phase};
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns the hosts of the client programs, if there are any.
     pub fn client_hosts(&self) -> Option<&dyn ClientHosts<N>> {
-        N::client_hosts(&self.config)
+        P::client_hosts(&self.config)
     }
 
     #[inline(always)]
     pub(in crate::sim) fn has_client_hosts(&self) -> bool {
-        N::client_hosts(&self.config).is_some()
+        P::client_hosts(&self.config).is_some()
     }
 
     /// Returns the time of the next event of the clients' hosts, or [`Time::MAX`].
     #[inline(always)]
     pub(in crate::sim) fn next_client_host_event(&self) -> Time {
-        if const { !N::IS_EXTERNAL } {
+        if const { !P::EXIST } {
             return Time::MAX;
         }
         let Some(hosts) = self.client_hosts() else { return Time::MAX };
@@ -39,7 +39,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     pub(in crate::sim) fn next_invocation(&self) -> Time {
         let due = self.clients.next_due();
-        if const { !N::IS_EXTERNAL } {
+        if const { !P::EXIST } {
             return due;
         }
         match self.client_hosts() {
@@ -52,7 +52,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// effects.
     /// Returns the input that the hosts have for this node, if any. The caller must deliver it.
     fn notify_client_hosts(&mut self, id: NodeId, event: ClientHostEvent<N>) -> Option<HostedInputOf<N>> {
-        let hosts = N::client_hosts(&self.config)?;
+        let hosts = P::client_hosts(&self.config)?;
         // Pending log lines are reported first, so that they precede the packets of this event.
         if let Some(attached) = &mut self.observer {
             attached.report_logs();
@@ -94,7 +94,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// These packets do not pass the simulated network. Without an observer, they are discarded.
     #[inline(always)]
     pub(in crate::sim) fn report_hosted_packets(&mut self) {
-        let Some(hosts) = N::client_hosts(&self.config) else { return };
+        let Some(hosts) = P::client_hosts(&self.config) else { return };
         for HostedPacket { src, dst, sent, body } in hosts.take_packets() {
             let Some(attached) = &mut self.observer else { return };
             let event = TraceEvent::Packet { src, dst, sent, body: &body };
@@ -131,7 +131,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     fn count_server_starts(&self, id: NodeId) -> u32 {
-        N::client_hosts(&self.config).map_or(0, |hosts| hosts.count_starts(id))
+        P::client_hosts(&self.config).map_or(0, |hosts| hosts.count_starts(id))
     }
 
     /// Delivers, queues or drops an input from a client's host, depending on the receiver's state.

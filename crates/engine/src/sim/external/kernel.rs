@@ -7,20 +7,20 @@ use crate::sim::active_faults::untouched::Contact;
 use crate::sim::fault::Activity;
 use crate::sim::handlers::ONE_HANDLER;
 use crate::sim::host::NodeState;
-use crate::sim::{Sim, TraceEvent};
+use crate::sim::{Programs, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Gives an event to the [kernel](Node::kernel) of a node, if it has one.
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
+    /// Gives an event to the [kernel](Programs::kernel) of a node, if it has one.
     /// Returns whether the kernel has consumed the event, so that a message need not wait for the restart.
     ///
     /// Callers pass `KernelEvent::Kill(None)`. If the node is up, the kernel gets `Kill(Some(node))` instead.
     #[inline(always)]
     pub(in crate::sim) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
-        if const { !N::IS_EXTERNAL } {
+        if const { !P::EXIST } {
             return false;
         }
-        let Some(kernel) = N::kernel(&self.config) else { return false };
+        let Some(kernel) = P::kernel(&self.config) else { return false };
         self.begin_input(id, Source::Start);
 
         let host = &mut self.hosts[id.index()];

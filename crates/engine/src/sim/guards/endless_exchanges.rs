@@ -21,7 +21,7 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::sim::host::Host;
-use crate::sim::{Envelope, Sim};
+use crate::sim::{Programs, Envelope, Sim};
 use crate::workload::EventCollector;
 
 /// Number of hops below which a message is neither counted nor compared. Most exchanges end before that.
@@ -266,7 +266,7 @@ fn count_exchanges(chains: &[Chain]) -> u64 {
     chains.iter().map(|chain| chain.exchange).collect::<IndexSet<_>>().len() as u64
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// From now on, stops the run like a livelock if an exchange does not end.
     pub fn check_exchanges(&mut self, control: IdleControl) {
         self.adjusts_deliveries = true;

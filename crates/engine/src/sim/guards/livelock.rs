@@ -8,7 +8,7 @@
 use super::timer_storm::TimerPace;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
-use crate::sim::Sim;
+use crate::sim::{Programs, Sim};
 use crate::sim::pending::ScheduledEvent;
 use crate::workload::EventCollector;
 
@@ -61,7 +61,7 @@ struct Waves {
     is_end_queued: bool,
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns whether this instant has too many messages in flight, or too many waves (rounds of events,
     /// each caused by the one before). A timer storm and an endless exchange count as livelocks, too.
     /// The event loop calls this once an instant has had more than `threshold` events.

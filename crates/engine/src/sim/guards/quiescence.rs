@@ -6,10 +6,10 @@
 use super::endless_exchanges::count_needed_messages;
 use crate::node::{EventOf, Node};
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{Sim, Time};
+use crate::sim::{Programs, Sim, Time};
 use crate::workload::EventCollector;
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns whether the nodes keep sending messages when the run continues without timers and clients.
     /// Gives up with `false` after `event_budget` events. This changes the run's results, so read them first.
     pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {

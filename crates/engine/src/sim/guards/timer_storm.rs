@@ -11,7 +11,7 @@ use crate::base::id::NodeId;
 use crate::base::rounded::format_time;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
-use crate::sim::Sim;
+use crate::sim::{Programs, Sim};
 use crate::workload::EventCollector;
 
 /// Timers with a shorter delay than this are counted.
@@ -73,7 +73,7 @@ impl fmt::Display for TimerStorm {
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     /// Returns the timer storm that has stopped the run, if any.
     pub fn timer_storm(&self) -> Option<TimerStorm> {
         self.livelock.timers.storm

@@ -16,6 +16,7 @@ use super::agenda::Agenda;
 use super::client_links::new_links;
 use super::readiness::Stage;
 use super::{Event, Servers};
+use crate::process::external_node::ProgramSim;
 use crate::cancellation::Cancellation;
 use crate::process::external_node::{ExternalNode, NodeContext, Timer};
 use crate::process::system::ClientKind;
@@ -42,7 +43,7 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
     };
 
     lock(servers).begin_boot();
-    let mut sim = Sim::new(boot_setup, ());
+    let mut sim = ProgramSim::with_start_date(boot_setup, (), None);
     let cancellation = Cancellation::begin();
     let began = read_clock();
     let mut next_note = extend_in_tests(FIRST_NOTE_DELAY);

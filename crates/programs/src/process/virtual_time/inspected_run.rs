@@ -8,6 +8,7 @@ use rumormill_node::time::Time;
 use rumormill_search::judging::recovery::{Recovery, check_simulation};
 
 use super::nodes::SharedRunState;
+use crate::process::external_node::ProgramSim;
 use crate::cancellation::Cancellation;
 use crate::process::ExternalNode;
 use crate::process::inspection::{Inspection, MAX_COMMAND_TIME};
@@ -38,9 +39,9 @@ pub(super) fn find_end(state: &SharedRunState, now: Time) -> Option<Problem> {
 /// Lets a run that has ended go on for its inspection, unless `find_stop` has a reason against that.
 /// Returns the inspection with its results.
 pub(super) fn finish(
-    sim: &mut Sim<'_, ExternalNode>,
+    sim: &mut ProgramSim<'_>,
     state: &SharedRunState,
-    find_stop: &mut dyn FnMut(&Sim<'_, ExternalNode>) -> Option<Problem>,
+    find_stop: &mut dyn FnMut(&ProgramSim<'_>) -> Option<Problem>,
 ) -> Option<Inspection> {
     let at = state.lock().run().inspection.as_ref()?.at;
     let mut ended = sim.now();

@@ -115,6 +115,7 @@ impl Subject for ExternalProtocol {
         let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
         let name = if is_generated { format!("{workload}-{program}") } else { scenario.name.clone() };
         let traits = if self.pool.system.file().is_some() { Traits::OF_SYSTEMS } else { Traits::OF_PROGRAMS };
+        let traits = Traits { compares_views: scenario.traits.compares_views, ..traits };
         Ok(Scenario { name, program: Some(program.clone()), traits, ..scenario })
     }
 

@@ -58,6 +58,7 @@ use super::scenarios::ExternalProtocol;
 use super::secrets::Secrets;
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
+use crate::process::external_node::ProgramSim;
 use crate::cancellation::Cancellation;
 use crate::deployment::REQUESTS;
 use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
@@ -83,7 +84,6 @@ const MAX_CONFIRMING_MESSAGES: u64 = 100_000;
 /// An external program needs some microseconds for each line, so a livelock is found within seconds.
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
 
-type Simulation<'a> = Sim<'a, ExternalNode>;
 
 /// What a run yields besides its summary and its events.
 #[derive(Clone, Copy, Default)]
@@ -163,7 +163,7 @@ fn has_scripts(driver: Option<&SharedDriver>) -> bool {
 }
 
 impl Guard {
-    fn find_reason_to_stop(&mut self, sim: &Simulation<'_>) -> Option<Problem> {
+    fn find_reason_to_stop(&mut self, sim: &ProgramSim<'_>) -> Option<Problem> {
         let sent_bytes = self.state.lock().run().sent_bytes;
         (self.cancellation.check())
             .or_else(|| self.boot_problem.clone())
@@ -372,7 +372,7 @@ impl SingleRun<'_> {
         start: Start,
         mut observer: Option<&mut dyn Observer>,
         next_observer: Option<&'n mut dyn Observer>,
-    ) -> (Simulation<'n>, Simulated) {
+    ) -> (ProgramSim<'n>, Simulated) {
         let Start { setup, reactor, driver, mut guard } = start;
         let Setup { storm_end, end: settled, .. } = setup;
         let scenario = self.scenario;
@@ -399,13 +399,13 @@ impl SingleRun<'_> {
         observers.0.extend(as_observer(&mut copy_counter));
         observers.0.extend(reborrow(&mut observer));
 
-        let mut sim = with_driver(with_reactor(Sim::new(setup, ()), reactor), driver)
+        let mut sim = with_driver(with_reactor(ProgramSim::with_start_date(setup, (), None), reactor), driver)
             .with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         if let Some(window) = self.extras.injection_window {
             sim = sim.record_points_in(window.clone());
         }
 
-        let mut find_stop = |sim: &Simulation<'_>| guard.find_reason_to_stop(sim);
+        let mut find_stop = |sim: &ProgramSim<'_>| guard.find_reason_to_stop(sim);
         let FinishedRun { sim, problem: abort_reason, .. } =
             run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut find_stop));
         let sim = with_next_observer(sim, next_observer);
@@ -427,7 +427,7 @@ impl SingleRun<'_> {
         (sim, run)
     }
 
-    fn list_injection_points(&self, sim: &mut Simulation<'_>) -> Vec<InjectionPoint> {
+    fn list_injection_points(&self, sim: &mut ProgramSim<'_>) -> Vec<InjectionPoint> {
         let mut points = sim.injection_points().to_vec();
         if let Some(deployment) = self.system().deployment() {
             points.retain(|point| deployment.allows_fault_at(point.decided.what));
@@ -437,7 +437,7 @@ impl SingleRun<'_> {
 
     /// Returns what the workload's judge says about the history, with the figures of the run, and the
     /// warnings about its clients.
-    fn judge_history(&self, sim: &Simulation<'_>, run: &Simulated) -> (Summary, Warnings) {
+    fn judge_history(&self, sim: &ProgramSim<'_>, run: &Simulated) -> (Summary, Warnings) {
         let ListedFaults { faults, untouched: mut untouched_faults, .. } =
             list_faults(sim, run.planned_count);
         untouched_faults.extend(run.state.lock().list_untouched_faults(&faults));
@@ -479,7 +479,7 @@ impl SingleRun<'_> {
     /// A system also goes on after its judge has failed it, since its checks may find something else.
     fn check_recovery(
         &self,
-        sim: &mut Simulation<'_>,
+        sim: &mut ProgramSim<'_>,
         run: &mut Simulated,
         summary: &mut Summary,
         warnings: &mut Warnings,
@@ -507,7 +507,7 @@ impl SingleRun<'_> {
     }
 
     /// Leaves the verdict open if the request of a check was refused, and no fault is to blame for that.
-    fn excuse_refused_read(&self, sim: &Simulation<'_>, run: &Simulated) {
+    fn excuse_refused_read(&self, sim: &ProgramSim<'_>, run: &Simulated) {
         let Some(examiner) = &run.state.examiner else { return };
         let Some(refused) = examiner.find_refused_read(sim.history()) else { return };
         if !sim.faults().is_empty() || run.has_deviations {
@@ -546,7 +546,7 @@ impl SingleRun<'_> {
     /// Returns the failures of programs in that time.
     fn judge_late_reads(
         &self,
-        sim: &mut Simulation<'_>,
+        sim: &mut ProgramSim<'_>,
         run: &mut Simulated,
         summary: &mut Summary,
         warnings: &mut Warnings,
@@ -594,7 +594,7 @@ impl SingleRun<'_> {
     /// Lets `check` send further requests to a run that has ended, until a program fails.
     fn continue_run(
         &self,
-        sim: &mut Simulation<'_>,
+        sim: &mut ProgramSim<'_>,
         run: &mut Simulated,
         judged: Verdict,
         check: &dyn Fn(&EndedRun<'_>, &mut Cluster<'_>) -> Recovery,
@@ -630,7 +630,7 @@ impl SingleRun<'_> {
         };
 
         let mut find_stop =
-            |sim: &Simulation<'_>| run.state.first_violation().or_else(|| run.guard.find_reason_to_stop(sim));
+            |sim: &ProgramSim<'_>| run.state.first_violation().or_else(|| run.guard.find_reason_to_stop(sim));
         run.state.check_recovery(|| {
             check_simulation(
                 sim,
@@ -642,17 +642,17 @@ impl SingleRun<'_> {
     }
 
     /// Lets the command of `--exec` end, if there is one, and hands its results to the pool.
-    fn finish_inspection(&self, sim: &mut Simulation<'_>, run: &mut Simulated) {
+    fn finish_inspection(&self, sim: &mut ProgramSim<'_>, run: &mut Simulated) {
         let Simulated { state, guard, abort_reason, .. } = run;
         let mut find_stop =
-            |sim: &Simulation<'_>| abort_reason.clone().or_else(|| guard.find_reason_to_stop(sim));
+            |sim: &ProgramSim<'_>| abort_reason.clone().or_else(|| guard.find_reason_to_stop(sim));
         if let Some(inspection) = inspected_run::finish(sim, state, &mut find_stop) {
             self.protocol.pool.replace_inspection(Some(inspection));
         }
     }
 
     /// Notes which types of the user's own requests have succeeded before the final ones.
-    fn with_served_types(&self, mut incidents: ProgramIncidents, sim: &Simulation<'_>) -> ProgramIncidents {
+    fn with_served_types(&self, mut incidents: ProgramIncidents, sim: &ProgramSim<'_>) -> ProgramIncidents {
         if self.scenario.workload.name == REQUESTS {
             let load = sim.history().iter().filter(|entry| entry.phase == Phase::Storm);
             let served = load.filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
@@ -664,7 +664,7 @@ impl SingleRun<'_> {
 
     /// Returns whether the nodes never stop sending.
     /// This changes the state of the simulation, so its results must have been read.
-    fn sends_forever(&self, sim: &mut Simulation<'_>, run: &Simulated, recovery: &Recovery) -> bool {
+    fn sends_forever(&self, sim: &mut ProgramSim<'_>, run: &Simulated, recovery: &Recovery) -> bool {
         self.is_complete(run)
             && self.scenario.max_events <= DEFAULT_MAX_EVENTS
             && !self.system().has_client_programs()
@@ -715,7 +715,7 @@ impl SingleRun<'_> {
     }
 
     /// Returns how much the programs of a run may lose.
-    fn grace(&self, sim: &Simulation<'_>, storm_end: Time) -> Grace {
+    fn grace(&self, sim: &ProgramSim<'_>, storm_end: Time) -> Grace {
         let Some(period) = self.system().disk.as_ref().and_then(|disk| disk.grace) else {
             return Grace { period: REPLICATION_GRACE, power_losses: Vec::new() };
         };
@@ -734,7 +734,7 @@ impl SingleRun<'_> {
 
 impl Simulated {
     /// Returns what a judge needs to know.
-    fn observe(&self, sim: &Simulation<'_>) -> Observed {
+    fn observe(&self, sim: &ProgramSim<'_>) -> Observed {
         let ListedFaults { faults, cut_by, .. } = list_faults(sim, self.planned_count);
         Observed {
             history: sim.history().to_vec(),
@@ -755,12 +755,12 @@ impl Simulated {
     }
 
     /// Returns when nodes went down and kept their data. Without simulated disks, only a `kill` keeps it.
-    fn list_outages_with_disk<'s>(&self, sim: &'s Simulation<'_>) -> &'s [(NodeId, Time)] {
+    fn list_outages_with_disk<'s>(&self, sim: &'s ProgramSim<'_>) -> &'s [(NodeId, Time)] {
         if self.state.disks.is_some() { sim.crashes() } else { sim.kills() }
     }
 
     /// Returns when nodes lost their data, in order of time.
-    fn list_wipes(&self, sim: &Simulation<'_>) -> Vec<(NodeId, Time)> {
+    fn list_wipes(&self, sim: &ProgramSim<'_>) -> Vec<(NodeId, Time)> {
         let with_disk = self.list_outages_with_disk(sim);
         let mut wipes = sim.wipes().to_vec();
         wipes.extend(sim.crashes().iter().filter(|crash| !with_disk.contains(crash)));

@@ -10,6 +10,7 @@ use rumormill_node::id::NodeId;
 use rumormill_node::node::ClusterState as _;
 use rumormill_node::time::{Span, Time};
 
+use crate::process::external_node::ProgramSim;
 use crate::process::external_node::ExternalNode;
 use crate::process::violations::ViolationKind;
 
@@ -47,11 +48,11 @@ impl MessageStormLimit {
     }
 
     /// Returns the problem if the run has exceeded a limit. `sent_bytes` counts all messages so far.
-    pub(super) fn check(&mut self, sim: &Sim<'_, ExternalNode>, sent_bytes: usize) -> Option<Problem> {
+    pub(super) fn check(&mut self, sim: &ProgramSim<'_>, sent_bytes: usize) -> Option<Problem> {
         self.check_counts(sim).or_else(|| self.check_bytes(sim, sent_bytes))
     }
 
-    fn check_bytes(&mut self, sim: &Sim<'_, ExternalNode>, sent_bytes: usize) -> Option<Problem> {
+    fn check_bytes(&mut self, sim: &ProgramSim<'_>, sent_bytes: usize) -> Option<Problem> {
         if sent_bytes - self.measured_at_bytes < BYTES_PER_MEASUREMENT {
             return None;
         }
@@ -82,7 +83,7 @@ impl MessageStormLimit {
         Some(Problem::new(ViolationKind::MessageStorm, text))
     }
 
-    fn check_counts(&mut self, sim: &Sim<'_, ExternalNode>) -> Option<Problem> {
+    fn check_counts(&mut self, sim: &ProgramSim<'_>) -> Option<Problem> {
         let now = sim.now();
         let Counters { delivered, invocations, .. } = sim.counters();
         if now.since(self.window_start) >= Span::from_secs(1) {

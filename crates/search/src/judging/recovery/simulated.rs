@@ -7,7 +7,7 @@ use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::{EventOf, Node, RequestOf, ResponseOf};
 use rumormill_engine::sim::network::RandomLoss;
 use rumormill_engine::sim::outcomes::LateAnswers;
-use rumormill_engine::sim::{Digest, RunOutcome, Sim};
+use rumormill_engine::sim::{Programs, Digest, RunOutcome, Sim};
 use rumormill_engine::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 use rumormill_harness::panics::catch_node_panic;
 
@@ -37,9 +37,9 @@ type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>
 type StartAnew<'c, N> = &'c dyn Fn(ClusterAction<'_, RequestOf<N>, ResponseOf<N>>);
 
 /// Runs a check on a simulation that has ended, without random loss. `abort` may stop it after any event.
-pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
-    sim: &mut Sim<'a, N, W>,
-    abort: Option<Guard<'_, 'a, N, W>>,
+pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>>(
+    sim: &mut Sim<'a, N, W, P>,
+    abort: Option<Guard<'_, 'a, N, W, P>>,
     start_anew: StartAnew<'_, N>,
     check: Check<'_, N>,
 ) -> Recovery {
@@ -52,16 +52,16 @@ pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
 }
 
 /// A simulation that has ended, and runs on.
-pub(crate) struct EndedSim<'s, 'g, 'a, N: Node, W> {
-    sim: &'s mut Sim<'a, N, W>,
-    abort: Option<Guard<'g, 'a, N, W>>,
+pub(crate) struct EndedSim<'s, 'g, 'a, N: Node, W, P = ()> {
+    sim: &'s mut Sim<'a, N, W, P>,
+    abort: Option<Guard<'g, 'a, N, W, P>>,
     start_anew: Option<StartAnew<'s, N>>,
     /// The problem that has stopped the simulation.
     problem: Option<Problem>,
 }
 
-impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N, W> {
-    pub(crate) fn new(sim: &'s mut Sim<'a, N, W>, abort: Option<Guard<'g, 'a, N, W>>) -> Self {
+impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> EndedSim<'s, 'g, 'a, N, W, P> {
+    pub(crate) fn new(sim: &'s mut Sim<'a, N, W, P>, abort: Option<Guard<'g, 'a, N, W, P>>) -> Self {
         EndedSim { sim, abort, start_anew: None, problem: None }
     }
 
@@ -143,13 +143,13 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
     }
 
     /// Like `advance_to`, but first calls `begin`, in which a node may panic, too.
-    fn advance_after(&mut self, end: Time, begin: &mut dyn FnMut(&mut Sim<'a, N, W>)) -> Option<()> {
+    fn advance_after(&mut self, end: Time, begin: &mut dyn FnMut(&mut Sim<'a, N, W, P>)) -> Option<()> {
         let EndedSim { sim, abort, problem, .. } = self;
         sim.postpone_end(end);
         let outcome = catch_node_panic(|| {
             begin(sim);
             let Some(abort) = abort else { return sim.run() };
-            let may_go_on = |sim: &Sim<'a, N, W>| {
+            let may_go_on = |sim: &Sim<'a, N, W, P>| {
                 *problem = abort(sim);
                 problem.is_none()
             };
@@ -183,8 +183,8 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
     }
 }
 
-impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, ResponseOf<N>>
-    for EndedSim<'_, '_, '_, N, W>
+impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> EndedCluster<RequestOf<N>, ResponseOf<N>>
+    for EndedSim<'_, '_, '_, N, W, P>
 {
     fn now(&self) -> Time {
         self.sim.end()
