@@ -60,7 +60,7 @@ impl Scenario {
 
     /// Returns the faults of the file, with their random choices made.
     pub(super) fn resolve_listed_faults(&self) -> Vec<Fault> {
-        let server_count = self.traits.server_count.filter(|_| self.absent.is_empty());
+        let server_count = if self.absent.is_empty() { self.traits.server_count } else { None };
         let members = server_count.map_or_else(|| self.members(), Members::all);
         // For each start time, the number of faults seen so far that start then. The number is passed to
         // `resolve`, so that simultaneous faults draw independently.

@@ -75,7 +75,9 @@ impl Scenario {
     /// Returns the nodes of the roles that clients never use. Clients use all nodes of a program.
     #[doc(hidden)]
     pub fn nodes_of_inner_roles(&self, layout: Option<&RoleLayout>) -> NodeSet {
-        let known = layout.filter(|_| self.traits.is_transparent);
-        known.map_or_default(|layout| layout.nodes_without_clients(self.nodes))
+        if !self.traits.is_transparent {
+            return NodeSet::default();
+        }
+        layout.map_or_default(|layout| layout.nodes_without_clients(self.nodes))
     }
 }

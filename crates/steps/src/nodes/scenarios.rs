@@ -115,7 +115,7 @@ fn fill_defaults(session: &NodeSession, scenario: &mut Scenario, open: OpenSetti
 
     scenario.warmup = session.outline.warmup.into();
     scenario.tolerates = scenario.tolerates.or(session.tolerates);
-    if let Some(limit) = session.recovery_limit.filter(|_| session.has_deadline()) {
+    if session.has_deadline() && let Some(limit) = session.recovery_limit {
         scenario.settle = limit.into();
         scenario.has_written_default_settle = true;
     }
@@ -165,11 +165,14 @@ fn add_clients(session: &NodeSession, scenario: &mut Scenario) {
 /// Returns a scenario with steps whose faults have this interval, as far as its settings are open.
 fn to_paced(session: &NodeSession, given: &Scenario, open: OpenSettings, interval_millis: u64) -> Scenario {
     let mut scenario = given.clone();
-    let written = given.nemesis.as_ref();
-    let interval =
-        written.filter(|_| !open.interval).map_or(Span::from_millis(interval_millis), |it| it.interval);
-    let delay =
-        written.filter(|_| !open.delay).map_or(Span::from_nanos(interval.as_nanos() / 2), |it| it.delay);
+    let interval = match &given.nemesis {
+        Some(written) if !open.interval => written.interval,
+        _ => Span::from_millis(interval_millis),
+    };
+    let delay = match &given.nemesis {
+        Some(written) if !open.delay => written.delay,
+        _ => Span::from_nanos(interval.as_nanos() / 2),
+    };
     if let Some(nemesis) = &mut scenario.nemesis {
         nemesis.interval = interval;
         nemesis.delay = delay;

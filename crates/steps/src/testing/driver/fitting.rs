@@ -98,9 +98,11 @@ fn fit_cluster(file: &mut ScenarioFile, given: &Scenario, layout: &RoleLayout) -
     }
 
     let scenario = &mut file.scenario;
-    add_to_larger_sides(scenario, &present[saved_count..]);
-    if given.traits.has_steps {
-        for operation in scenario.operations.iter_mut().flatten().filter(|_| has_moved) {
+    if present.len() > saved_count {
+        add_to_larger_sides(scenario, &present[saved_count..]);
+    }
+    if given.traits.has_steps && has_moved {
+        for operation in scenario.operations.iter_mut().flatten() {
             operation.client = operation.node.0;
         }
     }
@@ -124,7 +126,7 @@ fn add_to_larger_sides(scenario: &mut Scenario, new_nodes: &[NodeId]) {
 
         // The first node decides a tie, so that two opposite cuts agree.
         let larger = sides.into_iter().max_by_key(|side| (side.iter().count(), side.iter().next()));
-        if let Some(side) = larger.filter(|_| !new_nodes.is_empty()) {
+        if let Some(side) = larger {
             *side = NodeSet::from_nodes(side.iter().chain(new_nodes.iter().copied()));
         }
     }

@@ -16,6 +16,7 @@ use rumormill_harness::failure_folder::{UnreadableFolder, list_saved_failures};
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::replay_request::{ReplayRequest, format_replay_row};
 use rumormill_harness::secret_variables::print_masked_note;
+use rumormill_node::base::hash::stable_hash;
 use rumormill_search::protocol::check;
 
 use super::fitting::{fit_to_test, judge_forbidden_run, judge_ruled_out_fault};
@@ -26,6 +27,7 @@ use crate::testing::replay::{TestMode, is_own_file, read_and_replay, replay, tak
 use crate::testing::saved_failures::{Outcome, SavedFailure};
 use crate::testing::search::Search;
 use crate::testing::test_failure::to_text;
+use crate::testing::whole_run::find_run_folder;
 
 fn find_folder(search: &Search<'_>) -> String {
     to_failure_folder(&search.given, search.protocol.node_type_name())
@@ -50,7 +52,14 @@ pub(super) fn replay_if_requested(test: &impl TestKind, search: &Search<'_>) -> 
 /// lives. Otherwise a test could retest a file that another is still shrinking.
 pub(super) fn lock_folder(test: &impl TestKind, search: &Search<'_>) -> Option<File> {
     test.session()?;
-    File::open(find_folder(search)).ok().filter(|folder| folder.lock().is_ok())
+
+    // The folder itself exists only after a failure.
+    let folder = std::path::absolute(find_folder(search)).ok()?;
+    let locks = find_run_folder().with_file_name("rumormill-locks");
+    std::fs::create_dir_all(&locks).ok()?;
+    let file = File::create(locks.join(format!("{:016x}", stable_hash(&folder)))).ok()?;
+    file.lock().ok()?;
+    Some(file)
 }
 
 /// Reads a saved failure, and makes it a run of the test as that is today.
