@@ -7,7 +7,7 @@ fn every_command_in_help_pages_and_next_steps_parses() {
     let workspace = Workspace::new();
     let mut text = String::new();
     for command in rumormill_cli::cli::command().get_subcommands() {
-        text += &command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        text += &command.get_after_help().map_or_default(ToString::to_string);
         text += "\n";
     }
 

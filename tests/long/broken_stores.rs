@@ -39,7 +39,7 @@ impl Node for OnFiles {
     type Durable = ();
 
     fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Self {
-        let state = fs::read("state").map(|json| serde_json::from_slice(&json).unwrap()).unwrap_or_default();
+        let state = fs::read("state").map_or_default(|json| serde_json::from_slice(&json).unwrap());
         let place = Place::new(ctx.me(), ctx.nodes(), ctx.rng().next_word());
         let (inner, effects) = Embedded::start(config.clone(), state, place, ctx.now());
         let mut node = OnFiles { inner, saved: Vec::new() };

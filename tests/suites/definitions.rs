@@ -29,7 +29,7 @@ impl Run {
         let trace = workspace.read("trace.jsonl");
         let lines: Vec<Value> = trace.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let figures = output.json()["figures"].as_object().unwrap().clone();
-        let name = |key: &str| key.strip_suffix("_ns").unwrap_or(key).to_owned();
+        let name = |key: &str| key.trim_suffix("_ns").to_owned();
         let figures = figures.into_iter().map(|(key, value)| (name(&key), value)).collect();
         Run { scenario, trace, lines, figures }
     }

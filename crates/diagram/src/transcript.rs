@@ -209,7 +209,7 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
 
-        let body = fields.body.map(|body| self.describe_body(body, packet.messages)).unwrap_or_default();
+        let body = fields.body.map_or_default(|body| self.describe_body(body, packet.messages));
         let details = describe_details(event, &fields, body);
         self.write_line(number, &format_line(time, &fields, &self.names, &details));
     }

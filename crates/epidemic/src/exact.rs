@@ -122,7 +122,7 @@ fn run_to_quiescence(
                     once::run(setting, None, budget)
                 }
             });
-            per_round.map(|trajectory| trajectory.states).unwrap_or_default()
+            per_round.map_or_default(|trajectory| trajectory.states)
         }
     };
 

@@ -180,5 +180,5 @@ pub fn locate_described_panic() -> Option<String> {
 /// Returns the functions that have led to that panic, if it has begun in `std` or in a library.
 pub fn list_callers_of_described_panic() -> Vec<String> {
     let stack = DESCRIBED_AT.with_borrow(|site| site.as_ref()?.stack.clone());
-    stack.map(|stack| list_callers_in(&format_stack(&stack))).unwrap_or_default()
+    stack.map_or_default(|stack| list_callers_in(&format_stack(&stack)))
 }

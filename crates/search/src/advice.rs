@@ -179,7 +179,7 @@ impl FailedRun<'_> {
         };
 
         let error = number.map_or_else(|| "an error".to_owned(), |number| format!("error {number}"));
-        let text = first["text"].as_str().map(|text| format!(": {}", shorten(text))).unwrap_or_default();
+        let text = first["text"].as_str().map_or_default(|text| format!(": {}", shorten(text)));
         // A shrunk run has too few messages for a claim about all.
         let subject = if errors.len() < MIN_REPEATS {
             format!("{} answers", receivers[0])

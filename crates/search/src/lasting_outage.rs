@@ -18,8 +18,8 @@ use rumormill_engine::sim::reactive::busiest::BusiestFinder;
 use rumormill_engine::sim::reactive::steering::Steering;
 use rumormill_engine::sim::script::scale;
 use rumormill_engine::sim::{Observer, TraceEvent};
+use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::ProblemKind;
-use rumormill_engine::workload::{Verdict, convergence};
 use rumormill_node::node::roles::layout::RoleLayout;
 
 use crate::judging::progress::describe_outage_opt_out;

@@ -7,8 +7,8 @@ use rumormill_engine::base::rng::Key;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::active_faults::is_ruled_out;
 use rumormill_engine::sim::network::Latency;
+use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::ProblemKind;
-use rumormill_engine::workload::{Verdict, convergence};
 
 use crate::explicit::{ExplicitRecorder, explicit};
 use crate::judging::Summary;
@@ -167,8 +167,8 @@ impl<'a> Reduction<'a> {
     /// Removes the latency of a run of replicas that answer each other without end. That shows after far
     /// fewer messages if they take no time, so all later runs are cheaper.
     fn remove_latency_of_livelock(&mut self) {
-        let is_endless_exchange = self.smallest.traits.compares_views
-            && self.summary.worst_kind() == Some(ProblemKind::Livelock);
+        let is_endless_exchange =
+            self.smallest.traits.compares_views && self.summary.worst_kind() == Some(ProblemKind::Livelock);
         if is_endless_exchange && self.smallest.network.latency != Latency::ZERO {
             let mut scenario = self.smallest.clone();
             scenario.network.latency = Latency::ZERO;

@@ -7,7 +7,7 @@
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::problem_kind::ProblemKind;
-use rumormill_engine::workload::{Problem, Verdict, convergence};
+use rumormill_engine::workload::{Problem, Verdict};
 
 use crate::judging::Summary;
 use crate::protocol::{Judgement, Protocol, no_disk_left};

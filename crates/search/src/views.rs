@@ -8,7 +8,6 @@
 use rumormill_diagram::selection::Timeline;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::Digest;
-use rumormill_engine::workload::convergence;
 use rumormill_harness::panics::QuietThread;
 
 use crate::judging::Summary;

@@ -245,7 +245,7 @@ impl<A: AsyncNode> Async<A> {
 
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
         let streams = if const { has_files::<Self>() } { self.host.used_streams() } else { None };
-        let mut held = streams.map(|it| it.stack.lock().take_held_segments()).unwrap_or_default().into();
+        let mut held = streams.map_or_default(|it| it.stack.lock().take_held_segments()).into();
 
         self.host.end_handler(&mut self.effects);
         for effect in self.effects.drain(..) {

@@ -69,7 +69,7 @@ impl CommandOutput {
         let rest = self
             .stdout
             .lines()
-            .find_map(|line| line.strip_prefix("  ").unwrap_or(line).strip_prefix(label)?.strip_prefix("  "));
+            .find_map(|line| line.trim_prefix("  ").strip_prefix(label)?.strip_prefix("  "));
         rest.unwrap_or_else(|| panic!("there is a row `{label}`: {self:?}")).trim()
     }
 }

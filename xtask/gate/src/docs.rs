@@ -150,7 +150,7 @@ fn add_paths<'a>(prefix: &str, text: &'a str, paths: &mut Vec<String>) -> &'a st
         rest = rest.trim_start_matches(|c| c != ',' && c != '}');
     }
 
-    rest.strip_prefix('}').unwrap_or(rest)
+    rest.trim_prefix('}')
 }
 
 /// Returns whether a path names a module or an item with a page, or a member on the page of its type.

@@ -30,7 +30,7 @@ pub(super) fn format(suite: &Suite, read: impl Fn(usize) -> Option<Measurement>)
         );
 
         let [failing, control] =
-            [Some(failing), control.as_ref()].map(|it| it.map(format_variant).unwrap_or_default());
+            [Some(failing), control.as_ref()].map(|it| it.map_or_default(format_variant));
         inputs += &format!("| {number} | `{system}` | {failing} | {control} | {knowledge} |\n");
     }
     results + &inputs

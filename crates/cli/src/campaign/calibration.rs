@@ -104,7 +104,7 @@ impl HuntTrials<'_, '_, '_> {
         let Calibration { calm_load, calm, slowest } = shared::trials::calibrate(self.scenario, open, self)?;
         let has_tcp = self.has_tcp;
 
-        let pace = slowest.as_ref().map(|(_, pace)| *pace).unwrap_or_default();
+        let pace = slowest.as_ref().map_or_default(|(_, pace)| *pace);
         let opening = slowest.and_then(|(outage, pace)| choose_opening(self.scenario, outage, pace));
         Some(Measurements { calm, has_tcp, clock_tasks: self.list_clock_reads(calm_load)?, pace, opening })
     }

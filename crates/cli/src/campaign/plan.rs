@@ -136,7 +136,7 @@ impl Plan {
                 (sweep.count_runs(&planner.basis) * SEEDS_PER_CYCLE).div_ceil(deal.count_seeds(0))
             }),
         };
-        let steps = sweep.map(|sweep| sweep.to_coverage()).unwrap_or_default();
+        let steps = sweep.map_or_default(|sweep| sweep.to_coverage());
 
         // The date depends on the day on which a shard runs.
         let scenarios =

@@ -68,7 +68,7 @@ pub(crate) fn save_failure_of_program(
     program: Option<&SavedProgram>,
 ) -> Result<SavedFile, Failure> {
     let anchors = summary.and_then(|summary| summary.programs.anchors.as_deref());
-    let found = summary.map(|summary| to_found_run(scenario, summary)).unwrap_or_default();
+    let found = summary.map_or_default(|summary| to_found_run(scenario, summary));
     save_text(scenario, &format_failure(protocol, scenario, anchors, found, program), Path::new(FOLDER))
 }
 

@@ -69,7 +69,7 @@ fn trace_in_subprocess(
     let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
     let mut command = Command::new(&program);
     command.arg("run").arg(to_os(&arguments[0])).args(&arguments[1..]);
-    let program_options = loaded.subject().options().map(program::to_words).unwrap_or_default();
+    let program_options = loaded.subject().options().map_or_default(program::to_words);
     command.arg("--trace").arg(trace).args(program_options.iter().map(|word| to_os(word)));
 
     let to_failure = |error| Failure::file(&program, &error);

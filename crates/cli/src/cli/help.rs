@@ -115,7 +115,7 @@ pub(super) fn hide_unsupported(program: Command) -> Command {
     }
 
     program.mut_subcommands(|command| {
-        let examples = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let examples = command.get_after_help().map_or_default(ToString::to_string);
         let command = command.mut_args(|arg| if is_only_for_programs(&arg) { arg.hide(true) } else { arg });
         end_page_with(command, examples)
     })
@@ -144,7 +144,7 @@ pub(super) fn shorten_pages(mut command: Command) -> Command {
     command.mut_subcommands(|command| {
         let name = command.get_name().to_owned();
         let main_options = MAIN_OPTIONS.iter().find(|(command, _)| *command == name);
-        let examples = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let examples = command.get_after_help().map_or_default(ToString::to_string);
         let start = format!("  rumormill {name} ");
         let examples = examples.lines().filter(|line| line.starts_with(&start)).take(2);
         let examples: String = examples.map(|line| format!("{line}\n")).collect();
@@ -156,7 +156,7 @@ pub(super) fn shorten_pages(mut command: Command) -> Command {
 }
 
 fn shorten_option(arg: Arg, main_options: Option<&str>) -> Arg {
-    let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
+    let help = arg.get_help().map_or_default(ToString::to_string);
     let position = match (arg.get_long(), main_options) {
         // What follows `--` belongs to the tested program.
         (None, _) => (!arg.is_last_set()).then_some(0),

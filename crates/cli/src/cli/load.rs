@@ -352,7 +352,7 @@ fn load_with<'a>(
 ) -> Result<LoadedScenario<'a>, Failure> {
     let program = protocols.program();
     let file = program.and_then(|program| program.system_file());
-    let labels = NodeLabels::show(file.map(|file| file.node_names()).unwrap_or_default());
+    let labels = NodeLabels::show(file.map_or_default(|file| file.node_names()));
 
     // The scenario may leave its workload to the system file.
     if let Some(deployment) = file
@@ -650,7 +650,7 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
         return Ok(());
     };
 
-    let names = document.root().find(section).map(|item| item.keys()).unwrap_or_default();
+    let names = document.root().find(section).map_or_default(|item| item.keys());
     if names.contains(&name) {
         return Ok(());
     }

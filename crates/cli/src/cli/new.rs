@@ -80,7 +80,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         return Ok(0);
     }
 
-    let stem = given_name.strip_suffix(".json").unwrap_or(given_name);
+    let stem = given_name.trim_suffix(".json");
     let name = stem.rsplit(std::path::is_separator).next().unwrap_or(stem);
     let is_allowed = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
     if !name.starts_with(char::is_alphanumeric) || !name.chars().all(is_allowed) {

@@ -116,7 +116,7 @@ pub(super) fn shrink(
 /// Returns `NAME.small.json` for `NAME.json`. If the name says "small" already, it gets the next number
 /// that no file has.
 fn to_small_path(input: &Path) -> PathBuf {
-    let stem = input.file_stem().map(from_os).unwrap_or_default();
+    let stem = input.file_stem().map_or_default(from_os);
     let numbered = stem.rsplit_once('-').and_then(|(name, number)| Some((name, number.parse::<u32>().ok()?)));
     let (name, number) = numbered.unwrap_or((&stem, 1));
     if name.rsplit('.').next() != Some(SMALL) {

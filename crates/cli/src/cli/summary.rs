@@ -269,10 +269,10 @@ pub(super) fn print_summary(
             .push(regress::pointer_row(Path::new(path), &tested_program::program_arguments(sweep.base)));
     }
 
-    let stop_rows = covered.map(CoveredSeeds::to_rows).unwrap_or_default();
+    let stop_rows = covered.map_or_default(CoveredSeeds::to_rows);
     closing_rows.extend_from_slice(&stop_rows);
     let shortened = covered.and_then(CoveredSeeds::shortened);
-    let repeat = covered.map(|_| command_for_charts(shortened)).unwrap_or_default();
+    let repeat = covered.map_or_default(|_| command_for_charts(shortened));
     let findings = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
     let svg = || drawing(&findings).file(960, &findings.scenario.name);
     let json = || match covered.filter(|covered| covered.stop.is_some()) {

@@ -347,7 +347,7 @@ fn require_known<'a>(
 
 /// Sets the keys that a scenario leaves open, and the file does not.
 pub(super) fn add_defaults(document: &mut Document, deployment: &Deployment) {
-    let workloads = document.root().child("workload").map(|workload| workload.keys()).unwrap_or_default();
+    let workloads = document.root().child("workload").map_or_default(|workload| workload.keys());
     let workload = format!("workload.{}", workloads.first().unwrap_or(&deployment.workload()));
     let models = Some(&deployment.clients.consistency_models)
         .filter(|models| !models.is_empty() && workloads.is_empty());

@@ -393,7 +393,7 @@ fn capture_run(loaded: &LoadedScenario<'_>, window: Window) -> Result<Capture, F
 /// Reads a trace, and returns its packets.
 fn capture_trace(input: &str, window: Window) -> Result<Capture, Failure> {
     let path = &to_path(input);
-    let names = header(&read_first_line(path)?).map(|header| header.list_names()).unwrap_or_default();
+    let names = header(&read_first_line(path)?).map_or_default(|header| header.list_names());
     let mut capture = Capture::new(&names, window, MAX_CAPTURE_MEGABYTES * 1_000_000);
     replay_trace(open_text(path)?, &mut capture)
         .map_err(|error| Failure::bad_scenario(format!("{input}: {error}")))?;

@@ -248,7 +248,7 @@ impl WhyAnalysis {
             Some(FromTheStart) | None => None,
         };
 
-        let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
+        let note = self.decided.as_ref().map_or_default(|decided| self.describe(decided));
         let replay = loaded.replay_command();
         let annotations =
             Annotations { note: &note, failure_curve: &failure_curve, cursor, ..Annotations::default() };

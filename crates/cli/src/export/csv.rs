@@ -14,8 +14,8 @@ pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 /// Formats an event as a row with the columns of [`HEADER`].
 pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
     let EventFields { kind, src, dst, dropped, body, .. } = EventFields::from_event(event);
-    let src = src.map(|src| src.to_string()).unwrap_or_default();
-    let dst = dst.map(|dst| dst.to_string()).unwrap_or_default();
+    let src = src.map_or_default(|src| src.to_string());
+    let dst = dst.map_or_default(|dst| dst.to_string());
     let sent_ns = match event {
         TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
             envelope.sent.as_nanos().to_string()
@@ -34,7 +34,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
     };
 
     let body = body.map(Payload::body);
-    let type_name = body.as_deref().map(body_type).unwrap_or_default().into_owned();
+    let type_name = body.as_deref().map_or_default(body_type).into_owned();
     // For events without a payload, the column `body` holds a description, if they have one.
     let body = match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),

@@ -260,7 +260,7 @@ fn convert_word(word: &str, json: &mut String) -> Result<(), EdnError> {
                     && serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok()
             };
 
-            let unsigned = word.strip_prefix('+').unwrap_or(word);
+            let unsigned = word.trim_prefix('+');
             let number = unsigned.strip_suffix(['N', 'M']).unwrap_or(unsigned);
             let is_ratio = number.split_once('/').is_some_and(|(a, b)| is_number(a) && is_number(b));
             if is_number(number) {

@@ -286,7 +286,7 @@ impl<'a> Entry<'a> {
 /// keys of an object, or a text up to its first colon, as in "error 20: no such key".
 fn list_error_names(json: &str) -> Vec<String> {
     if let Ok(elements) = serde_json::from_str::<Vec<&RawValue>>(json) {
-        return elements.first().map(|first| list_error_names(first.get())).unwrap_or_default();
+        return elements.first().map_or_default(|first| list_error_names(first.get()));
     }
 
     if let Ok(Members(members)) = serde_json::from_str(json) {
@@ -297,7 +297,7 @@ fn list_error_names(json: &str) -> Vec<String> {
 
     let text = to_name(json);
     let name = text.split(':').next().unwrap_or_default();
-    vec![name.strip_prefix("error ").unwrap_or(name).trim().to_owned()]
+    vec![name.trim_prefix("error ").trim().to_owned()]
 }
 
 /// Returns a string without its quotes, and any other value as JSON.
@@ -307,7 +307,7 @@ pub(super) fn to_name(json: &str) -> Cow<'_, str> {
         Some(name) if name.contains('\\') => {
             serde_json::from_str::<String>(json).map_or(name.into(), Cow::Owned)
         }
-        Some(name) => name.strip_prefix(':').unwrap_or(name).trim().into(),
+        Some(name) => name.trim_prefix(':').trim().into(),
         None => normalize_numbers(json),
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn assign_numbers(
     nodes: &IndexSet<String>,
 ) -> Naming {
     let client_numbers = to_numbers(processes.iter().map(String::as_str));
-    let node_numbers = to_numbers(nodes.iter().map(|name| name.strip_prefix('n').unwrap_or(name)));
+    let node_numbers = to_numbers(nodes.iter().map(|name| name.trim_prefix('n')));
     let first_free =
         node_numbers.iter().flatten().max().map_or(MAX_KEPT_NUMBER.min(nodes.len() as u32), |last| last + 1);
 

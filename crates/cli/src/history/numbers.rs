@@ -1,6 +1,7 @@
 //! The times and the numbers in an entry, as different languages print them.
 
 use std::borrow::Cow;
+use std::fmt::NumBuffer;
 
 use rumormill_engine::scenario::Date;
 
@@ -70,7 +71,8 @@ pub(crate) fn normalize_numbers(json: &str) -> Cow<'_, str> {
                     && float.fract() == 0.0
                     && float.abs() < MAX_EXACT_FLOAT
                 {
-                    normalized.extend([&json[copied..start], itoa::Buffer::new().format(float as i64)]);
+                    normalized
+                        .extend([&json[copied..start], (float as i64).format_into(&mut NumBuffer::new())]);
                     copied = offset;
                 }
             }

@@ -235,5 +235,5 @@ fn join_units(words: Vec<String>) -> Vec<String> {
 fn trim_cell(cell: &str) -> String {
     let is_padding = |c: char| c.is_whitespace() || "\"'“”„‘’\u{feff}\u{200b},;*".contains(c);
     // Excel keeps text from becoming a number by writing it as `="007"`.
-    cell.strip_prefix("=\"").unwrap_or(cell).trim_matches(is_padding).replace(['\u{a0}', '\u{202f}'], " ")
+    cell.trim_prefix("=\"").trim_matches(is_padding).replace(['\u{a0}', '\u{202f}'], " ")
 }

@@ -36,7 +36,7 @@ fn describe_origin(operation: &CitedOperation, run: &Recording) -> String {
     let CitedOperation { client, node, .. } = operation;
     let recorded = run.operations.iter().rfind(|recorded| recorded.index == operation.index);
     let responder = recorded.and_then(|recorded| recorded.responder).filter(|responder| responder != node);
-    let remark = responder.map(|responder| format!(", answered by {responder}")).unwrap_or_default();
+    let remark = responder.map_or_default(|responder| format!(", answered by {responder}"));
     format!("{} · {client} at {node}{remark}", format_time(operation.invoked))
 }
 

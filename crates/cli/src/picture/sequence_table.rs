@@ -45,7 +45,7 @@ pub(super) fn to_html(selection: &Selection) -> String {
             Shape::Arrows(_) | Shape::Marks(Mark::Request, _) => "",
         };
 
-        let operation = row.operation.map(|index| format!(" data-operation=\"{index}\"")).unwrap_or_default();
+        let operation = row.operation.map_or_default(|index| format!(" data-operation=\"{index}\""));
         let remark =
             if row.remark.is_empty() { String::new() } else { format!(" <i>({})</i>", escaped(&row.remark)) };
         _ = writeln!(

@@ -418,7 +418,7 @@ fn explain_table(findings: &Findings<'_>, standings: &[Standing]) -> String {
     }
 
     if standings.contains(&Standing::RuledOut) {
-        let or_late = findings.within.map(|limit| format!(" or exceeded {limit}")).unwrap_or_default();
+        let or_late = findings.within.map_or_default(|limit| format!(" or exceeded {limit}"));
         _ = write!(text, " ✕: a run failed{or_late}.");
     }
     text

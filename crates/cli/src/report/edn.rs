@@ -143,7 +143,7 @@ impl Edn {
         let mut keys = IndexSet::default();
         let mut elements = Vec::new();
         for (key, value) in fields {
-            match keys.insert_full(key.as_ref().map(Edn::to_line).unwrap_or_default()) {
+            match keys.insert_full(key.as_ref().map_or_default(Edn::to_line)) {
                 (_, true) => elements.push((key, value)),
                 (index, false) => elements[index] = (key, value),
             }
@@ -182,7 +182,7 @@ impl Edn {
                 text.push_str(if *open == "{" { ",\n" } else { "\n" });
                 text.push_str(&" ".repeat(column + open.len()));
             }
-            let key = key.as_ref().map(|key| key.to_line() + " ").unwrap_or_default();
+            let key = key.as_ref().map_or_default(|key| key.to_line() + " ");
             text.push_str(&key);
             value.write(column + open.len() + key.chars().count(), text);
         }
@@ -199,7 +199,7 @@ fn keyword(key: &str) -> String {
         "valid" => ":valid?".to_owned(),
         TIMESTAMP_KEY => ":time".to_owned(),
         key if is_keyword(key) => {
-            format!(":{}", key.strip_suffix(DURATION_SUFFIX).unwrap_or(key).replace('_', "-"))
+            format!(":{}", key.trim_suffix(DURATION_SUFFIX).replace('_', "-"))
         }
         key => quoted(key),
     }
@@ -336,7 +336,7 @@ mod tests {
     fn after_form(edn: &str) -> &str {
         let edn = edn.trim_start_matches([' ', ',', '\n']);
         let is_set = edn.starts_with('#');
-        let edn = edn.strip_prefix('#').unwrap_or(edn);
+        let edn = edn.trim_prefix('#');
         let first = edn.chars().next().unwrap_or_else(|| panic!("a form is missing"));
 
         if let Some(close) = [('(', ')'), ('[', ']'), ('{', '}')].iter().find(|pair| pair.0 == first) {
@@ -369,12 +369,12 @@ mod tests {
 
         let end = edn.find([' ', ',', '\n', ')', ']', '}']).unwrap_or(edn.len());
         let word = &edn[..end];
-        let name = word.strip_prefix(':').unwrap_or(word);
+        let name = word.trim_prefix(':');
         let is_name = !name.is_empty()
             && name.chars().all(|c| c.is_ascii_alphanumeric() || ".*+!-_?$%&=<>".contains(c))
             && !name.starts_with(|c: char| c.is_ascii_digit());
 
-        let number = word.strip_suffix('N').unwrap_or(word);
+        let number = word.trim_suffix('N');
         assert!(is_name || number.parse::<f64>().is_ok(), "not a word of EDN: {word:?} in {edn}");
         &edn[end..]
     }

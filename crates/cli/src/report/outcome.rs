@@ -28,10 +28,10 @@ pub(crate) fn find_cause(scenario: &Scenario, summary: &Summary) -> Cause {
         identity: identify_failure(scenario, summary).unwrap_or_default(),
         title: report.name_problem(),
         words: words.map(str::to_owned),
-        kind: problem.map(|problem| problem.kind.to_string()).unwrap_or_default(),
-        log: quote.map(|quote| quote.lines.clone()).unwrap_or_default(),
-        servers: problem.map(|problem| list_failed_servers(summary, problem).to_vec()).unwrap_or_default(),
-        wrong_writes: problem.map(|problem| list_wrong_writes(summary, problem)).unwrap_or_default(),
+        kind: problem.map_or_default(|problem| problem.kind.to_string()),
+        log: quote.map_or_default(|quote| quote.lines.clone()),
+        servers: problem.map_or_default(|problem| list_failed_servers(summary, problem).to_vec()),
+        wrong_writes: problem.map_or_default(|problem| list_wrong_writes(summary, problem)),
         message: report.describe_cause(),
     }
 }

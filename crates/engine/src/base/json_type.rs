@@ -13,6 +13,6 @@ pub fn read_type_of_json(body: &str) -> String {
     let first = body.strip_prefix(r#"{"type":""#).and_then(|rest| rest.split('"').next());
     match first {
         Some(name) if !name.contains('\\') => name.to_owned(),
-        Some(_) | None => serde_json::from_str(body).map(|typed: Typed| typed.r#type).unwrap_or_default(),
+        Some(_) | None => serde_json::from_str(body).map_or_default(|typed: Typed| typed.r#type),
     }
 }

@@ -173,7 +173,7 @@ impl Snapshot {
     pub fn new(node: &dyn Inspect, previous: Option<&Snapshot>, room: &mut usize) -> Snapshot {
         let mut snapshot = Snapshot {
             role: node.role(),
-            offered: previous.map(|previous| previous.offered.clone()).unwrap_or_default(),
+            offered: previous.map_or_default(|previous| previous.offered.clone()),
             durable: previous.and_then(|previous| previous.durable.clone()),
             outputs: node.list_outputs(),
         };

@@ -88,7 +88,7 @@ impl Links {
 
 /// Parses a node written as "n3" or "3".
 fn parse_node(word: &str) -> Option<NodeId> {
-    let digits = word.strip_prefix('n').unwrap_or(word);
+    let digits = word.trim_prefix('n');
     if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }

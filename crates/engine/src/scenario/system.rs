@@ -116,7 +116,7 @@ impl SystemChoices {
 
 /// Returns the roles by which the steps of a scenario are named.
 pub fn roles_of(scenario: &Scenario) -> Roles {
-    Roles(scenario.system.as_ref().map(|system| system.roles.clone()).unwrap_or_default())
+    Roles(scenario.system.as_ref().map_or_default(|system| system.roles.clone()))
 }
 
 /// Returns the driver that plays these scripts in the run of a scenario.

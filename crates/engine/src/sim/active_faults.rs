@@ -18,7 +18,7 @@ use super::fault::{
 use super::handlers::NodeEnvironment;
 use super::host::{NodeState, QueuedInput};
 use super::network::{Network, Override};
-use super::{Programs, Cause, Envelope, Sim, TraceEvent};
+use super::{Cause, Envelope, Programs, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};

@@ -1,9 +1,9 @@
 //! Applies [aimed faults](super::fault::AimedFault): when a node begins a sync or a stall, a plain crash or
 //! kill is appended to the schedule.
 
-use super::{Programs, Sim};
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Activity, AimedFault, Fault, FaultKind};
+use super::{Programs, Sim};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};

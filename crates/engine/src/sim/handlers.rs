@@ -12,7 +12,7 @@ use super::clock::Clocks;
 use super::disk::Disk;
 use super::disk::file_faults::excuse;
 use super::host::NodeState;
-use super::{Programs, Observer as _, Sim, TraceEvent};
+use super::{Observer as _, Programs, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;

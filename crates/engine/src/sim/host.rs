@@ -253,7 +253,7 @@ impl<N: Node> Host<N> {
             }
             self.incarnation += 1;
         }
-        self.cold_state.take().map(|cold| cold.inbox).unwrap_or_default()
+        self.cold_state.take().map_or_default(|cold| cold.inbox)
     }
 
     /// Erases the disk of a node that is down.

@@ -7,7 +7,7 @@ use super::client_requests::PendingResponse;
 use super::digest::rejection_parts;
 use super::host::QueuedInput;
 use super::network::pack_ids;
-use super::{Programs, Cause, Envelope, Sim, TraceEvent};
+use super::{Cause, Envelope, Programs, Sim, TraceEvent};
 use crate::base::hash::{WordHasher, absorb};
 use crate::base::id::NodeId;
 use crate::node::wire::Payload;
@@ -104,6 +104,9 @@ pub fn count_in_flight<N: Node, W, P>(sim: &Sim<'_, N, W, P>) -> usize {
 }
 
 /// Visits the messages that are in flight, or wait for a killed or paused node.
-pub fn for_each_undelivered<N: Node>(sim: &Sim<'_, N>, visit: &mut dyn FnMut(Envelope, &N::Message)) {
+pub fn for_each_undelivered<N: Node, P: Programs<N>>(
+    sim: &Sim<'_, N, (), P>,
+    visit: &mut dyn FnMut(Envelope, &N::Message),
+) {
     sim.for_each_undelivered(&mut |envelope, message| visit(envelope, message));
 }

@@ -15,8 +15,8 @@ use rumormill_node::node::invariants::history::{Exposure, StateLoss};
 use rumormill_node::node::invariants::{ChangedNodes, HostedNodes};
 use rumormill_node::node::roles::layout::{RoleLayout, find_role_disk};
 
-use super::{Programs, Sim};
 use super::host::NodeState;
+use super::{Programs, Sim};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::node::{ClusterState, EventOf, Invariants, Node, View, Violation};
@@ -68,7 +68,7 @@ impl<N: Node, W, P> HostedNodes for Sim<'_, N, W, P> {
     }
 
     fn exposure(&self) -> Exposure {
-        self.invariant_checks.as_ref().map(|checks| checks.outputs.exposure).unwrap_or_default()
+        self.invariant_checks.as_ref().map_or_default(|checks| checks.outputs.exposure)
     }
 }
 
@@ -109,7 +109,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
 
     /// Ends the checks, and returns the invariants with all that they remember.
     pub fn detach_invariants(&mut self) -> Invariants<N> {
-        self.invariant_checks.take().map(|checks| checks.invariants.into_inner()).unwrap_or_default()
+        self.invariant_checks.take().map_or_default(|checks| checks.invariants.into_inner())
     }
 
     /// Returns the view that invariants have of the cluster.

@@ -18,7 +18,7 @@ use super::maelstrom::backlog::CAPACITY;
 use super::maelstrom::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::network::Delivery;
 use super::pending::{PackedEvent, ScheduledEvent};
-use super::{Programs, Cause, Envelope, Observer as _, Sim, TraceEvent};
+use super::{Cause, Envelope, Observer as _, Programs, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;

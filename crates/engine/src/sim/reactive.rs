@@ -4,7 +4,6 @@
 //! rounds. This module appends its faults to the schedule as they begin. They are plain faults, so a scenario
 //! that lists them has the same run.
 
-use super::{Programs, Sim};
 use super::active_faults::FaultSchedule;
 use super::active_faults::untouched::untouched_faults;
 use super::fault::Fault;
@@ -13,6 +12,7 @@ use super::network::Network;
 use super::observer::AttachedObserver;
 use super::script::driver::{Reaction, SharedDriver, lock_driver};
 use super::script::look::MovedRequest;
+use super::{Programs, Sim};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
@@ -75,7 +75,10 @@ pub fn with_reactor<N: Node, W, P>(mut sim: Sim<'_, N, W, P>, reactor: Option<Re
 }
 
 /// Returns the cluster with a driver, if there is one.
-pub fn with_driver<N: Node, W, P>(mut sim: Sim<'_, N, W, P>, driver: Option<SharedDriver>) -> Sim<'_, N, W, P> {
+pub fn with_driver<N: Node, W, P>(
+    mut sim: Sim<'_, N, W, P>,
+    driver: Option<SharedDriver>,
+) -> Sim<'_, N, W, P> {
     if driver.is_some() {
         sim.observer.get_or_insert_with(AttachedObserver::default).driver = driver;
         sim.bounds.reacts = true;

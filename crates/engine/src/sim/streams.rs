@@ -12,7 +12,7 @@ use rumormill_node::node::tcp::Peer;
 use super::fault::program::FaultTiming;
 use super::fault::tcp::to_connection_fault;
 use super::host::{NodeState, QueuedInput};
-use super::{Programs, Cause, Envelope, Observer as _, Sim, TraceEvent};
+use super::{Cause, Envelope, Observer as _, Programs, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};

@@ -169,7 +169,7 @@ pub fn fault_without_index(fault: &Fault) -> String {
         FaultKind::Action(action) => format!("{} on {}", printable(&action.name), action.nodes),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
         FaultKind::Disk(disks) => {
-            let sync_time = disks.sync.map(|time| round_span(time.typical())).unwrap_or_default();
+            let sync_time = disks.sync.map_or_default(|time| round_span(time.typical()));
             format!("{}, a sync takes about {sync_time}", disks.nodes)
         }
         FaultKind::Stall(stall) => {

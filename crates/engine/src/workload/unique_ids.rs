@@ -319,7 +319,7 @@ mod tests {
         let judge_ids = |ids: [&str; 3]| {
             let lines = ids.iter().map(|id| format!("10ms n0 ok 12ms {id}")).collect::<Vec<_>>();
             let judged = judge(&lines.join("\n"));
-            let range = judged.rows.last().map(|(_, text)| text.clone()).unwrap_or_default();
+            let range = judged.rows.last().map_or_default(|(_, text)| text.clone());
             (judged.maelstrom, judged.strict, range)
         };
 

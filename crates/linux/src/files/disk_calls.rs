@@ -269,7 +269,7 @@ impl DiskCall<'_, '_> {
             fs::metadata(descriptor_link(thread, fd as i32)).is_ok_and(|real| real.is_file() || real.is_dir())
         };
 
-        let mut path = file.as_ref().map(|file| file.path.clone()).unwrap_or_default();
+        let mut path = file.as_ref().map_or_default(|file| file.path.clone());
         let target = match file {
             Some(file) if !file.real.is_file() && !file.real.is_dir() => return Ok(None),
             Some(_) if Cursor::read(thread, fd).flags & libc::O_PATH != 0 => {

@@ -62,6 +62,6 @@ fn to_waiter(functions: &[&str]) -> Option<Waiter> {
     };
 
     let name = functions[own].rsplit('/').next()?;
-    let place = Place::Function(name.strip_prefix("main.").unwrap_or(name).replace(['(', '*', ')'], ""));
+    let place = Place::Function(name.trim_prefix("main.").replace(['(', '*', ')'], ""));
     Some(Waiter { kind: WaiterKind::Goroutine, place: Some(place), blocker, since: None, futex: None })
 }

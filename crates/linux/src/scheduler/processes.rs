@@ -242,7 +242,7 @@ fn remove_process(node: &mut Node, pid: i32, status: ExitStatus) {
         node.exits.first_child_status = Some(status);
     }
 
-    let name = node.processes.shift_remove(&pid).map(|process| process.name).unwrap_or_default();
+    let name = node.processes.shift_remove(&pid).map_or_default(|process| process.name);
     node.ids.end_process(pid);
     node.jobs.on_exit(pid);
     wake_changed_futexes(node);

@@ -75,7 +75,7 @@ fn parse_three(text: &str, separator: char) -> Option<[u64; 3]> {
 fn parse(text: &str) -> Option<Date> {
     let (date, time) = text.split_once('T').unwrap_or((text, "0:0:0"));
     let [year, month_number, day_of_month] = parse_three(date, '-')?;
-    let [hour, minute, second] = parse_three(time.strip_suffix('Z').unwrap_or(time), ':')?;
+    let [hour, minute, second] = parse_three(time.trim_suffix('Z'), ':')?;
     if hour >= 24 || minute >= 60 || second >= 60 {
         return None;
     }

@@ -163,7 +163,7 @@ impl PanicSite {
     /// Returns the site of the panic that a hook is seeing, also if it was forwarded.
     pub fn of(info: &PanicHookInfo<'_>) -> PanicSite {
         FORWARDED_SITE.with_borrow(Clone::clone).unwrap_or_else(|| {
-            let place = info.location().map(ToString::to_string).unwrap_or_default();
+            let place = info.location().map_or_default(ToString::to_string);
             // Cargo gives relative paths only to the members of the workspace.
             let is_foreign = Path::new(&place).is_absolute()
                 || ["/rustc/", "library/"].iter().any(|prefix| place.starts_with(prefix));
@@ -247,7 +247,7 @@ impl AbortContext {
 
     /// Returns a copy of the facts, or none if a thread has overflowed its stack while it was changing them.
     pub fn read(&self) -> AbortFacts {
-        self.0.try_lock().map(|facts| facts.clone()).unwrap_or_default()
+        self.0.try_lock().map_or_default(|facts| facts.clone())
     }
 
     /// Appends to the output, and forgets its beginning if it is long.

@@ -212,7 +212,7 @@ impl HttpRequest {
 /// Writes the request like a template, and adds its id if that would not show.
 impl fmt::Display for HttpRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let id = self.id_only_in_header().map(|id| format!(" ({id})")).unwrap_or_default();
+        let id = self.id_only_in_header().map_or_default(|id| format!(" ({id})"));
         f.write_str(format!("{} {}{id} {}", self.method, self.path, to_one_line(&self.body)).trim_end())?;
         self.then.iter().try_for_each(|step| write!(f, ", then {step}"))
     }

@@ -24,7 +24,7 @@ pub(super) struct Transfers {
 
 impl PacketReader for Transfers {
     fn read(&mut self, body: &str, arrival: Arrival) -> PacketText {
-        self.connections.read(body, arrival).map(|segment| segment.to_text(body)).unwrap_or_default()
+        self.connections.read(body, arrival).map_or_default(|segment| segment.to_text(body))
     }
 
     fn keep(&mut self, passage: Passage, body: &str) -> PacketText {

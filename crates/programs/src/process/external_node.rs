@@ -3,8 +3,8 @@
 //! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its
 //! run. In real time, the runner manages the processes and uses only the types of this module.
 
-use rumormill_engine::sim::{Programs, Sim};
 use rumormill_engine::node::service::Answer;
+use rumormill_engine::sim::{Programs, Sim};
 use rumormill_linux::PACKET_SENDER;
 use rumormill_node::id::NodeId;
 use rumormill_node::node::client_hosts::ClientHosts;
@@ -103,7 +103,7 @@ impl Node for ExternalNode {
 }
 
 /// A simulated cluster of programs.
-pub type ProgramSim<'a> = Sim<'a, ExternalNode, (), ExternalNode>;
+pub(crate) type ProgramSim<'a> = Sim<'a, ExternalNode, (), ExternalNode>;
 
 impl Programs<ExternalNode> for ExternalNode {
     const EXIST: bool = true;

@@ -152,7 +152,7 @@ fn parse_address(name: &str, members: &Members) -> Option<Address> {
 
 /// Returns whether a JSON text is an integer of any size. `1.0` is not an integer.
 fn is_integer(json: &str) -> bool {
-    let digits = json.strip_prefix('-').unwrap_or(json);
+    let digits = json.trim_prefix('-');
     !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
@@ -283,7 +283,7 @@ pub(super) fn type_tag(body: &str) -> String {
 
 fn field_names(body: &str) -> Vec<String> {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
-    body.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default()
+    body.as_object().map_or_default(|fields| fields.keys().cloned().collect())
 }
 
 /// Truncates a text from a node, so that an error message can quote it.

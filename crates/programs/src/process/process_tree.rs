@@ -45,7 +45,7 @@ impl CpuUsage {
     pub(super) fn sample(process: &ProcessHandle) -> CpuUsage {
         let (runner_cpu_time, runner_cpu_wait) = read_cpu_time_and_wait("thread-self");
         let mut usage = CpuUsage { runner_cpu_wait, runner_cpu_time, ..CpuUsage::default() };
-        for pid in process.pid().map(list_process_tree).unwrap_or_default() {
+        for pid in process.pid().map_or_default(list_process_tree) {
             for thread in list_threads(pid) {
                 let (cpu_time, cpu_wait) = read_cpu_time_and_wait(&format!("{pid}/task/{thread}"));
                 usage.cpu_time += cpu_time;

@@ -32,7 +32,7 @@ pub fn advise_on_script(path: &Path, format_command: impl Fn(&str, &str) -> Stri
         .and_then(|mut file| file.read_exact(&mut start))
         .ok()?;
 
-    let script = shell_word(&from_os(path.strip_prefix(".").unwrap_or(path).as_os_str()));
+    let script = shell_word(&from_os(path.trim_prefix(".").as_os_str()));
     let command = format_command(interpreter, &script);
     (start != *b"#!").then(|| format!("; its first line names no interpreter after #!, so write `{command}`"))
 }

@@ -413,8 +413,7 @@ impl Nodes for Servers {
         self.clients.list.clear();
         self.booted.clear();
         self.checks = Checks::default();
-        self.site.run.reached =
-            self.site.log_patterns.take().map(|patterns| patterns.list_seen()).unwrap_or_default();
+        self.site.run.reached = self.site.log_patterns.take().map_or_default(|patterns| patterns.list_seen());
     }
 
     fn find_reason_to_stop(&mut self, now: Time) -> Option<Problem> {

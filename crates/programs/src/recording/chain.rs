@@ -36,7 +36,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
     let mut chain_lengths = vec![0; messages.len()];
     for index in indices {
         let Envelope { src, sent, .. } = messages[index].passage;
-        let inbox = inboxes.get(src.index()).map(Vec::as_slice).unwrap_or_default();
+        let inbox = inboxes.get(src.index()).map_or_default(Vec::as_slice);
         // A reply follows its cause in much less than the mean gap between arrivals at the sender.
         let mean_gap_nanos = recording.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
         let max_reply_gap = Span::from_nanos(mean_gap_nanos / REPLY_GAP_DIVISOR);

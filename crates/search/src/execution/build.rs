@@ -134,7 +134,7 @@ impl<N: Node<Workload: Workload>> SimBuilder<N> {
             let end = until + DEFAULT_SETTLE;
             let setup = Setup { operations: Vec::new(), end, ..subject.draw_setup(&idle) };
             let collector = N::Workload::witness(&setup.members);
-            let mut sim = Sim::with_start_date(setup, collector, idle.start_date).without_digest();
+            let mut sim = JudgedSim::with_start_date(setup, collector, idle.start_date).without_digest();
             sim.set_random_loss(RandomLoss::Off);
             sim.report_handlers_to(&status);
             catch_node_panic(|| sim.has_perpetual_exchange()).unwrap_or(false)

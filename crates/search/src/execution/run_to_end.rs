@@ -3,7 +3,7 @@
 
 use rumormill_engine::node::{EventOf, Node, Violation};
 use rumormill_engine::sim::in_flight::count_in_flight;
-use rumormill_engine::sim::{Programs, Observer, RunOutcome, Sim};
+use rumormill_engine::sim::{Observer, Programs, RunOutcome, Sim};
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{EventCollector, Evidence, Problem};
 use rumormill_harness::panics::{catch_node_panic, locate_described_panic};
@@ -24,7 +24,7 @@ pub(crate) struct Ending {
 }
 
 /// A cluster after its run.
-pub struct FinishedRun<'a, N: Node, W> {
+pub struct FinishedRun<'a, N: Node, W, P> {
     /// The cluster.
     pub sim: Sim<'a, N, W, P>,
     /// The problem that ended the run early, or the broken invariant.
@@ -95,7 +95,7 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>
     max_events: u64,
     observer: Option<&'a mut dyn Observer>,
     guard: Option<Guard<'_, 'a, N, W, P>>,
-) -> FinishedRun<'a, N, W> {
+) -> FinishedRun<'a, N, W, P> {
     if let Some(observer) = observer {
         sim = sim.with_observer(observer);
     }

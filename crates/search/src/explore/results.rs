@@ -235,7 +235,7 @@ impl ExploreResults {
     /// The message lists the failing runs, with a test that repeats the first.
     #[track_caller]
     pub fn assert_survived(&self) {
-        let vacuous = self.vacuous_reason().map(|reason| format!("{reason}\n")).unwrap_or_default();
+        let vacuous = self.vacuous_reason().map_or_default(|reason| format!("{reason}\n"));
         let mut replay = String::new();
         if let Some((_, failure)) = self.minimal_failure(Class::Broken)
             && let Some(json) = &failure.scenario

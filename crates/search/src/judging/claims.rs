@@ -7,8 +7,8 @@ use rumormill_engine::base::text::printable;
 use rumormill_engine::node::ErrorCode;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::NemesisKind;
+use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::recovery::describes_state;
-use rumormill_engine::workload::{Verdict, convergence};
 use serde::{Deserialize, Serialize};
 
 use super::Summary;

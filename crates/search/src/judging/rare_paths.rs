@@ -17,7 +17,7 @@ pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
 
 impl Summary {
     pub(crate) fn set_rare_paths(&mut self, switch: Option<&RarePathSwitch>) {
-        self.rare_paths = switch.map(RarePathSwitch::list_uses).unwrap_or_default();
+        self.rare_paths = switch.map_or_default(RarePathSwitch::list_uses);
         // This path belongs to any pause, so its absence says nothing about the code of the nodes.
         self.rare_paths.retain(|path| path.name != SHUFFLED_SENDERS || path.taken_count > 0);
     }

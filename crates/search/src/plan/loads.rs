@@ -7,10 +7,10 @@ use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::scenario::document::Document;
 use rumormill_engine::scenario::{Scenario, default_max_events};
 use rumormill_engine::sim::script::scale;
+use rumormill_engine::workload::Workload as _;
 use rumormill_engine::workload::channel::Channel;
 use rumormill_engine::workload::kafka::Kafka;
 use rumormill_engine::workload::txn::{ListAppend, RwRegister};
-use rumormill_engine::workload::{Workload as _, convergence};
 
 use super::Scenarios;
 use super::pace::{Cost, MIN_UNIT, Pace, to_time_limit};
@@ -140,7 +140,7 @@ fn measure_nodes(trials: &mut ScenarioTrials<'_>) -> (Pace, Cost) {
         && given.operations.is_none()
         && let Some(Calibration { calm, slowest, .. }) = calibrate(given, open, trials)
     {
-        let pace = slowest.map(|(_, pace)| pace).unwrap_or_default();
+        let pace = slowest.map_or_default(|(_, pace)| pace);
         return (pace, calm.measure_cost());
     }
     (Pace::default(), Cost::default())

@@ -3,7 +3,7 @@
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_engine::sim::fault::table::KindRow;
-use rumormill_engine::workload::{FaultClass, convergence};
+use rumormill_engine::workload::FaultClass;
 
 use super::Plan;
 use super::mix::Strategy;

@@ -57,7 +57,7 @@ impl ScenarioTrials<'_> {
 impl TrialRunner for ScenarioTrials<'_> {
     fn list_outages(&self, busiest: NodeId) -> Vec<Outage> {
         let given = self.given;
-        let kinds = given.nemesis.as_ref().map(|nemesis| nemesis.kinds_to_mix()).unwrap_or_default();
+        let kinds = given.nemesis.as_ref().map_or_default(|nemesis| nemesis.kinds_to_mix());
         match choose_outage(&FaultScope::all(&given.members()), busiest, &kinds) {
             Some(fault) if self.open.interval => {
                 vec![Outage { node: busiest, fault, redundancy: Redundancy::among(given.nodes as usize) }]

@@ -68,7 +68,7 @@ impl MissingDurable {
             }
         }
 
-        let kinds = scenario.nemesis.as_ref().map(|nemesis| nemesis.kinds_to_mix()).unwrap_or_default();
+        let kinds = scenario.nemesis.as_ref().map_or_default(|nemesis| nemesis.kinds_to_mix());
         match kinds.into_iter().find(|kind| may_take_down(*kind)) {
             Some(kind) => Err(self.to_refusal(&format!("the fault `{}`", kind.name()))),
             None => Ok(()),

@@ -65,7 +65,7 @@ pub(super) fn is_tolerated(protocol: &dyn Protocol, scenario: &Scenario) -> bool
         return false;
     }
 
-    let roles = layout.map(|layout| RoleMembers::new(&layout, scenario)).unwrap_or_default();
+    let roles = layout.map_or_default(|layout| RoleMembers::new(&layout, scenario));
     Progress::new(scenario, &roles).is_demanded()
 }
 

@@ -454,7 +454,7 @@ impl Workload for Steps {
         // The requests are placeholders until each gets its step and its id.
         let mut operations =
             settings.load.draw(members, clients, key, |_| (FINAL_REQUEST, ReadOrWrite::Changes));
-        let crowd = settings.crowd.map(|size| insert_crowd(&mut operations, size)).unwrap_or_default();
+        let crowd = settings.crowd.map_or_default(|size| insert_crowd(&mut operations, size));
 
         let mut rng = Key::new(key.stream().next_word(), "steps").stream();
         assign_steps(&mut operations, &choices, &mut rng);

@@ -115,7 +115,9 @@ fn fill_defaults(session: &NodeSession, scenario: &mut Scenario, open: OpenSetti
 
     scenario.warmup = session.outline.warmup.into();
     scenario.tolerates = scenario.tolerates.or(session.tolerates);
-    if session.has_deadline() && let Some(limit) = session.recovery_limit {
+    if session.has_deadline()
+        && let Some(limit) = session.recovery_limit
+    {
         scenario.settle = limit.into();
         scenario.has_written_default_settle = true;
     }

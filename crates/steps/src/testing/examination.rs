@@ -68,7 +68,7 @@ impl<'a> Examination<'a> {
         let file = UnshrunkFile::save(protocol, &failing.scenario, &failing.summary);
         let mut reduction = Reduction::confirm(protocol, &failing.scenario, failing.summary.verdict)?;
 
-        let problem = reduction.summary.problems.first().map(|it| printable(&it.text)).unwrap_or_default();
+        let problem = reduction.summary.problems.first().map_or_default(|it| printable(&it.text));
         let unreported = keep_unreported(&failing.scenario.name, &problem, &file);
         if let Some(title) = title {
             let rows = file.rows.trim_end();

@@ -83,7 +83,7 @@ pub(super) fn record_whole_run(
 
     let mut trace = trace.take();
     tracer.result(summary.ended, &to_result(scenario, &summary));
-    trace.end_with(&tracer.finish().map(|lines| lines.0.take()).unwrap_or_default());
+    trace.end_with(&tracer.finish().map_or_default(|lines| lines.0.take()));
 
     let path = to_whole_run_path(scenario, &summary);
     let text_rows = text.write("events", "", &path.with_extension("txt"));

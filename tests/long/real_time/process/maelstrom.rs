@@ -324,7 +324,7 @@ fn many_seeds_of_real_processes_are_counted() {
 fn verdicts(output: &CommandOutput) -> (String, i32, String, String) {
     let word = output.stdout.split_whitespace().next().unwrap_or_default().to_owned();
     let after = |text: &str, mark: &str| {
-        let rest = text.rsplit_once(mark).map(|(_, rest)| rest).unwrap_or_default();
+        let rest = text.rsplit_once(mark).map_or_default(|(_, rest)| rest);
         rest.split([',', '\n', '}']).next().unwrap_or_default().to_owned()
     };
     let head = output.stdout.lines().find(|line| line.contains("strict verdict")).unwrap_or_default();

@@ -138,7 +138,7 @@ fn render(library: &Library) -> String {
     let interface = find_interface(library);
     let mut lines = BTreeSet::new();
     let mut add = |path: &str, description: &str| {
-        let path = path.strip_prefix("rumormill::").unwrap_or(path);
+        let path = path.trim_prefix("rumormill::");
         lines.insert(format!("{path}  {description}\n"));
     };
 

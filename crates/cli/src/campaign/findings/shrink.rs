@@ -300,7 +300,7 @@ fn continue_command(
     budget: Budget,
     position: Option<SearchPosition>,
 ) -> String {
-    let resume = position.map(|position| format!(" --resume {position}")).unwrap_or_default();
+    let resume = position.map_or_default(|position| format!(" --resume {position}"));
     let command = format!(
         "{} shrink {file} --budget {}{resume} {}",
         program_path(),

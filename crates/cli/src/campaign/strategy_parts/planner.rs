@@ -360,7 +360,7 @@ impl<'a> Planner<'a> {
 
     /// Returns whether an option or a file names a kind of fault.
     pub(in crate::campaign) fn is_named(&self, kind: NemesisKind) -> bool {
-        let in_file = self.given.nodes.servers().map(|file| &file.faults.kinds[..]).unwrap_or_default();
+        let in_file = self.given.nodes.servers().map_or_default(|file| &file.faults.kinds[..]);
         self.hunt.named_kinds.contains(&kind) || in_file.contains(&KindName::One(kind))
     }
 

@@ -37,7 +37,7 @@ pub(super) fn annotate(suite: &Suite, level: Level) {
     let mut seen = IndexSet::default();
     let cases = suite.cases.iter().filter(|case| case.outcome.is_bad() && !case.details.is_empty());
     for case in cases.filter(|case| seen.insert((&case.file, &case.kind))).take(MAX_ANNOTATIONS) {
-        let file = case.file.as_ref().map(|file| file.strip_prefix("./").unwrap_or(file));
+        let file = case.file.as_ref().map(|file| file.trim_prefix("./"));
         let file = file.map_or_else(String::new, |file| format!("file={},", escape_property(file)));
         let title = join_facts([&case.kind, &case.name, &suite.name]);
         let title = escape_property(&truncate_chars(&title, MAX_TITLE_CHARS));

@@ -57,7 +57,7 @@ pub(super) fn note_ineffective(document: &Document, assignment: &str) {
 }
 
 fn regions_in<'a>(document: &'a Document, path: &str) -> Vec<&'a str> {
-    document.root().find(path).map(|item| item.keys()).unwrap_or_default()
+    document.root().find(path).map_or_default(|item| item.keys())
 }
 
 fn refuse(document: &Document, text: String) -> Failure {

@@ -175,7 +175,7 @@ impl ExternalProgramArgs {
             private_paths: if self.real_files {
                 PrivatePaths::Usual
             } else {
-                PrivatePaths::AllExcept(file.map(list_real_paths).unwrap_or_default())
+                PrivatePaths::AllExcept(file.map_or_default(list_real_paths))
             },
         }))
     }

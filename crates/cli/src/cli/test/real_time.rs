@@ -201,7 +201,7 @@ impl RealTimeTest<'_> {
             return Ok(None);
         }
 
-        let recording = recorder.map(Recorder::finish).unwrap_or_default();
+        let recording = recorder.map_or_default(Recorder::finish);
         seen.observations = Observations::from_recording(&recording);
 
         // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol

@@ -43,7 +43,7 @@ fn describe(hang: &Hang, max_chars: usize) -> String {
     for (index, wait) in hang.waits.iter().enumerate() {
         let time =
             wait.since.filter(|time| last_time.is_none_or(|last| !(last..last + SAME_MOMENT).contains(time)));
-        let since = time.map(|time| format!(" since {}", format_time(time))).unwrap_or_default();
+        let since = time.map_or_default(|time| format!(" since {}", format_time(time)));
         let peer = if wait.node == node { String::new() } else { format!("on {}, ", wait.node) };
         let clause = format!(" {peer}{} waiting for {}{since};", wait.waiter, wait.awaited);
         if index > 0 && text.chars().count() + clause.chars().count() > max_chars {
@@ -63,7 +63,7 @@ fn offer_command(hang: &Hang, run_command: &str) -> Row {
     let option = format!("--exec {}@{}.{:03}s", hang.node, millis / 1_000, millis % 1_000);
     let (label, options) = match hang.stack_dump {
         Some(StackDump { signal, pid, variable }) => {
-            let variable = variable.map(|variable| format!("--env {variable} ")).unwrap_or_default();
+            let variable = variable.map_or_default(|variable| format!("--env {variable} "));
             ("stacks", format!("{variable}{option} 'kill -{signal} {pid}'"))
         }
         None => ("look", format!("{option} 'ls -l $RUMORMILL_DATA'")),

@@ -45,8 +45,7 @@ pub(crate) fn format_hunt(
         count => format!("{count} different {new}failures in {runs}"),
     };
 
-    let sentence =
-        describe_obstacle(result).map(|cause| format!("This proves nothing: {cause}.")).unwrap_or_default();
+    let sentence = describe_obstacle(result).map_or_default(|cause| format!("This proves nothing: {cause}."));
     screen.verdict_with_sentence(
         result.verdict(),
         "",

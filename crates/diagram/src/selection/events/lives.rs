@@ -50,7 +50,7 @@ impl<'a> Lives<'a> {
     }
 
     fn lives_of(&self, node: NodeId) -> &NodeLives {
-        self.by_node.get(&node).map(Vec::as_slice).unwrap_or_default()
+        self.by_node.get(&node).map_or_default(Vec::as_slice)
     }
 
     /// Returns the starts, stops and pauses of a node up to `position`, and those after it.

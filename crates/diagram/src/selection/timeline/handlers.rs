@@ -104,7 +104,7 @@ impl Handlers {
     fn update_view(&mut self, node: NodeId, view: Json) -> Vec<Change> {
         let new = json!({ "view": expand_debug_texts(view) });
         let stored = &mut self.nodes.entry(node).or_default().view;
-        let changes = stored.as_ref().map(|old| list_changes(old, &new)).unwrap_or_default();
+        let changes = stored.as_ref().map_or_default(|old| list_changes(old, &new));
         *stored = Some(new);
         changes.into_iter().map(|change| Change { is_of_view: true, ..change }).collect()
     }

@@ -147,7 +147,7 @@ impl Labeller<'_> {
             texts.push(format!("{} more", shown.len() - MAX_FIELDS));
         }
 
-        Label { head: tag.map(|(_, tag)| short_text(&tag)).unwrap_or_default(), fields: texts }
+        Label { head: tag.map_or_default(|(_, tag)| short_text(&tag)), fields: texts }
     }
 
     /// Returns a JSON value as it appears in labels. `depth` is its level of nesting in the message.

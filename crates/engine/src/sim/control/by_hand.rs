@@ -15,7 +15,7 @@ use crate::node::wire::type_of;
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
 use crate::sim::fault::{Fault, FaultHistory, FaultKind, TransitionKind};
 use crate::sim::pending::{Alarm, PackedEvent, ScheduledEvent};
-use crate::sim::{Programs, Envelope, RunOutcome, Sim};
+use crate::sim::{Envelope, Programs, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Operation};
 
 /// What kind of event was due. It may have been dropped, queued or ignored.

@@ -12,7 +12,7 @@ use crate::sim::network::RandomLoss;
 use crate::sim::observer::AttachedObserver;
 use crate::sim::outcomes::LateAnswers;
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{Programs, Observer, Sim};
+use crate::sim::{Observer, Programs, Sim};
 use crate::workload::{EventCollector, ReadOrWrite};
 
 /// Returns the cluster with another observer, which gets log lines if the earlier one did.
@@ -30,7 +30,7 @@ fn attach_next<'b>(
     observer: Option<&'b mut dyn Observer>,
 ) -> Option<AttachedObserver<'b>> {
     let observer = Some(observer?);
-    let log = earlier.map(|earlier| earlier.log.clone()).unwrap_or_default();
+    let log = earlier.map_or_default(|earlier| earlier.log.clone());
     Some(AttachedObserver { observer, log, reactor: None, driver: None })
 }
 

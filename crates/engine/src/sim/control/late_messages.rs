@@ -14,7 +14,7 @@ use crate::node::wire::type_of;
 use crate::node::{Effect, EventOf, Node, Outbox, QueuedEffect};
 use crate::sim::deviations::{Deviation, Late, Sent};
 use crate::sim::network::Delivery;
-use crate::sim::{Programs, Cause, Envelope, Sim};
+use crate::sim::{Cause, Envelope, Programs, Sim};
 use crate::workload::EventCollector;
 
 /// The number of tickets, of which each message draws one.

@@ -12,7 +12,7 @@ use crate::base::time::{Span, Time};
 use crate::node::program_disks::SyncOutcome;
 use crate::node::{EventOf, Node, Outbox};
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{Programs, FileCall, Sim, TraceEvent};
+use crate::sim::{FileCall, Programs, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
 /// The time before a change that follows another call or an effect, and the shortest time of a sync.

@@ -16,9 +16,9 @@ use crate::base::byte_size::ByteSize;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, Outbox};
-use crate::sim::{Programs, Sim};
 use crate::sim::host::NodeState;
 use crate::sim::network::FaultIndex;
+use crate::sim::{Programs, Sim};
 use crate::workload::EventCollector;
 
 /// Time after the end of a fault in which a node may still stop because of its error. It cannot know that

@@ -20,7 +20,7 @@ use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
 use crate::sim::active_faults::untouched::Contact;
 use crate::sim::fault::Activity;
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::{Programs, Observer as _, Sim, TraceEvent};
+use crate::sim::{Observer as _, Programs, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
 /// The changes that a crash has undone, in words.

@@ -10,7 +10,7 @@ use crate::node::{Call, Context, EventOf, Input, Node, Source};
 use crate::sim::deviations::InputSource;
 use crate::sim::handlers::ONE_HANDLER;
 use crate::sim::host::{NodeState, QueuedInput};
-use crate::sim::{Programs, Observer as _, Sim, TraceEvent};
+use crate::sim::{Observer as _, Programs, Sim, TraceEvent};
 use crate::workload::{EventCollector, Operation, Phase};
 
 impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {

@@ -21,7 +21,7 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::sim::host::Host;
-use crate::sim::{Programs, Envelope, Sim};
+use crate::sim::{Envelope, Programs, Sim};
 use crate::workload::EventCollector;
 
 /// Number of hops below which a message is neither counted nor compared. Most exchanges end before that.

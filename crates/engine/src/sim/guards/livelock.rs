@@ -8,8 +8,8 @@
 use super::timer_storm::TimerPace;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
-use crate::sim::{Programs, Sim};
 use crate::sim::pending::ScheduledEvent;
+use crate::sim::{Programs, Sim};
 use crate::workload::EventCollector;
 
 /// Number of events at one instant after which the run is checked for a livelock, unless set by

@@ -199,7 +199,7 @@ impl ListedLoad {
     /// Returns the keys of the request with this index, or without one those of the latest write.
     fn keys_of(&self, request: Option<usize>) -> Vec<u64> {
         let Some(index) = request.or(self.latest_write) else { return Vec::new() };
-        self.requests.get(index).map(|request| request.keys.clone()).unwrap_or_default()
+        self.requests.get(index).map_or_default(|request| request.keys.clone())
     }
 }
 

@@ -132,7 +132,7 @@ pub(super) fn scan_new_values<'a>(reads: &'a [Read<'a>], mut visit: impl FnMut(&
             if std::ptr::eq(scanned, block) {
                 continue;
             }
-            for value in block.strip_prefix(scanned).unwrap_or(block) {
+            for value in block.trim_prefix(scanned) {
                 visit(read, value);
             }
         }

@@ -93,7 +93,7 @@ impl Disk {
 /// Copies the content of a folder into another, with owners and permissions.
 pub(super) fn copy_tree(source: &Path, target: &Path) -> io::Result<()> {
     let entries = walk(source)?;
-    let to_target = |path: &Path| -> PathBuf { target.join(path.strip_prefix(source).unwrap_or(path)) };
+    let to_target = |path: &Path| -> PathBuf { target.join(path.trim_prefix(source)) };
     for (path, real) in entries.iter().skip(1) {
         let with_path =
             |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", path.display()));

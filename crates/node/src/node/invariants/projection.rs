@@ -46,7 +46,7 @@ impl<R: Node, N: Node> HostedNodes for InnerCluster<'_, R, N> {
     }
 
     fn exposure(&self) -> Exposure {
-        self.whole.hosts.map(HostedNodes::exposure).unwrap_or_default()
+        self.whole.hosts.map_or_default(HostedNodes::exposure)
     }
 }
 

@@ -2,7 +2,6 @@
 //! It forwards to the generator of the current handler, which changes with each input.
 
 use std::cell::RefCell;
-use std::convert::Infallible;
 
 use rand::{Rng as _, SeedableRng, TryRng};
 
@@ -42,14 +41,14 @@ fn draw<T>(sample: impl FnOnce(&mut Stream) -> T) -> T {
 }
 
 impl TryRng for HandlerRng {
-    type Error = Infallible;
-    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+    type Error = !;
+    fn try_next_u32(&mut self) -> Result<u32, !> {
         Ok(draw(Stream::next_u32))
     }
-    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+    fn try_next_u64(&mut self) -> Result<u64, !> {
         Ok(draw(Stream::next_u64))
     }
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), !> {
         draw(|stream| stream.fill_bytes(bytes));
         Ok(())
     }

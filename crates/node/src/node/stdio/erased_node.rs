@@ -255,7 +255,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
     }
 
     fn take_notes(&mut self) -> Vec<LogLine> {
-        self.driver.as_mut().map(Driver::take_notes).unwrap_or_default()
+        self.driver.as_mut().map_or_default(Driver::take_notes)
     }
 
     fn node(&self) -> Option<&dyn Any> {

@@ -5,6 +5,7 @@
 //! on a run, and that no seed can control: hyper keeps its `Date` header in a cache for each thread.
 
 use core::net::{Ipv4Addr, SocketAddr};
+use std::fmt::NumBuffer;
 use std::hash::{Hash, Hasher};
 
 use base64::Engine as _;
@@ -125,7 +126,7 @@ impl Segment {
     fn to_header(&self) -> String {
         let mut header = String::with_capacity(100);
         for number in self.list_header_numbers() {
-            header.push_str(itoa::Buffer::new().format(number));
+            header.push_str(number.format_into(&mut NumBuffer::new()));
             header.push(' ');
         }
         header.pop();

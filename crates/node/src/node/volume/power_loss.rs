@@ -61,7 +61,7 @@ impl Losses {
             if let Some(LostFile { path, remark }) = name(file).filter(|file| is_shown(&file.path)) {
                 let count = format_thousands(bytes);
                 let plural = if bytes == 1 { "" } else { "s" };
-                let remark = remark.map(|remark| format!(" ({remark})")).unwrap_or_default();
+                let remark = remark.map_or_default(|remark| format!(" ({remark})"));
                 phrases.insert(format!("{count} unsynced byte{plural} of {path}{remark}"));
                 paths.insert(path);
             }

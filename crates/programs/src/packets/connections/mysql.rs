@@ -273,8 +273,7 @@ impl MySql {
                 self.end_result(text, status, messages);
             }
             (Awaited::Result(_, Some(id)), _) if body.0 == [0] => {
-                self.columns =
-                    self.statements.get(&id).map(|known| known.columns.clone()).unwrap_or_default();
+                self.columns = self.statements.get(&id).map_or_default(|known| known.columns.clone());
                 self.stage = Stage::FirstRow;
             }
             (Awaited::Result(..), count) => {

@@ -62,7 +62,7 @@ impl Redis {
             let mut confirmation = None;
             if name.ends_with("SUBSCRIBE") {
                 self.mode = Mode::Subscribed;
-                let channel = words.get(1).map(|channel| format!(" {channel},")).unwrap_or_default();
+                let channel = words.get(1).map_or_default(|channel| format!(" {channel},"));
                 confirmation = Some(format!("[{},{channel}", name.to_ascii_lowercase()));
             }
 

@@ -45,7 +45,7 @@ impl Steps<'_> {
             Part::BreakOff => step.leg.text.to_owned(),
         };
 
-        let tag = self.name_owner(step.call).map(|name| format!("{name}: ")).unwrap_or_default();
+        let tag = self.name_owner(step.call).map_or_default(|name| format!("{name}: "));
 
         let flow = &flows[owners[step.call].flow];
         let request = flow.request().map(|index| &self.events.requests[index]);

@@ -5,7 +5,7 @@ use url::{Position, Url};
 
 /// Returns a URL for a path of the node. Its scheme is https, so that cookies with `Secure` count.
 pub(super) fn to_url(path: &str) -> Url {
-    let path = path.strip_prefix('/').unwrap_or(path);
+    let path = path.trim_prefix('/');
     Url::parse(&format!("https://node/{path}")).expect("any text after the slash is a path")
 }
 

@@ -107,7 +107,7 @@ impl<'a> Pager<'a> {
     }
 
     pub(super) fn add_page(&mut self, page: Response) -> Turn {
-        let records = self.layout.ids.as_ref().map(|ids| ids.select_records(&page.body)).unwrap_or_default();
+        let records = self.layout.ids.as_ref().map_or_default(|ids| ids.select_records(&page.body));
         // Some servers answer with the last page for each number beyond it.
         if self.paging == Paging::Numbers && self.records.last() == Some(&records) {
             return Turn::End;

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rumormill_engine::sim::{Setup, Sim, WhenBusy};
+use rumormill_engine::sim::{Setup, WhenBusy};
 use rumormill_engine::workload::Phase;
 use rumormill_node::id::{Members, NodeId, NodeSet};
 use rumormill_node::node::adapters::log_queue;
@@ -16,8 +16,8 @@ use super::agenda::Agenda;
 use super::client_links::new_links;
 use super::readiness::Stage;
 use super::{Event, Servers};
-use crate::process::external_node::ProgramSim;
 use crate::cancellation::Cancellation;
+use crate::process::external_node::ProgramSim;
 use crate::process::external_node::{ExternalNode, NodeContext, Timer};
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::BegunRun;

@@ -129,7 +129,7 @@ impl Checks {
 
     /// Returns the script with which a host runs the present check.
     pub(super) fn check_script(&self) -> String {
-        self.present.as_ref().map(|(_, script)| script.clone()).unwrap_or_default()
+        self.present.as_ref().map_or_default(|(_, script)| script.clone())
     }
 
     pub(super) fn end_check(&mut self, site: &Site, host: NodeId, end: TaskEnd, ctx: &NodeContext<'_>) {

@@ -324,7 +324,7 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
     let start_count = site.run.startups[node.index()].start_count;
     let command = site.server_command(node).unwrap_or_default();
 
-    let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
+    let mut advice = end.map_or_default(|end| advise_on_end(command, end, &log));
     if advice.is_empty() && end.is_some() && site.role_of(node).may_exit && site.run.boot_time.is_some() {
         advice = "; `may_exit` covers no error in an upgrade, or of a role's last server".to_owned();
     } else if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {

@@ -105,7 +105,7 @@ fn to_singular(word: &str) -> String {
         _ if word.len() < 3 || ends_with_any(&["ss", "us", "is"]) => word,
         _ if word.ends_with("ies") => return format!("{}y", &word[..word.len() - 3]),
         _ if ends_with_any(&["sses", "xes", "tches", "nches", "shes"]) => &word[..word.len() - 2],
-        _ => word.strip_suffix('s').unwrap_or(word),
+        _ => word.trim_suffix('s'),
     }
     .to_owned()
 }

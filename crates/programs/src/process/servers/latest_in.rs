@@ -107,7 +107,7 @@ impl Registers<'_> {
         let last = acknowledged.max_by_key(|(_, update)| update.invoked);
         let last_id =
             last.and_then(|(_, update)| ids.get_index(update.value? as usize)).map(|id| shorten(id));
-        let name = shown.map(|write| shorten(&write.id)).unwrap_or_default();
+        let name = shown.map_or_default(|write| shorten(&write.id));
         let (identity, text) = match (shown.map(|write| write.fate), last_id) {
             (Some(Fate::Refused), _) => {
                 ("failed write is stored", format!("{name} was refused, but is in {place}"))

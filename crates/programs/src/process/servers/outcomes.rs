@@ -136,7 +136,7 @@ impl Clients {
         let listeners = &site.nodes[node.index()].listeners;
         let words = describe_listeners(listeners);
         if site.has_clients_on_nodes() {
-            self.explain_missing_network(site).map(|text| format!(". The {text}")).unwrap_or_default()
+            self.explain_missing_network(site).map_or_default(|text| format!(". The {text}"))
         } else if !listeners.is_empty() && listeners.iter().all(|address| address.ip().is_loopback()) {
             format!(". Clients have hosts of their own, but {node} only {words}: let it listen on 0.0.0.0")
         } else if site.nodes[node.index()].has_client_packets {

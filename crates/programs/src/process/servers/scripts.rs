@@ -38,8 +38,7 @@ pub(super) struct Scripts {
 
 impl Scripts {
     pub(super) fn new(deployment: &'static Deployment, scenario: &Scenario) -> Scripts {
-        let drawn =
-            scenario.system.as_ref().map(|system| system.draw_settings(scenario.seed)).unwrap_or_default();
+        let drawn = scenario.system.as_ref().map_or_default(|system| system.draw_settings(scenario.seed));
         let mut settings = String::new();
         // Names and values are the file's. A scenario only chooses among them.
         for (name, values) in &deployment.vary {

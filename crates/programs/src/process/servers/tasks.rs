@@ -38,7 +38,7 @@ impl TaskOutput {
     pub(super) fn add(&mut self, line: &[u8], keeps_stdout: impl FnOnce(usize) -> bool) -> Option<TaskEnd> {
         let line = without_byte_order_mark(line);
         if let Some((code, status)) = parse_end(line) {
-            let stderr = self.stderr.take().map(|log| log.last_lines()).unwrap_or_default();
+            let stderr = self.stderr.take().map_or_default(|log| log.last_lines());
             let mut end = TaskEnd { code, status, stdout: Vec::new(), stderr };
             if !keeps_stdout(code) {
                 end.stdout = std::mem::take(&mut self.stdout);

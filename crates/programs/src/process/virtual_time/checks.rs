@@ -298,7 +298,7 @@ impl EndedRun<'_> {
             };
         }
 
-        self.state.examiner.as_ref().map(|examiner| examiner.examine(self, cluster)).unwrap_or_default()
+        self.state.examiner.as_ref().map_or_default(|examiner| examiner.examine(self, cluster))
     }
 
     /// Makes the failures a part of the run. It ends with the last of them, and so lacks the time in which an

@@ -1,16 +1,15 @@
 //! Steers a run that has an [`Inspection`](crate::process::inspection::Inspection): it lasts until the
 //! command has ended, and no longer.
 
-use rumormill_engine::sim::{Observer, Sim, TraceEvent};
+use rumormill_engine::sim::{Observer, TraceEvent};
 use rumormill_engine::workload::Problem;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_node::time::Time;
 use rumormill_search::judging::recovery::{Recovery, check_simulation};
 
 use super::nodes::SharedRunState;
-use crate::process::external_node::ProgramSim;
 use crate::cancellation::Cancellation;
-use crate::process::ExternalNode;
+use crate::process::external_node::ProgramSim;
 use crate::process::inspection::{Inspection, MAX_COMMAND_TIME};
 
 /// Runs an inspection that is overdue before a fault changes the disk of its node.

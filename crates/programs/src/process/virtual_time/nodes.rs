@@ -103,7 +103,7 @@ pub trait Machines: Send {
 
     /// Describes the step in which a node's process has just failed, in words that follow the program's name.
     fn describe_failure(&mut self, node: NodeId, failure: ProcessFailure) -> String {
-        self.process(node).map(|process| process.describe_failure(failure)).unwrap_or_default()
+        self.process(node).map_or_default(|process| process.describe_failure(failure))
     }
 
     /// Ends the process of a node, if it has one, and closes its sockets. Their next step tells the peers.

@@ -301,7 +301,7 @@ impl ExternalProtocol {
         let summary = self.run_within_file_limit(scenario, None, None, extras).summary;
         self.pool.replace_inspection(inspection);
 
-        let error = summary.problems.first().map(|problem| problem.text.clone()).unwrap_or_default();
+        let error = summary.problems.first().map_or_default(|problem| problem.text.clone());
         let requests = scenario.operations.iter().flatten().map(|operation| &operation.request.0);
         let has_failed_type = requests
             .filter(|request| has_written_id(request, None))
@@ -322,7 +322,7 @@ impl ExternalProtocol {
         extras: Extras<'_>,
     ) -> RunResult {
         let pool = self.pool;
-        let _labels = NodeLabels::show(pool.system.file().map(|file| file.node_names()).unwrap_or_default());
+        let _labels = NodeLabels::show(pool.system.file().map_or_default(|file| file.node_names()));
         let baseline = extras.baseline.cloned().unwrap_or_else(|| self.find_baseline(scenario));
         let extras = Extras { baseline: Some(&baseline), ..extras };
         let client_count = if pool.system.has_client_programs() { scenario.client_count() } else { 0 };

@@ -21,7 +21,7 @@ use rumormill_engine::sim::reactive::reactor::Reactor;
 use rumormill_engine::sim::reactive::steering::Steering;
 use rumormill_engine::sim::reactive::{ListedFaults, list_faults, with_driver, with_reactor};
 use rumormill_engine::sim::script::driver::{SharedDriver, lock_driver};
-use rumormill_engine::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
+use rumormill_engine::sim::{InjectionPoint, MultiObserver, Observer, Setup};
 use rumormill_engine::watch::log_sink::LogSink;
 use rumormill_engine::watch::traffic::Traffic;
 use rumormill_engine::workload::kafka::Kafka;
@@ -58,10 +58,10 @@ use super::scenarios::ExternalProtocol;
 use super::secrets::Secrets;
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
-use crate::process::external_node::ProgramSim;
 use crate::cancellation::Cancellation;
 use crate::deployment::REQUESTS;
 use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
+use crate::process::external_node::ProgramSim;
 use crate::process::forwarding::find_forwarding;
 use crate::process::line::type_tag;
 use crate::process::sized_values::CopyCounter;
@@ -83,7 +83,6 @@ const MAX_CONFIRMING_MESSAGES: u64 = 100_000;
 /// Number of events at one virtual instant after which the simulator checks for a livelock.
 /// An external program needs some microseconds for each line, so a livelock is found within seconds.
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
-
 
 /// What a run yields besides its summary and its events.
 #[derive(Clone, Copy, Default)]
@@ -399,8 +398,9 @@ impl SingleRun<'_> {
         observers.0.extend(as_observer(&mut copy_counter));
         observers.0.extend(reborrow(&mut observer));
 
-        let mut sim = with_driver(with_reactor(ProgramSim::with_start_date(setup, (), None), reactor), driver)
-            .with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
+        let mut sim =
+            with_driver(with_reactor(ProgramSim::with_start_date(setup, (), None), reactor), driver)
+                .with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         if let Some(window) = self.extras.injection_window {
             sim = sim.record_points_in(window.clone());
         }

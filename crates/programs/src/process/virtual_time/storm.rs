@@ -1,8 +1,8 @@
 //! Ends runs in which programs send ever more messages.
 //! Each message takes real time, so such a run would otherwise last for days, or exhaust the memory.
 
+use rumormill_engine::sim::Counters;
 use rumormill_engine::sim::in_flight::{count_in_flight, for_each_undelivered};
-use rumormill_engine::sim::{Counters, Sim};
 use rumormill_engine::workload::Problem;
 use rumormill_linux::{MAX_BYTES_IN_FLIGHT, message_bytes};
 use rumormill_node::base::rounded::format_time;
@@ -10,8 +10,8 @@ use rumormill_node::id::NodeId;
 use rumormill_node::node::ClusterState as _;
 use rumormill_node::time::{Span, Time};
 
-use crate::process::external_node::ProgramSim;
 use crate::process::external_node::ExternalNode;
+use crate::process::external_node::ProgramSim;
 use crate::process::violations::ViolationKind;
 
 /// Number of messages in flight that are allowed for each ordered pair of nodes and each client request.

@@ -134,11 +134,8 @@ impl TracedProcess {
             lines => format!(" (it printed {lines} lines in that time)"),
         };
 
-        let culprit = self
-            .tracer
-            .name_busy_thread()
-            .map(|thread| format!(": {thread} never waits"))
-            .unwrap_or_default();
+        let culprit =
+            self.tracer.name_busy_thread().map_or_default(|thread| format!(": {thread} never waits"));
 
         format!(
             "was still busy after {} s of real time{output_note}, which is the limit for one input{culprit}; virtual time stands still while a \

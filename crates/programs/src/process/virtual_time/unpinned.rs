@@ -1,10 +1,8 @@
 //! Stub of `processor` for systems on which a thread cannot be pinned to a processor.
 
-use std::convert::Infallible;
-
 /// Stub of the processor that a thread is pinned to. The type has no values.
 #[derive(Debug)]
-pub struct PinnedCpu(Infallible);
+pub struct PinnedCpu(!);
 
 impl PinnedCpu {
     pub(super) fn pin() -> Option<PinnedCpu> {

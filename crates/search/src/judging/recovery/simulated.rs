@@ -7,7 +7,7 @@ use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::{EventOf, Node, RequestOf, ResponseOf};
 use rumormill_engine::sim::network::RandomLoss;
 use rumormill_engine::sim::outcomes::LateAnswers;
-use rumormill_engine::sim::{Programs, Digest, RunOutcome, Sim};
+use rumormill_engine::sim::{Digest, Programs, RunOutcome, Sim};
 use rumormill_engine::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 use rumormill_harness::panics::catch_node_panic;
 

@@ -53,7 +53,7 @@ impl<N: Node> Run<N> {
 
         // The servers are the nodes whose roles take requests.
         let layout = RoleLayout::of::<N>(sim.config());
-        let inner_nodes = layout.map(|layout| layout.nodes_without_clients(node_count)).unwrap_or_default();
+        let inner_nodes = layout.map_or_default(|layout| layout.nodes_without_clients(node_count));
         sim.mailbox.servers.replace(Members::all(node_count).without(&inner_nodes).iter().collect());
         sim.mailbox.absent.replace(absent);
 

@@ -109,7 +109,7 @@ fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
             let thread = if try_id().is_some() { "a blocking task" } else { "a thread" };
             note_panic(&owner, text, Some(thread), info);
             // If Rust aborts next, no other hook has seen the cause.
-            let place = info.location().map(ToString::to_string).unwrap_or_default();
+            let place = info.location().map_or_default(ToString::to_string);
             owner.abort_context.add_output(format!("{thread} panicked at {place}: {text}\n").as_bytes());
             true
         }

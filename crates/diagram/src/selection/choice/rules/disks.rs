@@ -28,7 +28,7 @@ fn list_steps_of_crash<'a>(rules: &Rules<'a>, node: NodeId, crash: &Candidate) -
         *life == Life::LosesWrites && entries[*position].at == entries[crash.position].at
     });
     // The latest read comes first.
-    let reads = loss.map(|(position, _)| events.lives.list_reads_after(*position)).unwrap_or_default();
+    let reads = loss.map_or_default(|(position, _)| events.lives.list_reads_after(*position));
     let losses = loss.map_or("", |(position, _)| &entries[*position].body);
 
     let mut last_operations = list_last_operations(rules, node, crash.position);

@@ -309,7 +309,7 @@ impl Listing {
 
         let first = self.server?;
         let second = other.server?;
-        let key = ours.key.as_ref().map(|key| format!(" for the key {key}")).unwrap_or_default();
+        let key = ours.key.as_ref().map_or_default(|key| format!(" for the key {key}"));
         let text = format!(
             "the replicas differ: `{}`{key} has {} on {first}, but {} on {second}",
             shorten(&check.request()?.kind()),

@@ -220,7 +220,7 @@ fn describe_blocker(waiter: &Waiter, all: &[Waiter]) -> String {
                 Some(holder) => match all.iter().find(|other| other.kind == holder).map(|other| &other.place)
                 {
                     Some(Some(Place::Function(name))) => format!("in {name}"),
-                    place => format!("by another thread{}", place.map(describe_place).unwrap_or_default()),
+                    place => format!("by another thread{}", place.map_or_default(describe_place)),
                 },
             };
             format!(

@@ -231,9 +231,7 @@ impl TracedMachines {
     /// Returns the end of an error that names the calls which were refused so far, or an empty text.
     pub(crate) fn describe_refusals(&self) -> String {
         let refused = self.gaps.iter().copied().filter(|(_, gap)| matches!(gap, Gap::Refused(_)));
-        describe_gaps(&refused.into_iter().collect::<Vec<_>>())
-            .map(|words| format!("; {words}"))
-            .unwrap_or_default()
+        describe_gaps(&refused.into_iter().collect::<Vec<_>>()).map_or_default(|words| format!("; {words}"))
     }
 
     pub(crate) fn record_gaps(&mut self, node: NodeId, process: &mut TracedProcess) {

@@ -21,7 +21,7 @@ impl TracedProcess {
     ) {
         let cuts = self.tracer.take_cuts();
         let Some(queue) = log_queue(ctx) else { return };
-        let prefix = client.map(|client| format!("{client}: ")).unwrap_or_default();
+        let prefix = client.map_or_default(|client| format!("{client}: "));
         for cut in cuts {
             // The pieces of a secret would be too short to be recognised and masked.
             let place = if secrets.is_empty() { quote_place(&cut) } else { String::new() };

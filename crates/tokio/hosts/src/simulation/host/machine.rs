@@ -464,7 +464,7 @@ impl Node for Machine {
     }
 
     fn explain_silence(&self) -> Vec<String> {
-        self.program.as_ref().map(Program::describe_waits).unwrap_or_default()
+        self.program.as_ref().map_or_default(Program::describe_waits)
     }
 
     fn is_tick(timer: &Timer) -> bool {

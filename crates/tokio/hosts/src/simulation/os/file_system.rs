@@ -166,7 +166,7 @@ impl FileSystem {
         let target = std::fs::read_link(format!("/proc/self/fd/{fd}")).or(Err(EBADF))?;
         let bytes = target.as_os_str().as_bytes();
         let bytes = bytes.strip_prefix(MEMORY_MARK).filter(|name| name.starts_with(b"/")).unwrap_or(bytes);
-        Ok(OsStr::from_bytes(bytes.strip_suffix(REMOVED_MARK).unwrap_or(bytes)).into())
+        Ok(OsStr::from_bytes(bytes.trim_suffix(REMOVED_MARK)).into())
     }
 
     pub(crate) fn working_folder(&self) -> &Path {

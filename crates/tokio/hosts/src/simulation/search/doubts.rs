@@ -20,7 +20,7 @@ const ADVICE: &str =
 pub(super) fn warn_of_clock_errors(session: &Session, search: &Search<'_>) -> String {
     let example =
         search.list_examples(Forgivable::ClockError).iter().find_map(|run| illustrate(session, run));
-    example.map(|run| format!("\nwarning: {run}\n  cause   {ADVICE}")).unwrap_or_default()
+    example.map_or_default(|run| format!("\nwarning: {run}\n  cause   {ADVICE}"))
 }
 
 /// Shrinks a run that was forgiven such an error, and returns its problem and its diagram.

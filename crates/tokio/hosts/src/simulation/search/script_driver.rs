@@ -147,7 +147,7 @@ fn report_failure(
 ) -> TestError {
     let first_failure = lock(&session.findings.first_failure).take();
     let text = first_failure.clone().or(panic_text).unwrap_or_default();
-    let waiting_rows = driver.as_ref().map(Driver::describe_hang).unwrap_or_default();
+    let waiting_rows = driver.as_ref().map_or_default(Driver::describe_hang);
     if started_at.elapsed() >= MAX_DRAWN_RUN {
         return TestError::UndrawnScript { problem: text, waiting_rows };
     }

@@ -93,7 +93,7 @@ impl Finding {
                 "{host} hands work to a thread that was started outside it, such as a global pool{}. That \
                  thread has the real disk, network and clock, and no fault reaches it. Unless it only logs \
                  or computes, start it inside the host",
-                function.as_ref().map(|name| format!(" (see {})", printable(name))).unwrap_or_default()
+                function.as_ref().map_or_default(|name| format!(" (see {})", printable(name)))
             ),
             Finding::HiddenVariables(names) => format!(
                 "its hosts have asked for {}, but do not see real variables. If they need one, give it to \

@@ -99,7 +99,7 @@ fn list_descriptions(host: Ipv4Addr) -> Vec<Description> {
             interface,
             address: encode_ip(subnet.ip),
             mask: encode_ip(subnet.to_mask()),
-            broadcast: broadcast.map(encode_ip).unwrap_or_default(),
+            broadcast: broadcast.map_or_default(encode_ip),
             counters: Vec::new(),
         }
     });

@@ -188,7 +188,7 @@ pub(super) unsafe fn write_address(
         return Ok(());
     }
 
-    let bytes = address.map(encode_address).unwrap_or_default();
+    let bytes = address.map_or_default(encode_address);
     // SAFETY: the buffer has `*size` bytes, and `size` is not null once the first write has succeeded.
     unsafe {
         write_sized(&bytes, buffer.cast(), size)?;

@@ -174,7 +174,7 @@ fn describe_waits(waits: Vec<(Arc<Thread>, Arc<CallSite>)>) -> Option<String> {
             .callers()
             .iter()
             .find(|caller| !caller.contains("parking_lot") && !caller.contains("lock_api"));
-        let place = caller.map(|caller| format!(" in {caller}")).unwrap_or_default();
+        let place = caller.map_or_default(|caller| format!(" in {caller}"));
         *counts.entry((describe_origin(&thread), place)).or_insert(0) += 1;
     }
 

@@ -148,7 +148,7 @@ impl Thread {
     /// Ends its test, with the functions that have started it.
     pub(super) fn refuse(&self, refusal: Refusal) {
         self.session.stop.get_or_init(|| {
-            let callers = self.origin.as_ref().map(|origin| origin.callers().to_vec()).unwrap_or_default();
+            let callers = self.origin.as_ref().map_or_default(|origin| origin.callers().to_vec());
             Stop::Refusal { host: self.host, refusal, callers }
         });
     }

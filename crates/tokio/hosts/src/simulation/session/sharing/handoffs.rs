@@ -67,7 +67,7 @@ impl Handoffs {
 
     /// Returns the functions in which a host has first dealt with an outside thread.
     pub(crate) fn list_first_callers(&self) -> Vec<String> {
-        self.first.get().map(|(_, stack)| list_callers_in(&format_stack(stack))).unwrap_or_default()
+        self.first.get().map_or_default(|(_, stack)| list_callers_in(&format_stack(stack)))
     }
 
     /// Returns the real time for which a host should still wait for an outside thread.
