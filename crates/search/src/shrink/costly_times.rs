@@ -59,6 +59,8 @@ fn is_much_shorter((old, new): (&Fault, &Fault)) -> bool {
 pub(super) mod tests {
     use rumormill_engine::scenario::document::Document;
 
+    use rumormill_engine::scenario::traits::Traits;
+
     use super::*;
 
     /// Returns a system with one request, and one kill that begins at 0 s.
@@ -72,7 +74,8 @@ pub(super) mod tests {
             "faults": [{"at": "0s", "for": kill_for, "fault": {"kill": ["n0"]}}],
             "system": {},
         });
-        Document::parse("a system", &scenario.to_string()).unwrap().root().read().unwrap()
+        let read = Document::parse("a system", &scenario.to_string()).unwrap().root().read().unwrap();
+        Scenario { traits: Traits::OF_SYSTEMS, ..read }
     }
 
     #[test]

@@ -270,6 +270,6 @@ mod tests {
 
         let mut saved = read(r#"["n1", "n2"]"#);
         add_to_larger_sides(&mut saved, &[NodeId(3)]);
-        assert_eq!(saved.faults, read(r#"["n1", "n2", "n3"]"#).faults);
+        assert_eq!(saved.faults, read(r#"["n1..n3"]"#).faults);
     }
 }
