@@ -13,6 +13,9 @@ use crate::abandonment::{EVENTS_PER_CHECK, with_abandonment};
 /// The time after a budget of seconds in which the runs that are under way may still end.
 const GRACE: Duration = Duration::from_secs(1);
 
+/// After a failure, the search for a different one gets at most the budget divided by this number.
+const FURTHER_SEARCH_DIVISOR: u32 = 10;
+
 /// Maximum time by which shrinking may exceed a budget of seconds.
 const MAX_SHRINK_OVERTIME: Duration = Duration::from_secs(15);
 
@@ -35,8 +38,8 @@ pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
     /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but
-    /// it first makes 40 runs with faults, or else 10 cases, however long they take. Later runs that are
-    /// still under way a second after the time are abandoned.
+    /// it first makes 40 runs with faults, or else 10 cases. If those need more CPU time than 10 s plus three
+    /// budgets, the test is UNKNOWN. Later runs that are still under way a second after the time are abandoned.
     Seconds(u32),
 }
 
@@ -52,8 +55,8 @@ pub fn assert_positive(budget: Budget) {
 pub struct Allowance {
     budget: Budget,
     started_at: Instant,
-    /// The number by which all its times are divided.
-    divisor: u32,
+    /// The time that replaces a budget of seconds and its grace, in a search for further failures.
+    part: Option<Duration>,
     /// Is set once something other than the budget is used up.
     is_cut_short: Option<&'static AtomicBool>,
 }
@@ -67,7 +70,7 @@ impl Allowance {
 
     /// Begins to spend a budget that no variable replaces.
     pub fn start_exactly(budget: Budget) -> Allowance {
-        Allowance { budget, started_at: Instant::now(), divisor: 1, is_cut_short: None }
+        Allowance { budget, started_at: Instant::now(), part: None, is_cut_short: None }
     }
 
     /// Returns the same allowance, which lets no further case begin once a flag is set.
@@ -75,13 +78,25 @@ impl Allowance {
         Allowance { is_cut_short: Some(is_cut_short), ..self }
     }
 
-    /// Begins to spend a further budget, which is this one divided by `divisor`.
-    pub fn start_part(self, divisor: u32) -> Allowance {
+    /// Begins the search for a further failure. It gets a tenth of the budget, but no more time than the test
+    /// has taken so far.
+    pub fn start_further(self) -> Allowance {
         let started_at = Instant::now();
         match self.budget {
-            Budget::Cases(count) => Allowance { budget: Budget::Cases(count / divisor), started_at, ..self },
-            Budget::Seconds(_) => Allowance { divisor, started_at, ..self },
+            Budget::Cases(count) => {
+                Allowance { budget: Budget::Cases(count / FURTHER_SEARCH_DIVISOR), started_at, ..self }
+            }
+            Budget::Seconds(seconds) => {
+                let tenth = Duration::from_secs(seconds.into()) / FURTHER_SEARCH_DIVISOR;
+                Allowance { part: Some(tenth.min(self.elapsed())), started_at, ..self }
+            }
         }
+    }
+
+    /// Returns the same allowance with this many times its cases.
+    pub fn multiply_cases(self, factor: u32) -> Allowance {
+        let Budget::Cases(count) = self.budget else { return self };
+        Allowance { budget: Budget::Cases(count.saturating_mul(factor)), ..self }
     }
 
     /// Returns what is left after so many cases.
@@ -121,7 +136,7 @@ impl Allowance {
         match self.budget {
             Budget::Cases(_) => false,
             Budget::Seconds(seconds) => {
-                self.elapsed() >= (Duration::from_secs(seconds.into()) + margin) / self.divisor
+                self.elapsed() >= self.part.unwrap_or(Duration::from_secs(seconds.into()) + margin)
             }
         }
     }

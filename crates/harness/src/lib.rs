@@ -14,6 +14,7 @@ pub mod further_failures;
 pub mod handler_status;
 pub mod output;
 pub mod overflow_checks;
+pub mod overtime;
 pub mod panics;
 pub mod real_files;
 pub mod replay_request;

@@ -19,7 +19,7 @@ mod aborts;
 mod crashes;
 mod exits;
 mod symptom;
-mod thread_usage;
+pub(crate) mod thread_usage;
 pub mod unreported;
 pub mod wait_clock;
 mod watchdog;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::failure_file::format_commands;
-use rumormill_harness::further_failures::{describe_finished, join_reports};
+use rumormill_harness::further_failures::join_reports;
 use rumormill_harness::output::print_note;
 
 use super::failure::FailedSteps;
@@ -107,7 +107,10 @@ impl<'a> StepFindings<'a> {
     pub(super) fn print_finished(&mut self) {
         for report in self.reports.iter_mut().filter(|report| !report.is_printed) {
             report.is_printed = true;
-            print_note(&describe_finished(&self.subject.name, &report.text));
+            print_note(&format!(
+                "`{}` has this failure, and looks for others:\n{}",
+                self.subject.name, report.text
+            ));
         }
     }
 

@@ -10,7 +10,6 @@ use std::sync::Arc;
 use rumormill_harness::abandonment::has_abandoned_run;
 use rumormill_harness::allowance::{Allowance, assert_positive};
 use rumormill_harness::batch::Batch;
-use rumormill_harness::further_failures::FURTHER_SEARCH_DIVISOR;
 use rumormill_harness::output::print_note;
 use rumormill_harness::shell::shell_word;
 use rumormill_harness::thread_pool::{core_count, run_on_worker};
@@ -159,7 +158,7 @@ impl<'a> ReplicaSearch<'a> {
             allowance = if self.subject.keeps_going {
                 whole.without_cases(self.case_count)
             } else {
-                whole.start_part(FURTHER_SEARCH_DIVISOR)
+                whole.start_further()
             };
         }
     }

@@ -1,8 +1,8 @@
 //! Tells a further bug from those that a test has reported.
 //!
-//! A run shows a further bug if it has another symptom, or if it still fails without the classes of faults
-//! that the reported failures with its symptom need. The classes are coarse, because one missing retry shows
-//! with a cut, a pause or a lossy link alike.
+//! One bug often has several symptoms. So a run shows a further bug only if it still fails without the classes
+//! of faults that the reported failures need, or if it panics in a new place. The classes are coarse, because
+//! one missing retry shows with a cut, a pause or a lossy link alike.
 
 use std::collections::BTreeSet;
 
@@ -63,8 +63,10 @@ impl Harm {
 #[derive(Clone, Debug)]
 pub struct KnownFailure {
     identity: String,
-    /// If it is empty, the failure explains every run with its symptom.
+    /// If it is empty, the failure needs no fault, or its faults are not known.
     needs: BTreeSet<Harm>,
+    /// Whether it explains every run with its symptom.
+    is_told_by_symptom: bool,
     /// The seed of the run that was found.
     pub seed: u64,
 }
@@ -75,14 +77,14 @@ impl KnownFailure {
         let Reduction { protocol, original, smallest, summary, position } = reduction;
         let identity = identify_symptom(smallest, summary).unwrap_or_default();
 
-        // A panic names its cause by its place. A run that is not fully shrunk has needless faults.
-        let is_told_by_symptom = summary.worst_kind() == Some(ProblemKind::Panic) || position.is_some();
-        let needs = if is_told_by_symptom {
+        // A run that is not fully shrunk has needless faults.
+        let needs = if position.is_some() {
             BTreeSet::new()
         } else {
             list_needed_harms(*protocol, smallest, summary)
         };
-        KnownFailure { identity, needs, seed: original.seed }
+        let is_told_by_symptom = needs.is_empty() || is_panic(summary);
+        KnownFailure { identity, needs, is_told_by_symptom, seed: original.seed }
     }
 }
 
@@ -94,15 +96,15 @@ pub fn isolate_further_failure(
     failing: FailingRun,
 ) -> Option<FailingRun> {
     let identity = identify_symptom(&failing.scenario, &failing.summary)?;
-    let alike: Vec<_> = known.iter().filter(|known| known.identity == identity).collect();
-    if alike.is_empty() {
+    let is_new = known.iter().all(|known| known.identity != identity);
+    if is_new && is_panic(&failing.summary) {
         return Some(failing);
     }
-    if alike.iter().any(|known| known.needs.is_empty()) {
+    if known.iter().any(|known| known.identity == identity && known.is_told_by_symptom) {
         return None;
     }
 
-    let known_needs: BTreeSet<Harm> = alike.iter().flat_map(|known| &known.needs).copied().collect();
+    let known_needs: BTreeSet<Harm> = known.iter().flat_map(|known| &known.needs).copied().collect();
     let scenario = without_harms(&explicit(protocol, &failing.scenario), &known_needs);
     let summary = protocol.run_without_digest(&scenario);
     // Without the other faults, its wipes may destroy every copy, which no fix could prevent.
@@ -111,13 +113,16 @@ pub fn isolate_further_failure(
     }
 
     let remaining = identify_symptom(&scenario, &summary)?;
-    let is_further = if remaining == identity {
-        let needs = list_needed_harms(protocol, &scenario, &summary);
-        !needs.is_empty() && needs.is_disjoint(&known_needs)
-    } else {
-        known.iter().all(|known| known.identity != remaining)
-    };
+    let needs = list_needed_harms(protocol, &scenario, &summary);
+    let mut alike = known.iter().filter(|known| known.identity == remaining);
+    let is_further =
+        needs.is_disjoint(&known_needs) && alike.all(|known| !known.is_told_by_symptom && !needs.is_empty());
     is_further.then(|| FailingRun::new(scenario, summary))
+}
+
+/// Returns whether a failure is a panic, whose place names its cause.
+fn is_panic(summary: &Summary) -> bool {
+    summary.worst_kind() == Some(ProblemKind::Panic)
 }
 
 /// Returns what all runs with the symptom of this one have in common.

@@ -42,6 +42,7 @@ pub struct Test<N: Node> {
     name: String,
     describe: Describe<N>,
     seed: Option<u64>,
+    keeps_going: bool,
 }
 
 impl<N: Node> Test<N> {
@@ -55,7 +56,7 @@ impl<N: Node> Test<N> {
     #[track_caller]
     pub fn new(name: &str, describe: impl Fn(&mut Sim<N>) + Send + Sync + 'static) -> Test<N> {
         assert_plain(name, "a test");
-        Test { name: name.to_owned(), describe: Arc::new(describe), seed: None }
+        Test { name: name.to_owned(), describe: Arc::new(describe), seed: None, keeps_going: false }
     }
 
     /// Makes the search try the same runs each time. By default it tries new ones, unless the variable
@@ -64,25 +65,32 @@ impl<N: Node> Test<N> {
         Test { seed: Some(seed), ..self }
     }
 
+    /// Uses the whole budget to look for up to four different failures. By default, the search for a further
+    /// failure takes at most as long as the test has taken so far.
+    pub fn keep_going(self) -> Test<N> {
+        Test { keeps_going: true, ..self }
+    }
+
     /// Retests the saved failures with up to half of the budget, and then searches on all cores.
     /// A pass prints what was tried and left out, and the warnings of its runs.
     ///
     /// # Panics
-    /// - If a run fails. It is shrunk and saved, and the message has its diagram. The test then looks for
-    ///   further bugs with a tenth of its budget, and the message has their reports, too.
+    /// - If a run fails. It is shrunk and saved, and the message has its diagram. The test then looks
+    ///   briefly for further bugs, and the message has their reports, too.
     /// - If the test proves nothing, because it checks nothing, its budget is 0, or something that it claims
     ///   has hardly or never happened, such as the success of a step or the loss of a node.
     /// - If a saved failure cannot be run any more.
     /// - If two runs with one seed differ.
     #[track_caller]
     pub fn assert_pass_within(self, budget: Budget) {
-        let Test { name, describe, seed } = self;
+        let Test { name, describe, seed, keeps_going } = self;
         let open = |waived: &[ChannelPromise]| subject::open(&name, &describe, waived);
         kind::assert_pass(
             subject::open(&name, &describe, &[]),
             &open,
             budget,
             seed.unwrap_or_else(choose_test_seed),
+            keeps_going,
         );
     }
 }

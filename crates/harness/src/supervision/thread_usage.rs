@@ -69,6 +69,11 @@ impl ProcessUsage {
     }
 }
 
+/// Returns the CPU time of the calling thread.
+pub(crate) fn measure_own_cpu_time() -> Option<Duration> {
+    Stat::read(Path::new("/proc/thread-self/stat"))?.cpu_time()
+}
+
 /// The fields of proc_pid_stat(5) from the third on. The second is a name, which may have spaces.
 struct Stat(Vec<String>);
 

@@ -35,8 +35,8 @@ type Reopen<'a> = &'a (dyn Fn(&[ChannelPromise]) -> OpenTest + Sync);
 /// # Panics
 /// If it does not pass, if its scenario is not valid, or if the nodes have no method for their durable state.
 #[track_caller]
-pub(super) fn assert_pass(open: OpenTest, reopen: Reopen<'_>, budget: Budget, seed: u64) {
-    let test = NodeTest { open, reopen, seed };
+pub(super) fn assert_pass(open: OpenTest, reopen: Reopen<'_>, budget: Budget, seed: u64, keeps_going: bool) {
+    let test = NodeTest { open, reopen, seed, keeps_going };
     let search = test.to_search();
     assert_durable(search.protocol, &search.given);
 
@@ -55,6 +55,7 @@ struct NodeTest<'a> {
     open: OpenTest,
     reopen: Reopen<'a>,
     seed: u64,
+    keeps_going: bool,
 }
 
 impl NodeTest<'_> {
@@ -143,6 +144,10 @@ impl TestKind for NodeTest<'_> {
 
     fn choose_cycle(&self) -> Option<u32> {
         Some(Key::new(self.seed, "nodes").stream().next_word() as u32)
+    }
+
+    fn keeps_going(&self) -> bool {
+        self.keeps_going
     }
 
     fn to_title(&self, failing: &Scenario) -> String {

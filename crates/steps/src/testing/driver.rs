@@ -3,12 +3,14 @@
 //!
 //! A rule that holds for tests is written here. A [`TestKind`] supplies only what differs.
 
+use std::time::Duration;
+
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::{Allowance, Budget};
-use rumormill_harness::further_failures::{FURTHER_SEARCH_DIVISOR, describe_finished};
 use rumormill_harness::panics::QuietThread;
-use rumormill_harness::secret_variables::print_masked_note;
+use rumormill_harness::secret_variables::mask_text;
+use rumormill_harness::supervision::unreported::UnreportedFailure;
 use rumormill_harness::thread_pool::{lock, run_on_worker};
 use rumormill_node::base::text::{format_count, printable};
 use rumormill_search::cures::find_cure_of_unserved;
@@ -50,6 +52,11 @@ pub trait TestKind: Sync {
 
     /// Returns the words with which notes name the test while it shrinks this run.
     fn to_title(&self, failing: &Scenario) -> String;
+
+    /// Returns whether the user has asked for the whole budget to be spent on further failures.
+    fn keeps_going(&self) -> bool {
+        false
+    }
 
     /// Returns the allowance that also ends when something other than the budget is used up.
     fn restrict(&self, allowance: Allowance) -> Allowance {
@@ -143,6 +150,7 @@ fn run_stages<T: TestKind>(test: &T, search: &Search<'_>, allowance: Allowance) 
     match search_runs(test, search, allowance)? {
         SearchEnd::Pass => {}
         SearchEnd::Fail(failing) => return Err(report_failures(test, search, &failing, allowance)),
+        SearchEnd::TooCostly(limit) => return Err(to_lack_of_time(test, search, limit).into()),
         SearchEnd::TooFewVerdicts(scenario, excess) => {
             return Err(test.explain_unknown(search, &scenario, &excess));
         }
@@ -218,6 +226,11 @@ pub fn find_lack_of_verdicts(
     Lack::Verdicts { cause, tried: describe_runs(session, search), cure }
 }
 
+/// Returns the error of a search whose least runs have needed more CPU time than `limit`.
+pub fn to_lack_of_time(test: &impl TestKind, search: &Search<'_>, limit: Duration) -> TestError {
+    TestError::Lack(Lack::Time { limit, tried: describe_runs(test.session(), search) })
+}
+
 /// Returns a text such as "812 runs; `get` of `app`: 950 ok, 41 unknown".
 pub fn describe_runs(session: Option<&dyn Session>, search: &Search<'_>) -> String {
     let steps = session.map_or_default(|session| lock(&session.findings().counts).describe());
@@ -225,7 +238,6 @@ pub fn describe_runs(session: Option<&dyn Session>, search: &Search<'_>) -> Stri
 }
 
 /// Returns the error with the report of a run that has failed, and those of any further bugs.
-/// Each report is printed before the next search, because that may take long, or end the process.
 fn report_failures<T: TestKind>(
     test: &T,
     search: &Search<'_>,
@@ -241,7 +253,8 @@ fn report_failures<T: TestKind>(
     let mut known = vec![first.known];
     let mut waived = Vec::from_iter(find_broken_promise(test));
     while known.len() < MAX_FAILURES {
-        print_masked_note(&describe_finished(&printable(&search.given.name), &reports[reports.len() - 1]));
+        // A further run may end the process.
+        let _unreported = UnreportedFailure::keep(mask_text(&format!("\n{}", reports.join("\n"))));
         let further = test.go_on(search, &waived, |test, search| {
             Some((report_further_failure(test, search, &known, allowance)?, find_broken_promise(test)))
         });
@@ -263,9 +276,10 @@ fn report_further_failure<T: TestKind>(
     allowance: Allowance,
 ) -> Option<ReportedFailure> {
     let _quiet = QuietThread::begin();
-    let early = test.make_first_runs(search, allowance.start_part(FURTHER_SEARCH_DIVISOR)).ok()?;
+    let part = if test.keeps_going() { allowance } else { allowance.start_further() };
+    let early = test.make_first_runs(search, part).ok()?;
     let early = early.and_then(|run| isolate_further_failure(search.protocol, known, run));
-    let failing = early.or_else(|| search.search_further(known, allowance))?;
+    let failing = early.or_else(|| search.search_further(known, part, test.keeps_going()))?;
     examine(test, search, &failing, allowance).ok()
 }
 

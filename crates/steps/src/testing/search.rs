@@ -3,6 +3,7 @@
 
 use std::ops::ControlFlow;
 use std::sync::{Mutex, OnceLock};
+use std::time::Duration;
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::expect::Expect;
@@ -11,6 +12,7 @@ use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_harness::abandonment::has_abandoned_run;
 use rumormill_harness::allowance::{Allowance, Budget};
 use rumormill_harness::batch::Batch;
+use rumormill_harness::overtime::Overtime;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::{core_count, lock, run_on_worker};
 use rumormill_harness::variables::draw_first_seed;
@@ -54,6 +56,8 @@ pub enum SearchEnd {
     Fail(Box<FailingRun>),
     /// Too many runs have no verdict, such as this one. The text says how many.
     TooFewVerdicts(Box<Scenario>, String),
+    /// The runs that a pass needs have not ended within this CPU time.
+    TooCostly(Duration),
 }
 
 /// Does some work on a thread that has the stack of a worker, and does not print the panics of nodes.
@@ -81,6 +85,7 @@ pub struct Search<'a> {
     draw_further_run: Box<dyn Fn(u64) -> Option<Scenario> + Send + Sync + 'a>,
     plan: OnceLock<Plan<'a>>,
     pub(super) cases: Mutex<Cases>,
+    overtime: Overtime,
 }
 
 impl<'a> Search<'a> {
@@ -104,6 +109,7 @@ impl<'a> Search<'a> {
             draw_further_run: Box::new(|_| None),
             plan: OnceLock::new(),
             cases: Mutex::default(),
+            overtime: Overtime::default(),
         }
     }
 
@@ -149,7 +155,10 @@ impl<'a> Search<'a> {
     /// Searches on all cores, from the first seed of a cycle on. By default that cycle is random.
     pub fn run(&self, allowance: Allowance, cycle: Option<u32>) -> SearchEnd {
         let Some(case) = self.run_seeds(draw_first_seed(cycle), allowance, core_count()) else {
-            return SearchEnd::Pass;
+            return match self.overtime.find_reached_limit(allowance) {
+                Some(limit) if !self.has_runs_for_pass(allowance) => SearchEnd::TooCostly(limit),
+                Some(_) | None => SearchEnd::Pass,
+            };
         };
         if let StormVerdict::TooFewVerdicts(count, cause) = case.verdict {
             return SearchEnd::TooFewVerdicts(Box::new(case.scenario), count.describe_excess(cause));
@@ -157,6 +166,11 @@ impl<'a> Search<'a> {
         SearchEnd::Fail(Box::new(
             case.into_failing_run().expect("any other case that ends a test has failed"),
         ))
+    }
+
+    fn has_runs_for_pass(&self, allowance: Allowance) -> bool {
+        let cases = lock(&self.cases);
+        cases.may_pass() && (cases.has_least_runs() || !allowance.is_timed())
     }
 
     /// Returns the number of whole runs and walks so far.
@@ -286,17 +300,22 @@ impl<'a> Search<'a> {
     pub(super) fn run_seeds(&self, first_seed: u64, allowance: Allowance, jobs: usize) -> Option<JudgedCase> {
         let mut batch = Batch::new(first_seed, jobs);
 
-        let run = |seed| self.run_case(seed);
         let mut final_case = None;
         if allowance.is_timed() {
             final_case = self.run_least_cases(&mut batch, allowance);
         }
-        if final_case.is_none() {
-            final_case = self.run_batch(&mut batch, allowance, run);
+        let has_time = || self.overtime.find_reached_limit(allowance).is_none();
+        if final_case.is_none() && has_time() {
+            final_case = self.run_batch(&mut batch, allowance, |seed| Some(self.run_case(seed)));
         }
-        while final_case.is_none() && !lock(&self.cases).may_pass() {
-            final_case =
-                self.run_batch(&mut batch, Allowance::start_exactly(Budget::Cases(FURTHER_CASES)), run);
+
+        let run_late = |seed| self.overtime.spend(allowance, || self.run_case(seed));
+        while final_case.is_none() && !lock(&self.cases).may_pass() && has_time() {
+            let further = Allowance::start_exactly(Budget::Cases(FURTHER_CASES));
+            final_case = self.run_batch(&mut batch, further, run_late);
+        }
+        if final_case.is_none() && !self.has_runs_for_pass(allowance) {
+            return None;
         }
         if final_case.is_none() {
             final_case = self.exercise_claims(first_seed, allowance);
@@ -348,14 +367,15 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Runs the first cases of a search, which no clock cuts short. So a busy machine cannot turn a failure
+    /// Runs the first cases of a search, which only their own CPU time limits. So a busy machine cannot turn a failure
     /// that they show into a pass. Only their further runs, which are long, end with the time.
     /// Returns the first case that ends the test, if any.
     fn run_least_cases(&self, batch: &mut Batch, allowance: Allowance) -> Option<JudgedCase> {
-        let run = |seed| self.run_case_with(seed, |run| allowance.spend(|| self.run_single(run)));
+        let run_focused = |run| allowance.spend(|| self.run_single(run));
+        let run = |seed| self.overtime.spend(allowance, || self.run_case_with(seed, run_focused));
 
         // One case at a time, so that they are the same with any number of cores.
-        while !lock(&self.cases).has_least_runs() {
+        while !lock(&self.cases).has_least_runs() && self.overtime.find_reached_limit(allowance).is_none() {
             if let Some(case) = self.run_batch(batch, Allowance::start_exactly(Budget::Cases(1)), run) {
                 return Some(case);
             }
@@ -365,14 +385,16 @@ impl<'a> Search<'a> {
     }
 
     /// Runs and counts the next seeds, and returns the first case that ends the test, if any.
+    /// `run` returns `None` for a case that it has abandoned.
     fn run_batch(
         &self,
         batch: &mut Batch,
         allowance: Allowance,
-        run: impl Fn(u64) -> JudgedCase + Sync,
+        run: impl Fn(u64) -> Option<JudgedCase> + Sync,
     ) -> Option<JudgedCase> {
         let first_seed = batch.first_seed();
-        let count = |seed, mut case: JudgedCase| {
+        let count = |seed, case: Option<JudgedCase>| {
+            let Some(mut case) = case else { return ControlFlow::Continue(()) };
             lock(&self.cases).add(&mut case);
             lock(&self.cases).has_runs_of_pass |= seed - first_seed == SMALL_BATCH_COUNT;
             if case.ends_test() {
@@ -387,7 +409,7 @@ impl<'a> Search<'a> {
             }
             ControlFlow::Continue(())
         };
-        batch.run(allowance, run, JudgedCase::ends_test, count)
+        batch.run(allowance, run, |case| case.as_ref().is_some_and(JudgedCase::ends_test), count)
     }
 
     /// Calls `run`, which returns `None` if it is abandoned. If it has taken most of the budget by then, this

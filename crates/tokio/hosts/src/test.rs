@@ -21,6 +21,7 @@ pub struct Test {
     pub(crate) seed: Option<u64>,
     pub(crate) start_date: Option<Date>,
     pub(crate) allows_unrepeatable_runs: bool,
+    pub(crate) keeps_going: bool,
     /// The promises of channels that are no longer checked, because the report has their failures.
     pub(crate) waived: Vec<ChannelPromise>,
     /// The real paths that the hosts do not see, because a real run has left them.
@@ -51,6 +52,7 @@ impl Test {
             seed: None,
             start_date: None,
             allows_unrepeatable_runs: false,
+            keeps_going: false,
             waived: Vec::new(),
             leftovers: BTreeSet::new(),
             syncing_roles: BTreeSet::new(),
@@ -64,6 +66,12 @@ impl Test {
     /// `PROPTEST_RNG_SEED` has a seed. A script has the seed 0 by default.
     pub fn seed(self, seed: u64) -> Test {
         Test { seed: Some(seed), ..self }
+    }
+
+    /// Uses the whole budget to look for up to four different failures. By default, the search for a further
+    /// failure takes at most as long as the test has taken so far.
+    pub fn keep_going(self) -> Test {
+        Test { keeps_going: true, ..self }
     }
 
     /// Sets the date at which the clocks of the hosts begin, such as `"2030-05-17"` or

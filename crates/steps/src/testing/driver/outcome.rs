@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use rumormill_harness::further_failures::join_reports;
 use rumormill_harness::thread_pool::lock;
@@ -86,6 +87,11 @@ pub enum Lack {
         tried: String,
         cure: Option<String>,
     },
+    /// The runs that every pass needs have not ended within this CPU time.
+    Time {
+        limit: Duration,
+        tried: String,
+    },
     /// A saved failure or its folder cannot be read.
     UnreadableFile {
         path: PathBuf,
@@ -121,6 +127,13 @@ impl fmt::Display for Lack {
                 let note = cure.as_deref().map_or_default(|cure| format_row("note", cure));
                 write!(f, "in too many runs {cause}.\n{}{note}", format_row("tried", tried))
             }
+            Lack::Time { limit, tried } => write!(
+                f,
+                "its runs are so costly that {} s of CPU time were too little for the few that a pass needs. \
+                 Optimise the build, raise the budget, or use `Budget::Cases`, which has no limit of time.\n{}",
+                limit.as_secs(),
+                format_row("tried", tried)
+            ),
             Lack::UnreadableFile { path, error } => {
                 writeln!(f, "its saved failure {} cannot be read.\n{error}", path.display())
             }

@@ -5,7 +5,6 @@ use std::ops::ControlFlow;
 use rumormill_engine::base::rng::Key;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::batch::Batch;
-use rumormill_harness::further_failures::FURTHER_SEARCH_DIVISOR;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::thread_pool::core_count;
 use rumormill_harness::variables::draw_first_seed;
@@ -14,12 +13,11 @@ use rumormill_search::reduction::FailingRun;
 
 use super::Search;
 
-/// Maximum number of cases in the search for one further failure, however large the budget is.
+/// Maximum number of cases in the search for one further failure, unless the user asks for more.
 const MAX_FURTHER_CASES: u64 = 20;
 
 /// The number of cases with a known failure that count as one. Such a case ends at its first failing walk.
 const KNOWN_CASES_PER_CASE: u32 = 5;
-const _: () = assert!(FURTHER_SEARCH_DIVISOR.is_multiple_of(KNOWN_CASES_PER_CASE));
 
 /// How a case of the search for a further failure has ended.
 enum FurtherCase {
@@ -29,15 +27,19 @@ enum FurtherCase {
 }
 
 impl Search<'_> {
-    /// Searches for a run that no `known` failure explains, with a part of the `whole` budget.
+    /// Searches for a run that no `known` failure explains, within this `part` of the budget.
     /// It applies no rule for a pass, because the test has already failed.
-    pub(crate) fn search_further(&self, known: &[KnownFailure], whole: Allowance) -> Option<FailingRun> {
+    pub(crate) fn search_further(
+        &self,
+        known: &[KnownFailure],
+        part: Allowance,
+        keeps_going: bool,
+    ) -> Option<FailingRun> {
         let key = Key::new(known.last()?.seed, "further").with(known.len() as u64);
         let mut batch = Batch::new(draw_first_seed(Some(key.stream().next_word() as u32)), core_count());
 
         // The batch must allow all cases to be known ones, so `count` usually ends it sooner.
-        let part = whole.start_part(FURTHER_SEARCH_DIVISOR);
-        let limit = whole.start_part(FURTHER_SEARCH_DIVISOR / KNOWN_CASES_PER_CASE);
+        let limit = part.multiply_cases(KNOWN_CASES_PER_CASE);
         let mut spent_shares = 0;
         let count = |_seed, case| {
             spent_shares += match case {
@@ -47,7 +49,7 @@ impl Search<'_> {
             };
 
             let case_count = u64::from(spent_shares / KNOWN_CASES_PER_CASE);
-            let may_go_on = case_count < MAX_FURTHER_CASES && part.allows_case(case_count);
+            let may_go_on = (keeps_going || case_count < MAX_FURTHER_CASES) && part.allows_case(case_count);
             if may_go_on { ControlFlow::Continue(()) } else { ControlFlow::Break(None) }
         };
 

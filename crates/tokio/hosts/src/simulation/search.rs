@@ -111,6 +111,10 @@ impl TestKind for Session {
         format!("`{}` with the seed {}", failing.name, self.seed())
     }
 
+    fn keeps_going(&self) -> bool {
+        self.test.keeps_going
+    }
+
     fn restrict(&self, allowance: Allowance) -> Allowance {
         allowance.until(self.left_over_threads.has_used_share)
     }

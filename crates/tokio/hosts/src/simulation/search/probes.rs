@@ -45,6 +45,9 @@ pub fn find_problem(test: Test, budget: Budget) -> Option<String> {
         let search = new_search(&session);
         let run = match search_runs(&*session, &search, Allowance::start(budget))? {
             SearchEnd::Fail(run) => run,
+            SearchEnd::TooCostly(limit) => {
+                return Err(driver::to_lack_of_time(&*session, &search, limit).into());
+            }
             SearchEnd::TooFewVerdicts(scenario, excess) => {
                 return Err(session.explain_unknown(&search, &scenario, &excess));
             }

@@ -66,6 +66,7 @@ impl TestError {
         matches!(
             self,
             TestError::Lack(Lack::Time | Lack::Events)
+                | TestError::Common(driver::TestError::Lack(driver::Lack::Time { .. }))
                 | TestError::EndlessScript(_)
                 | TestError::UndrawnScript { .. }
         )
