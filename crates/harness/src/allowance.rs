@@ -206,3 +206,16 @@ impl Allowance {
         with_abandonment(is_over, work)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_further_search_gets_no_more_time_than_the_test_has_taken() {
+        let whole = Allowance::start_exactly(Budget::Seconds(u32::MAX));
+        let further = whole.start_further();
+        assert!(further.part.is_some_and(|time| time <= whole.elapsed()));
+        assert_eq!(Allowance::start_exactly(Budget::Cases(100)).start_further().budget(), Budget::Cases(10));
+    }
+}

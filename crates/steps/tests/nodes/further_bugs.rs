@@ -117,6 +117,20 @@ fn a_missing_retry_is_one_bug_whatever_has_lost_the_message() {
 
 #[test]
 #[ignore = "slow without the optimiser"]
+fn a_bug_with_two_symptoms_has_one_report() {
+    capture_notes(|| {
+        // An element that the third node lacks fails only the reads of the workload.
+        let describe = |sim: &mut Sim<Replica>| {
+            let nodes = sim.workload().nodes(3, vec![Bug::NoRetry]);
+            nodes.converges_by_key(|id, node| (id.0 < 2).then(|| ((), node.0.clone())));
+        };
+        let message = check(new_test("two-symptoms", describe).keep_going(), 20).unwrap();
+        assert_eq!(count_reports(&message), 1, "{message}");
+    });
+}
+
+#[test]
+#[ignore = "slow without the optimiser"]
 fn the_test_of_a_scenario_goes_on_too() {
     capture_notes(|| {
         let scenario = r#"{ "name": "two-bugs", "nodes": 3, "workload": { "g-set": {} },
