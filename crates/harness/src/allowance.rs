@@ -37,9 +37,10 @@ const RESERVED_EVENTS: u64 = 50_000;
 pub enum Budget {
     /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
     Cases(u32),
-    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but
-    /// it first makes 40 runs with faults, or else 10 cases. If those need more CPU time than 10 s plus three
-    /// budgets, the test is UNKNOWN. Later runs that are still under way a second after the time are abandoned.
+    /// The cases that fit into this many seconds of real time. A slow or busy machine tries fewer, but it
+    /// first makes 40 runs with faults, or else 10 cases. On Linux, if those need more CPU time than 10 s
+    /// plus three budgets, the test is UNKNOWN. Later runs that are still under way a second after the time
+    /// are abandoned.
     Seconds(u32),
 }
 
@@ -91,6 +92,11 @@ impl Allowance {
                 Allowance { part: Some(tenth.min(self.elapsed())), started_at, ..self }
             }
         }
+    }
+
+    /// Begins to spend the same budget once more.
+    pub fn start_again(self) -> Allowance {
+        Allowance { started_at: Instant::now(), ..self }
     }
 
     /// Returns the same allowance with this many times its cases.

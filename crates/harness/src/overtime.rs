@@ -1,4 +1,5 @@
-//! The limit on the runs that a test makes although its budget of seconds has ended, because a pass needs them.
+//! The limit on the runs that a test makes although its budget of seconds has ended, because a pass needs
+//! them.
 //!
 //! It counts only the CPU time of those runs, so neither a busy machine nor other tests can use it up.
 

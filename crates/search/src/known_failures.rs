@@ -1,8 +1,8 @@
 //! Tells a further bug from those that a test has reported.
 //!
-//! One bug often has several symptoms. So a run shows a further bug only if it still fails without the classes
-//! of faults that the reported failures need, or if it panics in a new place. The classes are coarse, because
-//! one missing retry shows with a cut, a pause or a lossy link alike.
+//! One bug often has several symptoms. So a run shows a further bug only if it still fails without the
+//! classes of faults that the reported failures need, or if it panics in a new place. The classes are coarse,
+//! because one missing retry shows with a cut, a pause or a lossy link alike.
 
 use std::collections::BTreeSet;
 
@@ -63,7 +63,7 @@ impl Harm {
 #[derive(Clone, Debug)]
 pub struct KnownFailure {
     identity: String,
-    /// If it is empty, the failure needs no fault, or its faults are not known.
+    /// The classes of the faults of its shrunk run.
     needs: BTreeSet<Harm>,
     /// Whether it explains every run with its symptom.
     is_told_by_symptom: bool,
@@ -77,13 +77,9 @@ impl KnownFailure {
         let Reduction { protocol, original, smallest, summary, position } = reduction;
         let identity = identify_symptom(smallest, summary).unwrap_or_default();
 
-        // A run that is not fully shrunk has needless faults.
-        let needs = if position.is_some() {
-            BTreeSet::new()
-        } else {
-            list_needed_harms(*protocol, smallest, summary)
-        };
-        let is_told_by_symptom = needs.is_empty() || is_panic(summary);
+        // A run that is not fully shrunk has needless faults, so they tell no bug with its symptom apart.
+        let needs = list_needed_harms(*protocol, smallest, summary);
+        let is_told_by_symptom = needs.is_empty() || position.is_some() || is_panic(summary);
         KnownFailure { identity, needs, is_told_by_symptom, seed: original.seed }
     }
 }

@@ -13,7 +13,8 @@ mod kernel;
 
 /// What external programs have besides the handlers of a node. Nodes in Rust have `()`.
 pub trait Programs<N: Node>: 'static {
-    /// Whether there are programs. The code for kernels, stalls and the hosts of clients is compiled only then.
+    /// Whether there are programs. The code for kernels, stalls and the hosts of clients is compiled only
+    /// then.
     const EXIST: bool;
 
     /// Returns what acts for a node while it is killed. Only programs with sockets have a kernel.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::{Allowance, Budget};
+use rumormill_harness::output::print_note;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::secret_variables::mask_text;
 use rumormill_harness::supervision::unreported::UnreportedFailure;
@@ -53,7 +54,7 @@ pub trait TestKind: Sync {
     /// Returns the words with which notes name the test while it shrinks this run.
     fn to_title(&self, failing: &Scenario) -> String;
 
-    /// Returns whether the user has asked for the whole budget to be spent on further failures.
+    /// Returns whether the user has asked for a whole budget for each further failure.
     fn keeps_going(&self) -> bool {
         false
     }
@@ -253,8 +254,7 @@ fn report_failures<T: TestKind>(
     let mut known = vec![first.known];
     let mut waived = Vec::from_iter(find_broken_promise(test));
     while known.len() < MAX_FAILURES {
-        // A further run may end the process.
-        let _unreported = UnreportedFailure::keep(mask_text(&format!("\n{}", reports.join("\n"))));
+        let _finished = FinishedReports::keep(&reports);
         let further = test.go_on(search, &waived, |test, search| {
             Some((report_further_failure(test, search, &known, allowance)?, find_broken_promise(test)))
         });
@@ -267,6 +267,27 @@ fn report_failures<T: TestKind>(
     TestError::Failures(reports).into()
 }
 
+/// The reports that a test has finished. They are printed if a further run panics or ends the process.
+struct FinishedReports {
+    text: String,
+    _unreported: UnreportedFailure,
+}
+
+impl FinishedReports {
+    fn keep(reports: &[String]) -> FinishedReports {
+        let text = mask_text(&format!("\n{}", reports.join("\n")));
+        FinishedReports { _unreported: UnreportedFailure::keep(text.clone()), text }
+    }
+}
+
+impl Drop for FinishedReports {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            print_note(&format!("the test had already failed:{}", self.text));
+        }
+    }
+}
+
 /// Searches with a part of the budget for a failure that no `known` one explains. An error ends only that
 /// search, because the test has already failed.
 fn report_further_failure<T: TestKind>(
@@ -276,7 +297,7 @@ fn report_further_failure<T: TestKind>(
     allowance: Allowance,
 ) -> Option<ReportedFailure> {
     let _quiet = QuietThread::begin();
-    let part = if test.keeps_going() { allowance } else { allowance.start_further() };
+    let part = if test.keeps_going() { allowance.start_again() } else { allowance.start_further() };
     let early = test.make_first_runs(search, part).ok()?;
     let early = early.and_then(|run| isolate_further_failure(search.protocol, known, run));
     let failing = early.or_else(|| search.search_further(known, part, test.keeps_going()))?;

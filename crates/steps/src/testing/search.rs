@@ -309,7 +309,7 @@ impl<'a> Search<'a> {
             final_case = self.run_batch(&mut batch, allowance, |seed| Some(self.run_case(seed)));
         }
 
-        let run_late = |seed| self.overtime.spend(allowance, || self.run_case(seed));
+        let run_late = |seed| self.run_needed_case(seed, allowance);
         while final_case.is_none() && !lock(&self.cases).may_pass() && has_time() {
             let further = Allowance::start_exactly(Budget::Cases(FURTHER_CASES));
             final_case = self.run_batch(&mut batch, further, run_late);
@@ -367,12 +367,11 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Runs the first cases of a search, which only their own CPU time limits. So a busy machine cannot turn a failure
-    /// that they show into a pass. Only their further runs, which are long, end with the time.
+    /// Runs the first cases of a search, which only their own CPU time limits. So a busy machine cannot turn
+    /// a failure that they show into a pass. Only their further runs, which are long, end with the time.
     /// Returns the first case that ends the test, if any.
     fn run_least_cases(&self, batch: &mut Batch, allowance: Allowance) -> Option<JudgedCase> {
-        let run_focused = |run| allowance.spend(|| self.run_single(run));
-        let run = |seed| self.overtime.spend(allowance, || self.run_case_with(seed, run_focused));
+        let run = |seed| self.run_needed_case(seed, allowance);
 
         // One case at a time, so that they are the same with any number of cores.
         while !lock(&self.cases).has_least_runs() && self.overtime.find_reached_limit(allowance).is_none() {
@@ -382,6 +381,12 @@ impl<'a> Search<'a> {
         }
         lock(&self.cases).has_runs_of_pass &= !allowance.is_over();
         None
+    }
+
+    /// Runs a case that a pass needs, also after the budget. Returns `None` if it was too costly even so.
+    fn run_needed_case(&self, seed: u64, allowance: Allowance) -> Option<JudgedCase> {
+        let run_focused = |run| allowance.spend(|| self.run_single(run));
+        self.overtime.spend(allowance, || self.run_case_with(seed, run_focused))
     }
 
     /// Runs and counts the next seeds, and returns the first case that ends the test, if any.

@@ -68,8 +68,8 @@ impl Test {
         Test { seed: Some(seed), ..self }
     }
 
-    /// Uses the whole budget to look for up to four different failures. By default, the search for a further
-    /// failure takes at most as long as the test has taken so far.
+    /// Gives the search for each further failure a whole budget. By default, it takes at most as long as the
+    /// test has taken so far. No test searches while one of its saved failures still fails.
     pub fn keep_going(self) -> Test {
         Test { keeps_going: true, ..self }
     }
