@@ -58,6 +58,8 @@ pub(super) struct Mailbox<N: Node> {
     pub(super) attempts: RefCell<BTreeMap<u64, (&'static str, Attempts)>>,
     /// The nodes that have got a final request, which the simulator sends only to those that are not gone.
     pub(super) remaining: RefCell<BTreeSet<NodeId>>,
+    /// The result of `list_servers`, until `remaining` changes. Each of the last steps asks for it.
+    listed_servers: RefCell<Option<Rc<[NodeId]>>>,
     call_count: Cell<u32>,
     pub(super) outgoing: RefCell<Vec<Outgoing<N>>>,
     /// The calls for which a step waits, each with its answer once that has arrived.
@@ -72,6 +74,7 @@ impl<N: Node> Default for Mailbox<N> {
             remedy: Cell::new(None),
             attempts: RefCell::default(),
             remaining: RefCell::default(),
+            listed_servers: RefCell::default(),
             call_count: Cell::new(0),
             outgoing: RefCell::default(),
             open_calls: RefCell::default(),
@@ -113,7 +116,20 @@ impl<N: Node> Mailbox<N> {
 
     /// Returns the servers that are in the run. Once any of them has got its final request, it returns only
     /// those that have, because the others may be gone forever.
-    pub(super) fn list_servers(&self) -> Vec<NodeId> {
+    pub(super) fn list_servers(&self) -> Rc<[NodeId]> {
+        Rc::clone(self.listed_servers.borrow_mut().get_or_insert_with(|| self.select_servers().into()))
+    }
+
+    /// Notes that a node has got a final request, and returns whether that is its first.
+    pub(super) fn add_remaining(&self, node: NodeId) -> bool {
+        let is_new = self.remaining.borrow_mut().insert(node);
+        if is_new {
+            self.listed_servers.take();
+        }
+        is_new
+    }
+
+    fn select_servers(&self) -> Vec<NodeId> {
         let remaining = self.remaining.borrow();
         let mut servers = self.servers.borrow().clone();
         servers.retain(|node| !self.absent.borrow().contains(node));
@@ -231,7 +247,7 @@ impl<N: Node> Client<N> {
     /// Returns the nodes that take requests. It leaves out those that shrinking has removed, and after the
     /// faults those that are gone forever.
     pub fn nodes(&self) -> Vec<NodeId> {
-        self.mailbox.list_servers()
+        self.mailbox.list_servers().to_vec()
     }
 
     /// Returns the virtual time since the run has begun. The clocks of all clients are right.

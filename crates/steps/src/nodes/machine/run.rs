@@ -35,6 +35,8 @@ pub(in crate::nodes) struct Run<N: Node> {
     /// The network may duplicate a packet, but a node gets each request at most once.
     pub(super) delivered: RefCell<BTreeSet<CallId>>,
     values: RefCell<NodeValues>,
+    /// Whether all nodes had converged when one was last observed.
+    have_converged: Cell<bool>,
     /// Whether the nodes may change by themselves: one has had a timer, or any input since the end has begun.
     /// With virtual clocks, even a value that is only read may depend on the time.
     are_nodes_busy: Cell<bool>,
@@ -68,6 +70,7 @@ impl<N: Node> Run<N> {
             nodes,
             delivered: RefCell::default(),
             values: RefCell::default(),
+            have_converged: Cell::new(false),
             are_nodes_busy: Cell::new(AmbientKind::of::<N>() == AmbientKind::Virtual),
             idle_divergence: RefCell::default(),
         }
@@ -90,7 +93,7 @@ impl<N: Node> Run<N> {
     /// Adds a node to those that are compared, because its final request has come.
     /// If the others have converged without it, they are compared again.
     pub(super) fn admit_node(&self, id: NodeId, node: &N) {
-        let is_new = self.sim.mailbox.remaining.borrow_mut().insert(id);
+        let is_new = self.sim.mailbox.add_remaining(id);
         if is_new && !self.sim.convergences.is_empty() {
             self.progress.duties[id.index()].set(Duty::Checks);
         }
@@ -106,8 +109,15 @@ impl<N: Node> Run<N> {
             return;
         }
 
+        // The duties of all nodes end together, and begin again together. So once all have converged, one
+        // node shows whether that still holds.
+        if self.have_converged.get() && self.progress.has_ended(id) {
+            return;
+        }
+
         let has_converged = |other| remaining.contains(&other) && self.progress.has_ended(other);
-        if !self.nodes.iter().all(has_converged) {
+        self.have_converged.set(self.nodes.iter().all(has_converged));
+        if !self.have_converged.get() {
             self.values.borrow_mut().update(&self.sim.convergences, id, node);
         }
     }
