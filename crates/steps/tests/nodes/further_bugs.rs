@@ -1,5 +1,7 @@
 //! A test goes on after its first failure, and reports each bug once.
 
+use std::collections::BTreeSet;
+
 use rumormill::prelude::*;
 use rumormill::strategy::storms;
 use rumormill::test::Sim;
@@ -94,10 +96,10 @@ fn two_bugs_get_two_reports_which_the_next_start_repeats() {
 
 #[test]
 #[ignore = "slow without the optimiser"]
-fn two_bugs_with_one_symptom_are_told_apart_by_their_faults() {
+fn two_bugs_that_lose_values_are_told_apart_by_their_faults() {
     capture_notes(|| {
         let message = assert_fails(new_test("one-symptom", describe(&[Bug::NoRetry, Bug::Forgets])), &[]);
-        let reports: Vec<_> = message.split("FAIL").filter(|it| it.contains("ever showed it")).collect();
+        let reports: Vec<_> = message.split("FAIL").skip(1).collect();
         assert_eq!(reports.len(), 2, "{message}");
         assert_eq!(reports.iter().filter(|it| it.contains("restarts")).count(), 1, "{message}");
     });
@@ -122,7 +124,9 @@ fn a_bug_with_two_symptoms_has_one_report() {
         // An element that the third node lacks fails only the reads of the workload.
         let describe = |sim: &mut Sim<Replica>| {
             let nodes = sim.workload().nodes(3, vec![Bug::NoRetry]);
-            nodes.converges_by_key(|id, node| (id.0 < 2).then(|| ((), node.0.clone())));
+            nodes.converges_by_key(|id, node| {
+                (id.0 < 2).then(|| ((), node.0.list().iter().cloned().collect::<BTreeSet<_>>()))
+            });
         };
         let message = check(new_test("two-symptoms", describe).keep_going(), 20).unwrap();
         assert_eq!(count_reports(&message), 1, "{message}");
