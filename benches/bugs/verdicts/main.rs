@@ -100,12 +100,6 @@ impl Cell {
             return Some((format!("is not {:?}", row.verdicts), report));
         }
 
-        if let Some(symptom) = row.symptom.filter(|_| way == Way::Steps)
-            && !report.list_headlines().any(|line| line.contains(symptom))
-        {
-            return Some((format!("does not report \"{symptom}\""), report));
-        }
-
         if row.fix.is_some() && matches!(way, Way::Steps | Way::Workload) {
             let report = self.run(Form::AfterFix, folder.path());
             return (report.verdict != Some(Verdict::Pass))

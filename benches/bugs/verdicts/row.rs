@@ -103,8 +103,6 @@ pub struct Row {
     pub case_count: u32,
     pub line: Option<Line>,
     pub check: Option<Check>,
-    /// The error that the report of its steps must name.
-    pub symptom: Option<&'static str>,
     /// A system that must pass in the folder in which a `Test` has saved the failure of this one.
     pub fix: Option<System>,
 }
@@ -124,7 +122,6 @@ pub fn correct(system: impl Into<System>) -> Row {
         case_count: CASES_OF_CORRECT,
         line: None,
         check: None,
-        symptom: None,
         fix: None,
     }
 }
@@ -157,10 +154,6 @@ impl Row {
 
     pub fn checked_by(self, check: Check) -> Row {
         Row { check: Some(check), ..self.only(&[Way::Steps]) }
-    }
-
-    pub fn reports(self, symptom: &'static str) -> Row {
-        Row { symptom: Some(symptom), ..self }
     }
 
     pub fn fixed_by(self, system: impl Into<System>) -> Row {

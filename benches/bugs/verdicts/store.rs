@@ -56,7 +56,6 @@ pub enum Behaviour {
     NoCasAfterRestart,
     FollowersSilentAfterRestart,
     PanicsAfterRestart,
-    /// It has one error if it restarts with one key, and another with more.
     CorruptAfterRestart,
     LeasesOnWallClock,
     WritesDuringLeases,
@@ -165,11 +164,9 @@ impl Store {
         let refuses = match self.behaviour {
             LacksCas if is_cas => return Some((ErrorCode::NotSupported, "only reads and writes")),
             CasCrashes if is_cas => return Some((ErrorCode::Crash, "internal error")),
-            CorruptAfterRestart => match self.old_keys.len() {
-                0 => false,
-                1 => return Some((ErrorCode::Abort, "the file ends early")),
-                _ => return Some((ErrorCode::Abort, "a checksum is wrong")),
-            },
+            CorruptAfterRestart if !self.old_keys.is_empty() => {
+                return Some((ErrorCode::Abort, "a checksum is wrong"));
+            }
             RefusingFollowers => ctx.me() != PRIMARY,
             ReadOnlyFollowers => ctx.me() != PRIMARY && !is_read(request),
             RefusesEveryTenth => self.request_count.is_multiple_of(10),

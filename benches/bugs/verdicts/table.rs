@@ -60,7 +60,7 @@ fn list_stores() -> Vec<Row> {
         broken(LeasesOnWallClock).with(MaxClockDrift).only(&[Way::Steps, Way::Workload]),
         // Shrinking keeps the bug.
         broken(FollowersPassOnThreeAnswers).fixed_by(Plain),
-        broken(CorruptAfterRestart).nodes(1).reports("a checksum is wrong").fixed_by(Plain),
+        broken(CorruptAfterRestart).nodes(1).fixed_by(Plain),
         // The simulated world is the real one. Two clients seldom read within a pause that outlasts a write.
         broken(RevokesWithoutAnswer).with(OnlyPauses).cases(400),
     ]

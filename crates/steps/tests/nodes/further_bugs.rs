@@ -1,6 +1,8 @@
 //! A test goes on after its first failure, and reports each bug once.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use rumormill::prelude::*;
 use rumormill::strategy::storms;
@@ -91,6 +93,30 @@ fn two_bugs_get_two_reports_which_the_next_start_repeats() {
         assert_eq!(std::fs::read_dir("node-failures/two-bugs").unwrap().count(), 2);
 
         assert_fails(Test::new("two-bugs", describe(bugs)), &parts);
+    });
+}
+
+#[test]
+fn shrinking_keeps_the_error_of_a_step() {
+    const LATE_CRASH: &str =
+        r#"{ "nemesis": null, "faults": [{ "at": "5s", "for": "1s", "fault": { "crash": ["n0"] } }] }"#;
+    let describe = |sim: &mut Sim<Replica>| {
+        sim.scenario(LATE_CRASH).nodes(1, vec![Bug::Forgets]);
+        let added_count = Rc::new(Cell::new(0_usize));
+        sim.clients("app", 1, async |client| Ok(client)).step("add", async move |client, step| {
+            let Response::ReadOk { value } = client.call(Request::Read).await? else { unreachable!() };
+            match added_count.get().saturating_sub(value.iter().count()) {
+                0 => client.call(Request::Add { element: (step.id() as i64).into() }).await?,
+                1 => return Err("one element is lost".into()),
+                _ => return Err("several elements are lost".into()),
+            };
+            added_count.update(|count| count + 1);
+            Ok(())
+        });
+    };
+    capture_notes(|| {
+        let message = assert_fails(new_test("keeps-error", describe), &["several elements are lost"]);
+        assert_eq!(count_reports(&message), 1, "{message}");
     });
 }
 
