@@ -109,6 +109,7 @@ fn is_rounded((new, old): (&Span, &Span)) -> bool {
 #[cfg(test)]
 mod tests {
     use rumormill_engine::scenario::Scenario;
+    use rumormill_engine::scenario::traits::Traits;
 
     use super::super::costly_times::tests::to_system;
     use super::*;
@@ -137,10 +138,10 @@ mod tests {
         let mut shrinker = Shrinker::new(to_system("400ms", "1s"));
         let mut faultless_count = 0;
         while let Some(Scenario { faults, operations, .. }) = shrinker.candidate() {
-            faultless_count += u32::from(faults.is_empty());
             // Only a long outage makes the request necessary.
             let has_request = operations.iter().flatten().next().is_some();
             let is_short = |lasts| lasts < Span::from_millis(100);
+            faultless_count += u32::from(has_request && faults.is_empty());
             if faults.first().is_some_and(|fault| has_request || fault.lasts.is_some_and(is_short)) {
                 shrinker.accept();
             } else {
@@ -149,13 +150,20 @@ mod tests {
         }
 
         assert!(shrinker.smallest().operations.iter().flatten().next().is_none());
-        // Once with the request, and once without.
-        assert_eq!(faultless_count, 2);
+        assert_eq!(faultless_count, 1);
+    }
+
+    #[test]
+    fn a_removal_is_tried_again_with_a_shorter_fault() {
+        let mut rejections = Rejections::default();
+        rejections.add(&to_system("400ms", "100ms").into());
+        assert!(rejections.has_covered(&to_system("400ms", "100ms").into(), Gain::Entries));
+        assert!(!rejections.has_covered(&to_system("400ms", "1ms").into(), Gain::Entries));
     }
 
     #[test]
     fn other_nodes_try_every_candidate() {
-        let rejected = Scenario { system: None, ..to_system("400ms", "100ms") };
+        let rejected = Scenario { traits: Traits::OF_PROGRAMS, ..to_system("400ms", "100ms") };
         assert!(!is_covered_by(&rejected, rejected.clone()));
     }
 }
