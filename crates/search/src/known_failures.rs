@@ -134,7 +134,7 @@ fn identify_symptom(scenario: &Scenario, summary: &Summary) -> Option<String> {
 }
 
 /// Returns the classes of the faults of a failing run. A node that is down also misses messages, so restarts
-/// count as lost messages if the run has the same failure with cuts in their place.
+/// count as lost messages if the run also fails with cuts in their place. A panic must then be the same.
 fn list_needed_harms(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> BTreeSet<Harm> {
     let mut harms: BTreeSet<Harm> = scenario.faults.iter().filter_map(Harm::of_fault).collect();
     harms.extend(scenario.deviations.iter().map(Harm::of_deviation));
@@ -144,7 +144,13 @@ fn list_needed_harms(protocol: &dyn Protocol, scenario: &Scenario, summary: &Sum
 
     if harms.contains(&Harm::Restart) {
         let cut = with_cuts_for_restarts(scenario);
-        if identify_failure(&cut, &protocol.run_without_digest(&cut)) == identify_failure(scenario, summary) {
+        let of_cut = protocol.run_without_digest(&cut);
+        let is_alike = if is_panic(summary) {
+            identify_failure(&cut, &of_cut) == identify_failure(scenario, summary)
+        } else {
+            of_cut.verdict == Verdict::Fail
+        };
+        if is_alike {
             harms.remove(&Harm::Restart);
             harms.insert(Harm::Messages);
         }
