@@ -34,6 +34,10 @@ const MAX_PAUSES_WITHOUT_HANDOFF: Duration = Duration::from_millis(500);
 const PAUSE_AFTER_HANDOFF: Duration = Duration::from_secs(2);
 const USUAL_PAUSE: Duration = Duration::from_millis(10);
 
+/// The time before a patient run in which outside threads can finish the work of earlier runs. A handoff to
+/// a thread that is still busy wakes nothing, and so would get no long pause.
+const TIME_FOR_EARLIER_WORK: Duration = Duration::from_millis(500);
+
 /// What a thread waits for on a futex.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum WaitKind {
@@ -85,6 +89,10 @@ impl Handoffs {
     /// Makes a *patient* run, which pauses after its handlers so that outside threads can answer.
     pub(crate) fn run_patiently<T>(&self, run: impl FnOnce() -> T) -> T {
         let has_handoff = self.first.get().is_some();
+        if has_handoff {
+            std::thread::sleep(TIME_FOR_EARLIER_WORK);
+        }
+
         *lock(&self.time_for_pauses) =
             if has_handoff { MAX_TIME_IN_VAIN_AFTER_HANDOFF } else { MAX_PAUSES_WITHOUT_HANDOFF };
         self.has_new_handoff.store(false, Ordering::Relaxed);
