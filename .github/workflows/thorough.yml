@@ -22,7 +22,7 @@ jobs:
           - thorough -- --partition count:4/6
           - thorough -- --partition count:5/6
           - thorough -- --partition count:6/6
-          - browser bare confined tokio
+          - benchmarks browser bare confined tokio
           - packages
     runs-on: ubuntu-latest
     timeout-minutes: 240

@@ -1,6 +1,6 @@
 //! Runs rustfmt and clippy on every workspace but the main one, which has the stages `format` and `clippy`.
 //! It also checks that no package of the repository is outside these workspaces.
-//! The libraries that the trials use take long to check, so only a thorough gate lints unchanged trials.
+//! Other people's libraries take long to check, so only a thorough gate lints unchanged code around them.
 //!
 //! The checks have one target folder, one profile and the same flags, so that they share their dependencies.
 //! `xtask/shared-features` makes the features of those equal, too.
@@ -28,8 +28,12 @@ const WORKSPACES: &[&str] = &[
     MADSIM,
 ];
 
-/// The folder of the workspaces that try rumormill on other people's libraries.
-const TRIALS: &str = "benches/trials";
+/// The folders with code around other people's libraries.
+const WRAPPERS: [&str; 4] =
+    ["benches/trials", "examples/libraries", "crates/tokio/examples", "xtask/shared-features"];
+
+/// The latest commit whose [`WRAPPERS`] have passed this stage. Raise it when changed ones have passed, too.
+const LINTED_COMMIT: &str = "561337967";
 
 /// The only workspace that needs another flag. It shares no build with the others.
 const MADSIM: &str = "benches/trials/three-simulators/madsim";
@@ -51,6 +55,12 @@ struct Package {
     manifest: PathBuf,
 }
 
+impl Package {
+    fn is_wrapper(&self) -> bool {
+        WRAPPERS.iter().any(|folder| self.manifest.starts_with(root().join(folder)))
+    }
+}
+
 pub(super) fn check_workspaces() -> Outcome {
     check_membership(&files(&["*Cargo.toml"])?)?;
 
@@ -58,35 +68,28 @@ pub(super) fn check_workspaces() -> Outcome {
         check_format(workspace)?;
     }
 
-    let lints_trials = is_thorough() || has_new_trials();
+    let lints_wrappers = is_thorough() || has_new_wrappers();
     let mut times = String::new();
     for workspace in WORKSPACES {
-        if workspace.starts_with(TRIALS) && !lints_trials {
-            times += &format!("{workspace}: unchanged since the last release\n");
+        let mut packages = list_members(workspace)?;
+        packages.retain(|package| lints_wrappers || !package.is_wrapper());
+        if packages.is_empty() {
+            times += &format!("{workspace}: unchanged since {LINTED_COMMIT}\n");
             continue;
         }
 
         let start = Instant::now();
-        check_lints(workspace)?;
+        check_lints(workspace, &packages)?;
         times += &format!("{workspace}: {} s\n", start.elapsed().as_secs());
     }
     Ok(times)
 }
 
-/// Returns whether the code or a manifest of a trial has changed since the last release, or git cannot tell.
-fn has_new_trials() -> bool {
-    let Some(release) = find_last_release() else { return true };
-    let changes = ["-c", "safe.directory=*", "diff", "--name-only", &release, "--"];
-    let patterns = ["*.rs", "*Cargo.toml"].map(|pattern| format!("{TRIALS}/{pattern}"));
-    output(command("git").args(changes).args(patterns)).map_or(true, |names| !names.is_empty())
-}
-
-/// Returns the newest of the commits that have a folder in `tests/released/`.
-fn find_last_release() -> Option<String> {
-    let lists = files(&["tests/released/*/opened.tsv"]).ok()?;
-    let releases = lists.iter().filter_map(|list| list.split('/').nth(2));
-    let newest = ["-c", "safe.directory=*", "rev-list", "--max-count=1"];
-    Some(output(command("git").args(newest).args(releases)).ok()?.trim().to_owned())
+/// Returns whether the code or a manifest of a wrapper has changed since it was linted, or git cannot tell.
+fn has_new_wrappers() -> bool {
+    let changes = ["-c", "safe.directory=*", "diff", "--name-only", LINTED_COMMIT, "--"];
+    let patterns = WRAPPERS.map(|folder| [format!("{folder}/*.rs"), format!("{folder}/*Cargo.toml")]);
+    output(command("git").args(changes).args(patterns.as_flattened())).map_or(true, |names| !names.is_empty())
 }
 
 /// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.
@@ -127,16 +130,17 @@ fn list_members(workspace: &str) -> Result<Vec<Package>, String> {
 
 fn check_format(workspace: &str) -> Outcome {
     // `--all` would also read the packages of other workspaces on which the members depend.
-    let mut arguments = "fmt --check".to_owned();
-    for package in list_members(workspace)? {
-        arguments += &format!(" --package {}", package.name);
-    }
-    run_cargo(workspace, &arguments)
+    run_cargo(workspace, &format!("fmt --check{}", to_options(&list_members(workspace)?)))
 }
 
-fn check_lints(workspace: &str) -> Outcome {
-    let selection = "--workspace --all-targets --all-features";
+fn check_lints(workspace: &str, packages: &[Package]) -> Outcome {
+    let selection = format!("--all-targets --all-features{}", to_options(packages));
     run_cargo(workspace, &format!("clippy --quiet --locked --keep-going {selection} -- -D warnings"))
+}
+
+/// Returns the options of Cargo that select these packages. Each begins with a space.
+fn to_options(packages: &[Package]) -> String {
+    packages.iter().map(|package| format!(" --package {}", package.name)).collect()
 }
 
 fn run_cargo(workspace: &str, arguments: &str) -> Outcome {
