@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use rumormill::driver::{Action, Driver};
 use rumormill::fs::Root;
-use rumormill::node::{Node, RequestOf, ResponseOf};
+use rumormill::node::{Invariants, Node, RequestOf, ResponseOf};
 use rumormill::rng::{Key, Stream};
 use rumormill::scenario::Scenario;
 use rumormill::time::{Span, Time};
@@ -22,9 +22,6 @@ use rumormill_node::node::ClusterState;
 
 /// Number of random steps of a run.
 const STEP_COUNT: u32 = 500;
-
-/// The most runs of a seed. Together they have about as many steps as a batch of walks has events.
-const RUNS_PER_SEED: u64 = 64;
 
 /// The weight of the delivery of one message.
 const DELIVERY_WEIGHT: u64 = 100;
@@ -41,39 +38,42 @@ struct Weights {
     crashes_per_mille: u64,
 }
 
-struct Cluster<'a, N: Node<Workload: Workload>> {
-    setup: &'a Setup<N>,
+/// A message with its sender and its receiver.
+pub(crate) type Sent<N> = (NodeId, NodeId, <N as Node>::Message);
+
+pub(crate) struct Cluster<'a, N: Node<Workload: Workload>> {
+    pub(crate) setup: &'a Setup<N>,
+    load: &'a <N::Workload as Workload>::Config,
+    /// The requests that have not been sent, the final ones last.
+    requests: &'a [Operation<RequestOf<N>>],
+    invariants: Invariants<N>,
     nodes: Vec<Driver<N>>,
     disks: Vec<N::Durable>,
     /// These files lose nothing in a crash, like those in a temporary folder.
     files: Vec<Root>,
     clocks: Vec<Time>,
-    bag: Vec<(NodeId, NodeId, N::Message)>,
+    pub(crate) bag: Vec<Sent<N>>,
     history: Vec<EntryOf<N::Workload>>,
     witness: <N::Workload as Workload>::Witness,
     stamp_count: u64,
     rng: Stream,
 }
 
-/// Returns the number of seeds with a failing run. Like a batch of walks, a seed ends at its first failure.
-pub fn count_failing_seeds<N: Node<Workload: Workload>>(scenario: &Scenario, seeds: Range<u64>) -> u64 {
+/// Returns whether any of these runs fails.
+pub fn has_failing_run<N: Node<Workload: Workload>>(scenario: &Scenario, mut runs: Range<u64>) -> bool {
     let load = scenario.workload_config::<N::Workload>();
-    let mut count = 0;
-    for seed in seeds {
-        let setup = Scenario { seed, nemesis: None, ..scenario.clone() }.setup::<N>();
-        let mut runs = seed * RUNS_PER_SEED..(seed + 1) * RUNS_PER_SEED;
-        if runs.any(|run| catch_node_panic(|| Cluster::new(&setup, run).fails(&load)).unwrap_or(true)) {
-            count += 1;
-        }
-    }
-    count
+    let setup = scenario.setup::<N>();
+    runs.any(|run| catch_node_panic(|| Cluster::new(&setup, &load, run).fails()).unwrap_or(true))
 }
 
 impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
-    fn new(setup: &'a Setup<N>, seed: u64) -> Self {
+    pub(crate) fn new(setup: &'a Setup<N>, load: &'a <N::Workload as Workload>::Config, seed: u64) -> Self {
         let count = setup.members.id_count() as usize;
         let mut cluster = Cluster {
             setup,
+            load,
+            requests: &setup.operations,
+            invariants: N::invariants(),
             nodes: Vec::new(),
             disks: vec![N::Durable::default(); count],
             files: (0..count).map(|_| Root::in_memory()).collect(),
@@ -93,7 +93,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         cluster
     }
 
-    fn fails(mut self, load: &<N::Workload as Workload>::Config) -> bool {
+    fn fails(mut self) -> bool {
         let weights = Weights {
             drop: self.rng.pick_one(&[0, 10, 30, 100]),
             repeat: self.rng.pick_one(&[0, 5, 20]),
@@ -102,24 +102,33 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
             crashes_per_mille: self.rng.pick_one(&[0, 10, 30, 100]),
         };
 
-        let Setup { operations, members, .. } = self.setup;
-        let mut requests = operations.iter().filter(|request| request.phase == Phase::Storm);
-        let mut invariants = N::invariants();
         for _ in 0..STEP_COUNT {
-            let Some(node) = self.give_input(&weights, &mut requests) else { continue };
+            let Some(node) = self.give_input(&weights) else { continue };
             if self.rng.below(1_000) < weights.crashes_per_mille {
                 // The crash may fall between two actions of the handler.
                 let done = self.rng.below(6);
                 self.perform(node, done);
-                self.nodes[node.index()] = self.boot(node);
+                self.restart(node);
             }
 
             self.perform(node, u64::MAX);
-            if invariants.check(&self).is_some() {
+            if self.breaks_invariant() {
                 return true;
             }
         }
+        self.ends_wrong()
+    }
 
+    pub(crate) fn breaks_invariant(&mut self) -> bool {
+        let mut invariants = std::mem::take(&mut self.invariants);
+        let is_broken = invariants.check(self).is_some();
+        self.invariants = invariants;
+        is_broken
+    }
+
+    /// Lets the nodes settle, reads them, and judges the history.
+    pub(crate) fn ends_wrong(&mut self) -> bool {
+        let Setup { operations, members, .. } = self.setup;
         if N::Workload::final_request().is_some() {
             self.settle();
         }
@@ -135,7 +144,12 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
             }
         }
 
-        N::Workload::verdict(load, &self.history, &self.witness, &RunContext::new(members)) == Verdict::Fail
+        N::Workload::verdict(self.load, &self.history, &self.witness, &RunContext::new(members))
+            == Verdict::Fail
+    }
+
+    pub(crate) fn restart(&mut self, node: NodeId) {
+        self.nodes[node.index()] = self.boot(node);
     }
 
     fn boot(&mut self, node: NodeId) -> Driver<N> {
@@ -147,18 +161,12 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
     }
 
     /// Returns the node that has got an input, if any has.
-    fn give_input(
-        &mut self,
-        weights: &Weights,
-        requests: &mut impl Iterator<Item = &'a Operation<RequestOf<N>>>,
-    ) -> Option<NodeId> {
+    fn give_input(&mut self, weights: &Weights) -> Option<NodeId> {
         let per_message = DELIVERY_WEIGHT + weights.drop + weights.repeat;
         let of_messages = per_message * self.bag.len() as u64;
         let draw = self.rng.below(of_messages + weights.timer + weights.request);
         if draw >= of_messages + weights.timer {
-            let request = requests.next()?;
-            self.send_request(request);
-            return Some(request.node);
+            return self.send_next_request();
         }
 
         if draw >= of_messages {
@@ -172,18 +180,30 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         (fate < weights.repeat + DELIVERY_WEIGHT).then(|| self.deliver(sent))
     }
 
-    fn deliver(&mut self, (from, to, message): (NodeId, NodeId, N::Message)) -> NodeId {
+    pub(crate) fn deliver(&mut self, (from, to, message): Sent<N>) -> NodeId {
         self.nodes[to.index()].message(from, message, self.clocks[to.index()]).expect("the sender is a peer");
         to
     }
 
     /// Advances the clock of a node to its next timer. Returns whether it has one.
-    fn fire_timers(&mut self, node: NodeId) -> bool {
+    pub(crate) fn fire_timers(&mut self, node: NodeId) -> bool {
         let index = node.index();
         let Some(due) = self.nodes[index].next_timer().filter(|due| *due < Time::MAX) else { return false };
         self.clocks[index] = self.clocks[index].max(due);
         self.nodes[index].fire_timers(self.clocks[index]);
         true
+    }
+
+    pub(crate) fn find_next_request_node(&self) -> Option<NodeId> {
+        self.requests.first().filter(|request| request.phase == Phase::Storm).map(|request| request.node)
+    }
+
+    /// Sends the next request of the load, if there is one, and returns its node.
+    pub(crate) fn send_next_request(&mut self) -> Option<NodeId> {
+        let node = self.find_next_request_node()?;
+        let request = self.requests.split_off_first()?;
+        self.send_request(request);
+        Some(node)
     }
 
     fn send_request(&mut self, operation: &Operation<RequestOf<N>>) {
@@ -225,7 +245,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         Some(self.nodes[node.index()].next_timer()?.max(now).since(now))
     }
 
-    fn perform(&mut self, node: NodeId, max_actions: u64) {
+    pub(crate) fn perform(&mut self, node: NodeId, max_actions: u64) {
         for _ in 0..max_actions {
             match self.nodes[node.index()].next_action() {
                 None => return,

@@ -1,4 +1,4 @@
-//! Protocols with bugs that can be switched on, and the harness with which hunts are compared.
+//! Protocols with bugs that can be switched on, and the searches that look for them.
 //!
 //! The search was tuned on all of them. The bugs in `unseen` and `held_out` were planted without sight of it.
 
@@ -7,7 +7,9 @@ pub mod held_out;
 pub mod ledger;
 pub mod log_store;
 pub mod members;
+mod moonpool;
 pub mod paxos;
 pub mod raft;
+pub mod searches;
 mod store;
 pub mod unseen;

@@ -1,7 +1,5 @@
 //! The protocols of the benchmark, each with its scenario and its bugs.
 
-use std::ops::Range;
-
 use bugs::held_out::hinted_flood::HintedFlood;
 use bugs::held_out::id_blocks::IdBlocks;
 use bugs::held_out::primary::Replica;
@@ -11,16 +9,17 @@ use bugs::log_store::LogStore;
 use bugs::members::Members;
 use bugs::paxos::Paxos;
 use bugs::raft::Raft;
+use bugs::searches::Search;
 use bugs::unseen::abd::Abd;
 use bugs::unseen::delta_set::DeltaSet;
 use bugs::unseen::log_counter::LogCounter;
 use bugs::unseen::viewstamped::Viewstamped;
+use clap::ValueEnum;
 use rumormill::node::Node;
 use rumormill::protocol::Protocols;
 use rumormill::run::{Protocol, of};
-use rumormill::scenario::Scenario;
-use rumormill::strategy::{Storms, storms};
 use rumormill::workload::Workload;
+use rumormill::workload::lin_kv::LinKv;
 use serde_json::{Value, json};
 
 /// The name that stands for a protocol without any bug.
@@ -32,8 +31,25 @@ pub(crate) struct Subject {
     pub(crate) name: &'static str,
     pub(crate) bugs: Vec<&'static str>,
     pub(crate) protocol: &'static dyn Protocol,
-    pub(crate) harness: fn(&Scenario, Range<u64>) -> u64,
-    pub(crate) storms: fn(&str) -> Storms,
+    test: RunSearch,
+    /// `None` unless it is a store of registers.
+    clients: Option<RunSearch>,
+    harness: RunSearch,
+    moonpool: RunSearch,
+}
+
+type RunSearch = fn(Search<'_>);
+
+/// Who searches.
+#[derive(Clone, Copy, ValueEnum)]
+pub(crate) enum Way {
+    /// A `Test` with the workload.
+    Test,
+    /// A `Test` with clients as code.
+    Clients,
+    /// The hand-written test.
+    Harness,
+    Moonpool,
 }
 
 fn subject<N: Node<Workload: Workload>>(name: &'static str, bugs: &'static str) -> Subject {
@@ -41,14 +57,20 @@ fn subject<N: Node<Workload: Workload>>(name: &'static str, bugs: &'static str) 
         name,
         bugs: bugs.split_whitespace().collect(),
         protocol: of::<N>(),
-        harness: bugs::harness::count_failing_seeds::<N>,
-        storms: storms::<N>,
+        test: |search| search.test_workload::<N>(),
+        clients: None,
+        harness: |search| search.run_harness::<N>(),
+        moonpool: |search| search.run_moonpool::<N>(),
     }
+}
+
+fn store<N: Node<Workload = LinKv>>(name: &'static str, bugs: &'static str) -> Subject {
+    Subject { clients: Some(|search| search.test_clients::<N>()), ..subject::<N>(name, bugs) }
 }
 
 pub(crate) fn list_subjects() -> Vec<Subject> {
     vec![
-        subject::<Raft>(
+        store::<Raft>(
             "raft",
             "ForgetsVote CountsOldVotes VotesByLength AcksBeforeSync FollowsOldLeader SkipsTermCheck
              AlwaysTruncates CommitsOldTerms ReadsLocally KeepsCalls",
@@ -63,12 +85,12 @@ pub(crate) fn list_subjects() -> Vec<Subject> {
         subject::<Paxos>("paxos-5", "AcceptsWithoutPromise"),
         subject::<DeltaSet>("delta-set", "ClampsToBuffer AcksKnownEarly"),
         subject::<LogCounter>("log-counter", "KeepsGeneration RepairsListedLogs RetiresGenerations"),
-        subject::<Abd>("abd", "RetriesFromStart DefersIncarnation"),
+        store::<Abd>("abd", "RetriesFromStart DefersIncarnation"),
         subject::<Viewstamped>("viewstamped", "RestartsAsNormal JoinsByTruncating RepeatsStartView"),
         subject::<HintedFlood>("hinted-flood", "SkipsRepair"),
         subject::<PullSet>("pull-set", "MixesResponses TrimsResponse NeglectsPeers"),
         subject::<IdBlocks>("id-blocks", "MiscountsGrants RevivesClaim"),
-        subject::<Replica>("primary", "RepeatsRequest MiscountsQuorum MisranksCandidate AssumesRole"),
+        store::<Replica>("primary", "RepeatsRequest MiscountsQuorum MisranksCandidate AssumesRole"),
         subject::<ledger::Member>("ledger", "OldTermCommit LazyVote StaleAck"),
         subject::<LogStore>(
             "log-store",
@@ -97,6 +119,15 @@ pub(crate) fn list_protocols() -> Protocols {
 }
 
 impl Subject {
+    pub(crate) fn find_search(&self, way: Way) -> Option<RunSearch> {
+        match way {
+            Way::Test => Some(self.test),
+            Way::Clients => self.clients,
+            Way::Harness => Some(self.harness),
+            Way::Moonpool => Some(self.moonpool),
+        }
+    }
+
     /// Returns the text of its scenario, with a bug switched on.
     pub(crate) fn to_scenario_text(&self, bug: &str) -> crate::Result<String> {
         let path = format!("{}/scenarios/{}.json", env!("CARGO_MANIFEST_DIR"), self.name);

@@ -2,13 +2,11 @@
 //!
 //! Finds are taken as Poisson counts, and CPU times as exact.
 
-use serde::{Deserialize, Serialize};
-
 /// Half the width of a 95 % interval, in standard deviations.
 const HALF_WIDTH: f64 = 1.96;
 
-/// The failing seeds of a search, and its CPU time.
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+/// The finds of some searches, and their CPU time.
+#[derive(Clone, Copy, Default)]
 pub(super) struct Sample {
     pub(super) finds: u64,
     pub(super) seconds: f64,

@@ -28,9 +28,9 @@ fn a_gain_and_a_loss_by_the_same_factor_cancel_out() {
 }
 
 #[test]
-fn a_hunt_and_a_property_test_have_a_rate_for_a_frequent_bug() {
-    let options = "measure VotesByLength --columns hunt,test --seeds 15".split(' ');
+fn a_test_and_its_rivals_have_a_rate_for_a_frequent_bug() {
+    let options = "measure VotesByLength --searches 1 --seconds 600".split(' ');
     let output =
         CommandOutput::new(fixed_command(env!("CARGO_BIN_EXE_bugs")).args(options).output().unwrap());
-    assert!(output.stdout.contains("test / hunt: ") && !output.stdout.contains("| 0 ("), "{output:?}");
+    assert!(output.stdout.contains("moonpool / harness: ") && !output.stdout.contains("| 0 ("), "{output:?}");
 }
