@@ -54,6 +54,7 @@ mod nemeses;
 mod network;
 mod node_logs;
 mod node_states;
+mod orders;
 mod own_node;
 mod panic_hook;
 mod pictures;

@@ -54,7 +54,7 @@ const ALTERNATIVES: [(&str, &str); 26] = [
 ];
 
 /// Changes to `everything.json` for other protocols and workloads. A null removes the key.
-const OTHERS: [&str; 23] = [
+const OTHERS: [&str; 24] = [
     r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
          "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash"] },
          "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "strict_disk": true, "separate_changes": true,
@@ -149,6 +149,13 @@ const OTHERS: [&str; 23] = [
     r#"{ "protocol": { "heartbeat": { "period": "1s", "fanout": 3, "timeout": "10s", "phi": 8.0, "phi_for": "exponential" } }, "workload": { "membership": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn", "leaves": 1 } },
          "operations": null, "expect": { "falls": ">=0" } }"#,
     r#"{ "may_retire": true, "must_answer": false, "expect": { "digest": "0123456789abcdef", "digest_of_failure": true, "engine": 1 } }"#,
+    r#"{ "faults": null, "deviations": null, "nemesis": null, "anchors": null, "found": null, "order": [
+         { "id": 1, "do": { "request": 0 } }, { "id": 2, "do": { "sync": "n0" } }, { "id": 3, "do": { "pause": "n0" } },
+         { "id": 4, "do": { "deliver": { "from": "n1", "to": "n0", "type": "tell", "sent_in": 1, "after": 0 } } },
+         { "id": 5, "do": { "copy": { "from": "n1", "to": "n2" } } }, { "id": 6, "do": { "lose": { "from": "n1", "to": "n2" } } },
+         { "id": 7, "do": { "timer": { "node": "n0", "value": "Tick" } } },
+         { "id": 8, "do": { "crash": { "node": "n0", "after_syncs": 0 } } }, { "id": 9, "do": { "kill": { "node": "n1" } } },
+         { "id": 10, "do": { "skew": { "node": "n0", "ahead": "1s" } } }, { "id": 11, "do": { "run": "1s" } }] }"#,
     r#"{ "order_dependence": "fail" }"#,
     r#"{ "order_dependence": "warn" }"#,
     r#"{ "order_dependence": "ignore" }"#,

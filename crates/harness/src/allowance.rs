@@ -56,7 +56,7 @@ pub fn assert_positive(budget: Budget) {
 pub struct Allowance {
     budget: Budget,
     started_at: Instant,
-    /// The time that replaces a budget of seconds and its grace, in a search for further failures.
+    /// The time that replaces a budget of seconds and its grace, in a stage with a share of its own.
     part: Option<Duration>,
     /// Is set once something other than the budget is used up.
     is_cut_short: Option<&'static AtomicBool>,
@@ -82,14 +82,18 @@ impl Allowance {
     /// Begins the search for a further failure. It gets a tenth of the budget, but no more time than the test
     /// has taken so far.
     pub fn start_further(self) -> Allowance {
+        let (Budget::Cases(size) | Budget::Seconds(size)) = self.budget;
+        let tenth = self.start_part(FURTHER_SEARCH_DIVISOR, size / FURTHER_SEARCH_DIVISOR);
+        Allowance { part: tenth.part.map(|time| time.min(self.elapsed())), ..tenth }
+    }
+
+    /// Begins a stage that gets a budget of seconds divided by `divisor`, or else so many cases.
+    pub fn start_part(self, divisor: u32, case_count: u32) -> Allowance {
         let started_at = Instant::now();
         match self.budget {
-            Budget::Cases(count) => {
-                Allowance { budget: Budget::Cases(count / FURTHER_SEARCH_DIVISOR), started_at, ..self }
-            }
+            Budget::Cases(_) => Allowance { budget: Budget::Cases(case_count), started_at, ..self },
             Budget::Seconds(seconds) => {
-                let tenth = Duration::from_secs(seconds.into()) / FURTHER_SEARCH_DIVISOR;
-                Allowance { part: Some(tenth.min(self.elapsed())), started_at, ..self }
+                Allowance { part: Some(Duration::from_secs(seconds.into()) / divisor), started_at, ..self }
             }
         }
     }

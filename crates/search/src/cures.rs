@@ -8,6 +8,7 @@ use rumormill_engine::base::time::Span;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::traits::Wording;
 use rumormill_engine::sim::fault::FaultKind;
+use rumormill_engine::sim::order::Action;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_harness::panics::QuietThread;
@@ -86,9 +87,10 @@ impl Cure {
     /// Repeats a run with this cure. Returns `None` if that has nothing to do with the run.
     fn try_on(self, protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Option<Summary> {
         let cured = self.apply(scenario);
+        let has_other_faults = cured.faults != scenario.faults || cured.order != scenario.order;
         let is_relevant = match self {
-            Cure::SteadyClocks | Cure::RightClocks => cured.faults != scenario.faults,
-            Cure::NoPowerLoss => cured.faults != scenario.faults && summary.disk.lossy_crashes > 0,
+            Cure::SteadyClocks | Cure::RightClocks => has_other_faults,
+            Cure::NoPowerLoss => has_other_faults && summary.disk.lossy_crashes > 0,
             Cure::LongerSettling => summary.find_unsafe_problem().is_none(),
             Cure::LongerWarmup | Cure::LongerTimeout => true,
         };
@@ -105,11 +107,19 @@ impl Cure {
         let mut cured = scenario.clone();
         match self {
             Cure::SteadyClocks => cured = with_steady_clocks(scenario),
-            Cure::RightClocks => cured.faults.retain(|fault| !matches!(fault.fault, FaultKind::Skew(_))),
+            Cure::RightClocks => {
+                cured.faults.retain(|fault| !matches!(fault.fault, FaultKind::Skew(_)));
+                cured.order.retain(|step| !matches!(step.action, Action::Skew(_)));
+            }
             Cure::NoPowerLoss => {
                 for fault in &mut cured.faults {
                     if let FaultKind::Crash(nodes) = &fault.fault {
                         fault.fault = FaultKind::Kill(nodes.clone());
+                    }
+                }
+                for step in &mut cured.order {
+                    if let Action::Crash(restart) = step.action {
+                        step.action = Action::Kill(restart);
                     }
                 }
             }

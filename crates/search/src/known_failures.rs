@@ -7,10 +7,12 @@
 use std::collections::BTreeSet;
 
 use rumormill_engine::base::id::NodeSet;
+use rumormill_engine::base::time::Span;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::deviations::Deviation;
 use rumormill_engine::sim::fault::group::FaultGroup;
 use rumormill_engine::sim::fault::{Fault, FaultKind};
+use rumormill_engine::sim::order::{Action, OrderedStep};
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::ProblemKind;
 
@@ -19,12 +21,16 @@ use crate::judging::Summary;
 use crate::judging::summary::identify_failure;
 use crate::protocol::Protocol;
 use crate::reduction::{FailingRun, Reduction};
+use crate::shrink::times::{set_storm_end, storm_end};
 use crate::shrink::without_faults;
 use crate::unknown_runs::is_lost_to_wipes;
 
+/// The time between two steps of an order without late messages.
+const CALM_STEP: Span = Span::from_millis(50);
+
 /// What faults do to a system. Different classes need different defences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Harm {
+pub(crate) enum Harm {
     /// Messages are lost, late or duplicated.
     Messages,
     /// A node loses its memory, or even its disk.
@@ -35,18 +41,28 @@ enum Harm {
 
 impl Harm {
     /// Returns `None` for a fault that only changes the members, or runs an action.
-    fn of_fault(fault: &Fault) -> Option<Harm> {
+    fn of_fault(fault: &FaultKind) -> Option<Harm> {
         use FaultGroup::*;
-        if matches!(fault.fault, FaultKind::Join(_)) {
+        if matches!(fault, FaultKind::Join(_)) {
             return None;
         }
-        match FaultGroup::of(&fault.fault) {
+        match FaultGroup::of(fault) {
             Cut | Pause | BadLinks | Stall | Reset | Split | OneClient | Lookups | NewAddress
             | SilentDrop | LongOutage => Some(Harm::Messages),
             Crash | Kill | Wipe | Stop | KillChild => Some(Harm::Restart),
             WrongClock | ClockStep => Some(Harm::Clock),
             BadDisk | FullDisk => Some(Harm::Disk),
             Action => None,
+        }
+    }
+
+    /// Returns `None` for a request, and for a time without faults. Any message or timer may be late.
+    fn of_step(step: &OrderedStep) -> Option<Harm> {
+        match step.action {
+            Action::Request(_) | Action::Run(_) => None,
+            _ => {
+                Some(step.action.to_node_fault().and_then(|it| Harm::of_fault(&it)).unwrap_or(Harm::Messages))
+            }
         }
     }
 
@@ -64,7 +80,7 @@ impl Harm {
 pub struct KnownFailure {
     identity: String,
     /// The classes of the faults of its shrunk run.
-    needs: BTreeSet<Harm>,
+    pub(crate) needs: BTreeSet<Harm>,
     /// Whether it explains every run with its symptom.
     is_told_by_symptom: bool,
     /// The seed of the run that was found.
@@ -136,7 +152,12 @@ fn identify_symptom(scenario: &Scenario, summary: &Summary) -> Option<String> {
 /// Returns the classes of the faults of a failing run. A node that is down also misses messages, so restarts
 /// count as lost messages if the run also fails with cuts in their place. A panic must then be the same.
 fn list_needed_harms(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> BTreeSet<Harm> {
-    let mut harms: BTreeSet<Harm> = scenario.faults.iter().filter_map(Harm::of_fault).collect();
+    if !scenario.order.is_empty() {
+        return list_harms_of_order(protocol, scenario);
+    }
+
+    let mut harms: BTreeSet<Harm> =
+        scenario.faults.iter().filter_map(|it| Harm::of_fault(&it.fault)).collect();
     harms.extend(scenario.deviations.iter().map(Harm::of_deviation));
     if summary.counters.lost + summary.counters.duplicated > 0 {
         harms.insert(Harm::Messages);
@@ -158,15 +179,55 @@ fn list_needed_harms(protocol: &dyn Protocol, scenario: &Scenario, summary: &Sum
     harms
 }
 
+/// Returns the classes of the steps of an order. Its messages count only if it passes with punctual ones.
+fn list_harms_of_order(protocol: &dyn Protocol, scenario: &Scenario) -> BTreeSet<Harm> {
+    let mut harms: BTreeSet<Harm> = scenario.order.iter().filter_map(Harm::of_step).collect();
+    let punctual = without_harms(scenario, &BTreeSet::from([Harm::Messages]));
+    if protocol.run_without_digest(&punctual).verdict == Verdict::Fail {
+        harms.remove(&Harm::Messages);
+    } else {
+        harms.insert(Harm::Messages);
+    }
+    harms
+}
+
 /// Returns an explicit scenario without the faults of these classes.
 fn without_harms(scenario: &Scenario, harms: &BTreeSet<Harm>) -> Scenario {
     let mut rest = scenario.clone();
-    rest.faults.retain(|fault| Harm::of_fault(fault).is_none_or(|harm| !harms.contains(&harm)));
+    rest.faults.retain(|fault| Harm::of_fault(&fault.fault).is_none_or(|harm| !harms.contains(&harm)));
     rest.deviations.retain(|deviation| !harms.contains(&Harm::of_deviation(deviation)));
+    rest.order.retain(|step| Harm::of_step(step).is_none_or(|harm| !harms.contains(&harm)));
     if harms.contains(&Harm::Messages) {
         rest.network = without_faults(scenario).network;
+        add_calm_steps(&mut rest);
     }
     rest
+}
+
+/// Lets the cluster run between the steps of an order, which has lost those for its messages and timers.
+fn add_calm_steps(scenario: &mut Scenario) {
+    let Some(end) = storm_end(scenario) else { return };
+    let mut order = Vec::new();
+    let mut skews = Vec::new();
+    for step in scenario.order.drain(..) {
+        // A pause would let the sync end that such a restart interrupts.
+        let interrupts =
+            matches!(step.action, Action::Crash(it) | Action::Kill(it) if it.after_syncs.is_some());
+        if !interrupts {
+            order.push(OrderedStep { id: 0, action: Action::Run(CALM_STEP) });
+            // That has ended the skews.
+            order.extend_from_slice(&skews);
+        }
+        if matches!(step.action, Action::Skew(_)) {
+            skews.push(step.clone());
+        }
+        order.push(step);
+    }
+
+    if !order.is_empty() {
+        set_storm_end(scenario, end + Span::from_nanos(CALM_STEP.as_nanos() * order.len() as u64));
+    }
+    scenario.order = order;
 }
 
 /// Returns an explicit scenario in which nodes keep running, and only hear nothing while they were down.

@@ -20,6 +20,7 @@ pub mod judging;
 pub mod known_failures;
 pub mod lasting_outage;
 pub mod lookahead;
+pub mod ordered;
 pub mod outdated;
 pub mod passing_runs;
 pub mod plan;

@@ -12,7 +12,7 @@ use rumormill_harness::panics::QuietThread;
 use crate::explicit::with_fired_faults;
 use crate::judging::Summary;
 use crate::protocol::Protocol;
-use crate::shrink::without_faults;
+use crate::shrink::{has_faults, without_faults};
 use crate::views::add_views;
 
 /// A scenario that lists more requests than this probably fails without any one of them, so that is not
@@ -84,8 +84,7 @@ pub fn add_neighbours(
     let failing = with_fired_faults(scenario, summary);
     let failing = protocol.resolve(&failing).unwrap_or_else(|| failing.into_owned());
     let calm = Scenario { nemesis: None, ..without_faults(&failing) };
-    let has_faults =
-        !summary.faults.is_empty() || !failing.deviations.is_empty() || calm.network != failing.network;
+    let has_faults = !summary.faults.is_empty() || has_faults(&Scenario { faults: Vec::new(), ..failing });
     let shorter = without_last_cited(&calm, summary);
     let distinct_calm = if has_faults { Some(calm) } else { None };
 

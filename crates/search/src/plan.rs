@@ -22,9 +22,11 @@ use rumormill_engine::workload::forgiven::Forgiven;
 use crate::judging::Summary;
 use crate::judging::warnings::groups::Addition;
 use crate::lasting_outage::{LastingOutage, OutageChoice, Standstill, UnclaimedFailure};
+use crate::ordered::OrderedSearch;
 use crate::protocol::Protocol;
 use crate::protocol::options::RunOptions;
 use crate::unknown_runs::is_lost_to_wipes;
+use crate::walks::size::find_replaceable_events;
 use crate::walks::{ChosenWalk, FailingWalk, IdleCost, OpenSettings, WalkReach, Walks, list_replicas};
 
 pub mod deal;
@@ -46,6 +48,10 @@ use scenario_trials::ScenarioTrials;
 /// The share of the load in which failovers happen.
 pub const FAILOVER_SHARE: f64 = 0.88;
 
+/// A batch of ordered runs has one group for so many events of the walks that it replaces. With more groups,
+/// a budget of cases would take twice as long for nodes with clients.
+const EVENTS_PER_GROUP: u64 = 2_000;
+
 /// The cases of all seeds.
 pub struct Plan<'a> {
     protocol: &'a dyn Protocol,
@@ -53,6 +59,8 @@ pub struct Plan<'a> {
     mix: Mix,
     /// The number of nodes that some seeds have in place of the usual one.
     larger_count: Option<u32>,
+    /// What takes the place of some batches of walks, if the search has ordered runs.
+    ordered: Option<OrderedSearch>,
     /// The runs that have measured the nodes, if the search must count them.
     pub counted_trials: Vec<(Scenario, Summary)>,
 }
@@ -119,6 +127,20 @@ impl Case {
             has_tried_outage: false,
         }
     }
+
+    /// Returns the case that stands for a batch of short runs.
+    pub fn of_batch(chosen: ChosenWalk) -> Case {
+        let ChosenWalk { scenario, walk_count, fault_count, reach, forgiven, failing, summary } = chosen;
+        Case {
+            walk_count,
+            walk_fault_count: fault_count,
+            walk_reach: reach,
+            forgiven,
+            failing_walk: failing,
+            summary,
+            ..Case::new(Strategy::Walks, scenario)
+        }
+    }
 }
 
 impl Strategy {
@@ -145,6 +167,7 @@ impl<'a> Plan<'a> {
             mix: Mix::new(protocol, &scenarios),
             scenarios,
             larger_count: None,
+            ordered: None,
             counted_trials: Vec::new(),
         }
     }
@@ -152,6 +175,11 @@ impl<'a> Plan<'a> {
     /// Returns the plan in which some seeds have this number of nodes, if there is one.
     pub fn with_larger_count(self, larger_count: Option<u32>) -> Plan<'a> {
         Plan { larger_count, ..self }
+    }
+
+    /// Returns the plan in which some seeds make these ordered runs, if there are any.
+    pub fn with_ordered(self, ordered: Option<OrderedSearch>) -> Plan<'a> {
+        Plan { ordered, ..self }
     }
 
     /// Returns the scenario with the usual load.
@@ -168,7 +196,7 @@ impl<'a> Plan<'a> {
     pub fn draw(&self, seed: u64) -> Case {
         let (strategy, turn) = self.mix.turn_of(seed);
         let case = match strategy {
-            Strategy::Walks => self.draw_walks(turn),
+            Strategy::Walks => self.draw_ordered(turn).or_else(|| self.draw_walks(turn)),
             Strategy::Failovers => self.draw_failovers(seed),
             Strategy::LastingOutages => self.draw_lasting_outage(turn),
             Strategy::Nemesis if turn.in_cycle % 2 == 1 => None,
@@ -181,7 +209,7 @@ impl<'a> Plan<'a> {
     /// of the case, and one that fails takes its place.
     pub fn draw_with_focused_runs(&self, seed: u64) -> Case {
         let mut case = self.draw(seed);
-        if case.failing_walk.is_some() {
+        if case.summary.is_some() {
             return case;
         }
 
@@ -242,18 +270,18 @@ impl<'a> Plan<'a> {
     fn draw_walks(&self, turn: Turn) -> Option<Case> {
         let variant = self.draw_variant(turn.seed);
         let walks = self.scenarios.to_walks(&variant, turn.in_cycle)?;
-        let ChosenWalk { scenario, walk_count, fault_count, reach, forgiven, failing, summary } =
-            walks.search(self.protocol)?;
+        let chosen = walks.search(self.protocol)?;
         Some(Case {
-            drawn_count: scenario.faults.len() - variant.faults.len(),
-            walk_count,
-            walk_fault_count: fault_count,
-            walk_reach: reach,
-            forgiven,
-            failing_walk: failing,
-            summary,
-            ..Case::new(Strategy::Walks, scenario)
+            drawn_count: chosen.scenario.faults.len() - variant.faults.len(),
+            ..Case::of_batch(chosen)
         })
+    }
+
+    /// Makes a batch of ordered runs, if they have this turn of the walks.
+    fn draw_ordered(&self, turn: Turn) -> Option<Case> {
+        let ordered = self.ordered.as_ref()?;
+        let event_count = find_replaceable_events(turn.in_cycle, self.scenarios.idle_cost)?;
+        ordered.search(self.protocol, turn.seed, event_count / EVENTS_PER_GROUP).map(Case::of_batch)
     }
 
     fn draw_failovers(&self, seed: u64) -> Option<Case> {

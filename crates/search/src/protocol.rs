@@ -77,6 +77,11 @@ pub trait Subject: Send + Sync {
     /// share nothing with that.
     fn announce_comparison(&self, _scenario: &Scenario) {}
 
+    /// Returns whether its runs can have an [order](rumormill_engine::sim::order).
+    fn takes_order(&self) -> bool {
+        false
+    }
+
     /// Returns where its clients are, which decides what the steps of a request are.
     fn locate_clients(&self) -> Clients {
         Clients::Simulated

@@ -132,7 +132,8 @@ impl<'a> Reduction<'a> {
     /// keeps the times of the remaining faults and requests.
     pub fn shorten(&mut self, walk: Option<&FailingWalk>, limit: StageLimit<'_>) {
         // A bound was written for its whole load, so only the shrinker's rules for bounds may reduce its run.
-        if self.summary.verdict != Verdict::Fail {
+        // An order has no fixed times.
+        if self.summary.verdict != Verdict::Fail || !self.smallest.order.is_empty() {
             return;
         }
 

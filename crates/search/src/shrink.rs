@@ -33,6 +33,7 @@ mod guarantees;
 mod lists;
 pub(crate) mod load;
 mod naming;
+mod order;
 mod plan;
 pub mod position;
 pub mod rates;
@@ -416,7 +417,7 @@ fn first_failing(candidates: &[Scenario], fails: impl Fn(&Scenario) -> bool + Sy
     run_in_order(0..candidates.len(), &mut vec![(); candidates.len()], test, |flow| flow)
 }
 
-/// Returns the scenario without faults, deviations, message loss, duplicates and link overrides.
+/// Returns the scenario without faults, deviations, an order, message loss, duplicates and link overrides.
 ///
 /// If a candidate still fails in this version, its faults are not the cause.
 /// Removing nodes may have split its topology, for example.
@@ -427,7 +428,15 @@ pub fn without_faults(scenario: &Scenario) -> Scenario {
         links: Vec::new(),
         ..scenario.network.clone()
     };
-    Scenario { faults: Vec::new(), deviations: Vec::new(), network, ..scenario.clone() }
+    Scenario { network, nemesis: scenario.nemesis.clone(), ..scenario.without_faults() }
+}
+
+/// Returns whether [`without_faults`] changes the scenario.
+pub fn has_faults(scenario: &Scenario) -> bool {
+    !scenario.faults.is_empty()
+        || !scenario.deviations.is_empty()
+        || !scenario.order.is_empty()
+        || without_faults(scenario).network != scenario.network
 }
 
 /// Returns the scenario with the nodes that shrinking has removed.

@@ -31,11 +31,12 @@ impl UnknownCause {
     /// Returns why a run has no verdict. If the judge had too little, the run is repeated without faults.
     /// The scenario must list its faults and requests.
     pub fn find(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> UnknownCause {
-        if summary.faults.is_empty() || !has_too_little_to_judge(scenario, summary) {
+        let has_faults = !summary.faults.is_empty() || !scenario.order.is_empty();
+        if !has_faults || !has_too_little_to_judge(scenario, summary) {
             return UnknownCause::Other;
         }
 
-        let control = Scenario { faults: Vec::new(), deviations: Vec::new(), ..scenario.clone() };
+        let control = scenario.without_faults();
         match protocol.run_for(&control, &[]).verdict {
             Verdict::Pass => UnknownCause::Faults,
             Verdict::Fail | Verdict::Unknown => UnknownCause::Other,

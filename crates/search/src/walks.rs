@@ -36,7 +36,7 @@ pub(crate) mod cluster;
 mod habits;
 mod leader_change_plan;
 mod moves;
-mod omissions;
+pub(crate) mod omissions;
 mod race_plan;
 mod rarity;
 mod shortening;
@@ -214,14 +214,14 @@ pub struct ChosenWalk {
     /// The number of walks that the batch has made.
     pub walk_count: u64,
     /// The number of faults and late messages in them.
-    pub(super) fault_count: u64,
-    pub(super) reach: WalkReach,
+    pub fault_count: u64,
+    pub reach: WalkReach,
     /// What was forgiven in the other walks of the batch.
     pub forgiven: Forgiven,
     /// `None` unless a whole run of it has failed.
     pub failing: Option<FailingWalk>,
     /// The summary of that run.
-    pub(super) summary: Option<Summary>,
+    pub summary: Option<Summary>,
 }
 
 impl ChosenWalk {
@@ -229,6 +229,11 @@ impl ChosenWalk {
     fn new(scenario: Scenario, counts: BatchCounts, forgiven: Forgiven) -> ChosenWalk {
         let BatchCounts { walks: walk_count, faults: fault_count, reach, .. } = counts;
         ChosenWalk { scenario, walk_count, fault_count, reach, forgiven, failing: None, summary: None }
+    }
+
+    /// Returns one that has an order. It has a summary if it has failed.
+    pub(crate) fn of_order(scenario: Scenario, summary: Option<Summary>, counts: BatchCounts) -> ChosenWalk {
+        ChosenWalk { summary, ..ChosenWalk::new(scenario, counts, Forgiven::default()) }
     }
 }
 
@@ -246,10 +251,10 @@ pub struct WalkReach {
 
 /// The totals of a batch of walks so far.
 #[derive(Default)]
-struct BatchCounts {
-    walks: u64,
-    /// These include [`START_EVENTS`] for each walk, and the events of whole runs.
-    events: u64,
+pub(crate) struct BatchCounts {
+    pub(crate) walks: u64,
+    /// These include the start of each walk, and the events of whole runs.
+    pub(crate) events: u64,
     /// These include late messages.
     faults: u64,
     reach: WalkReach,
@@ -258,20 +263,31 @@ struct BatchCounts {
 impl BatchCounts {
     /// Adds a walk. Faults that its `roles` rule out have hit nothing.
     fn add(&mut self, walk: &Walk, screening: &Screening, roles: Option<&RoleLayout>) {
-        self.walks += 1;
+        let hits = walk.faults.iter().filter(|fault| roles.is_none_or(|roles| !is_ruled_out(fault, roles)));
+        let faults = hits.map(|fault| (Some(FaultGroup::with_length(fault)), 1));
+        let faults = faults.chain([(None, walk.deviations.len() as u64)]);
+        self.add_run(faults, walk.count_faults() as u64, walk.requests.len(), &screening.reached);
         self.events += START_EVENTS + screening.event_count;
-        self.faults += walk.count_faults() as u64;
-        self.reach.walks_with_faults += u64::from(walk.count_faults() > 0);
-        self.reach
-            .conditions
-            .extend(screening.reached.iter().filter(|(_, held)| *held).map(|(name, _)| name));
+    }
 
-        self.reach.request_count += walk.requests.len() as u64;
-        *self.reach.faults.entry(None).or_default() += walk.deviations.len() as u64;
-        for fault in walk.faults.iter().filter(|fault| roles.is_none_or(|roles| !is_ruled_out(fault, roles)))
-        {
-            *self.reach.faults.entry(Some(FaultGroup::with_length(fault))).or_default() += 1;
+    /// Adds a run with the numbers of its faults by group, and with its `sometimes` conditions.
+    /// `fault_count` also includes the faults that have hit nothing.
+    pub(crate) fn add_run(
+        &mut self,
+        faults: impl Iterator<Item = (Option<FaultGroup>, u64)>,
+        fault_count: u64,
+        request_count: usize,
+        reached: &[(&'static str, bool)],
+    ) {
+        for (group, count) in faults {
+            *self.reach.faults.entry(group).or_default() += count;
         }
+
+        self.walks += 1;
+        self.faults += fault_count;
+        self.reach.walks_with_faults += u64::from(fault_count > 0);
+        self.reach.conditions.extend(reached.iter().filter(|(_, has_held)| *has_held).map(|(name, _)| name));
+        self.reach.request_count += request_count as u64;
     }
 }
 

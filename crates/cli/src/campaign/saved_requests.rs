@@ -148,7 +148,7 @@ fn find_obsolete(subject: Subject, saved: &Scenario, sample: &Scenario) -> Index
     let mut unproven =
         UnprovenShapes { shapes: &list_all(saved) - &list_all(sample), sent: IndexMap::default() };
     if !unproven.shapes.is_empty() {
-        let calm = Scenario { faults: Vec::new(), nemesis: None, deviations: Vec::new(), ..saved.clone() };
+        let calm = saved.without_faults();
         subject.protocol.run(&calm, None, Some(&mut unproven));
     }
     unproven.shapes

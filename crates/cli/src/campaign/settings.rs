@@ -197,6 +197,7 @@ impl Settings {
         // These describe the file's own run, and say nothing about runs with other faults.
         document.remove_key("expect");
         document.remove_key("deviations");
+        document.remove_key("order");
         self.scenario_file = Some(document);
     }
 

@@ -209,6 +209,7 @@ pub(super) fn explore(
         .apply_to(protocols)?;
 
     let loaded = load_with_program(protocols, &args.run.scenario, &args.run.overrides)?;
+    loaded.reject_order("explore")?;
     if loaded.registry_entry.runs_own_nodes() {
         check_durable_to_explore(loaded.protocol(), &loaded.scenario).map_err(Failure::incomplete_node)?;
     }

@@ -405,10 +405,12 @@ impl Args {
         let file =
             self.file.as_ref().map(|name| load_with_program(protocols, name, &overrides)).transpose()?;
         if let Some(file) = &file
-            && !(file.scenario.expect.bounds.is_empty() && file.scenario.deviations.is_empty())
+            && !(file.scenario.expect.bounds.is_empty()
+                && file.scenario.deviations.is_empty()
+                && file.scenario.order.is_empty())
         {
             print_note(
-                "note: a hunt draws other faults than the scenario, so it ignores `expect` and any `deviations`; the workload still judges every run",
+                "note: a hunt draws other faults than the scenario, so it ignores `expect` and any `deviations` or `order`; the workload still judges every run",
             );
         }
 

@@ -215,6 +215,17 @@ impl LoadedScenario<'_> {
         Ok(())
     }
 
+    /// Returns an error if the scenario has an order, which the command with this name cannot vary.
+    pub(super) fn reject_order(&self, command: &str) -> Result<(), Failure> {
+        if self.scenario.order.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::usage(format!(
+            "`{command}` varies the times of a run, but this scenario fixes its steps with the key `order`; \
+             `run`, `view` and `shrink` take it"
+        )))
+    }
+
     /// Returns the scenario's file as a path that outputs must not overwrite.
     pub(super) fn reserved_file(&self) -> ReservedFile<'static> {
         ("the scenario", to_path(&self.arguments[0]))

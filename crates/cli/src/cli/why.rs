@@ -71,6 +71,7 @@ fn parse_positive(text: &str) -> Result<NonZeroU32, String> {
 pub(super) fn why(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
+    loaded.reject_order("why")?;
     check_conflicts(&[loaded.reserved_file()], &[args.html.to_output()])?;
     let jobs =
         args.jobs.map_or_else(rumormill_harness::thread_pool::core_count, |jobs| jobs.get().min(MAX_JOBS));

@@ -204,6 +204,8 @@ impl Scenario {
             profile: self.profile,
             faults: self.drawn_faults(storm_end.since(load_start)),
             deviations: self.deviations.clone(),
+            order: self.order.clone(),
+            is_lean: false,
             operations,
             workers: self.client_count(),
             when_busy,

@@ -110,6 +110,10 @@ impl FaultLog for JudgedFaults<'_> {
             Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
         };
         let mut periods: Vec<_> = self.scenario.deviations.iter().filter_map(to_period).collect();
+        // Any message of an order may be late.
+        if !self.scenario.order.is_empty() {
+            periods.push(Time::ZERO + self.scenario.warmup..self.history.storm_end);
+        }
 
         // A system file says itself which of its nodes the others can do without.
         if let Some(at) = self.history.sent_to_absent_at

@@ -24,6 +24,9 @@ pub fn renumber(file: &mut ScenarioFile, map: &dyn Fn(NodeId) -> NodeId) {
     for deviation in &mut scenario.deviations {
         renumber_deviation(deviation, map);
     }
+    for node in scenario.order.iter_mut().flat_map(|step| step.action.list_nodes_mut()) {
+        *node = map(*node);
+    }
     for anchor in file.anchors.iter_mut().flatten() {
         anchor.node = map(anchor.node);
     }

@@ -6,6 +6,8 @@ use crate::base::id::Members;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::LinkOverride;
+use crate::sim::network::Profile;
+use crate::sim::order::Action;
 use crate::workload::convergence;
 
 impl Scenario {
@@ -144,6 +146,31 @@ impl Scenario {
         for (index, deviation) in self.deviations.iter().enumerate() {
             if let Some((key, text)) = deviation.validation_error(&members) {
                 return error(&format!("deviations.{index}.{key}"), text);
+            }
+        }
+        self.find_error_in_order()
+    }
+
+    fn find_error_in_order(&self) -> Option<ScenarioError> {
+        let has_other_faults =
+            !self.faults.is_empty() || !self.deviations.is_empty() || self.nemesis.is_some();
+        if !self.order.is_empty() && (has_other_faults || self.profile != Profile::Ideal) {
+            let text = "its steps are all the faults of a run; remove it, or else `faults`, `deviations`, \
+                        `nemesis` and `profile`";
+            return error("order", text.to_owned());
+        }
+
+        let members = self.members();
+        let operation_count = self.operations.as_ref().map_or(0, Vec::len);
+        for (index, step) in self.order.iter().enumerate() {
+            let path = format!("order.{index}.do");
+            if let Some(node) = step.action.list_nodes().into_iter().find(|node| !members.contains(*node)) {
+                return error(&path, format!("there is no {node} in the cluster"));
+            }
+            if let Action::Request(operation) = step.action
+                && operation >= operation_count
+            {
+                return error(&path, format!("`operations` has no index {operation}; the first one is 0"));
             }
         }
         None

@@ -108,7 +108,7 @@ impl FaultSchedule {
 /// Returns whether a fault may hit a node: always if its role has no list of faults, and otherwise only if
 /// that list has its kind. Searches need not know this rule, because the shrinker removes the faults that hit
 /// nothing.
-fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
+pub(super) fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
         FaultKind::Kill(_) => allowed.kill,

@@ -70,7 +70,7 @@ pub struct DiskCounters {
 #[derive(Clone, Debug)]
 pub(super) struct Disks {
     keys: DomainKeys,
-    config: DiskConfig,
+    pub(super) config: DiskConfig,
     /// Active disk faults, oldest first. If several affect a node, the newest applies.
     active_faults: Vec<(FaultIndex, DiskFault)>,
     /// Nodes that are down because a fault made their sync fail.

@@ -12,9 +12,9 @@ use super::clock::Clocks;
 use super::disk::Disk;
 use super::disk::file_faults::excuse;
 use super::host::NodeState;
-use super::{Observer as _, Programs, Sim, TraceEvent};
+use super::{Observer as _, Programs, Setup, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};
-use crate::base::rng::{DomainKeys, OccurrenceCounter};
+use crate::base::rng::{DomainKeys, MayRepeat, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
@@ -38,9 +38,33 @@ pub(super) struct NodeEnvironment {
     pub(super) clocks: Clocks,
     /// The date at which ambient wall clocks begin, if the scenario sets one.
     pub(super) start_date: Option<Date>,
+    /// While an order is played, what seeds a handler in place of its time and its input.
+    pub(super) step_seed: Option<u64>,
 }
 
 impl NodeEnvironment {
+    pub(super) fn new<N: Node>(setup: &Setup<N>, start_date: Option<Date>) -> NodeEnvironment {
+        NodeEnvironment {
+            adjacency: match &setup.neighbours {
+                Some(neighbours) => Adjacency::clone(neighbours),
+                None => Adjacency::new(setup.topology, &setup.members),
+            },
+            members: setup.members.clone(),
+            value_sizes: setup.value_sizes,
+            keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
+            inputs: OccurrenceCounter::default(),
+            clocks: Clocks::default(),
+            start_date,
+            step_seed: None,
+        }
+    }
+
+    /// Counts the start of a node at time 0, as the simulator does.
+    pub(super) fn record_first_start(&mut self, id: NodeId) {
+        self.inputs.begin_batch(Time::ZERO, MayRepeat::No);
+        self.inputs.record((u64::from(id.0), Source::Start.to_seed_word()));
+    }
+
     /// Returns what a handler of the node `me` can read, for an input from `source`.
     #[inline(always)]
     pub(super) fn for_handler(
@@ -50,8 +74,12 @@ impl NodeEnvironment {
         source: Source,
         now: Time,
     ) -> HandlerEnv<'_> {
-        let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks, .. } = self;
-        let rng = RngScope { run: keys, incarnation, source, earlier: EarlierInputs::Lazy(inputs) };
+        let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks, step_seed, .. } = self;
+        let earlier = match step_seed {
+            Some(seed) => EarlierInputs::Ordered(*seed),
+            None => EarlierInputs::Lazy(inputs),
+        };
+        let rng = RngScope { run: keys, incarnation, source, earlier };
         let local_time = clocks.local_time(me, now);
         HandlerEnv { me, host_time: now, now: local_time, members, adjacency, value_sizes, rng }
     }

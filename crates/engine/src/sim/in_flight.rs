@@ -53,6 +53,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
 
     /// Reports each message that has not arrived at the end of the run, as a drop with the cause `UnderWay`.
     pub fn report_in_flight(&mut self) {
+        // An order that is cut short has left most of its messages behind, and none of them matters.
+        if self.env.step_seed.is_some() {
+            return;
+        }
+
         // The observer is taken out, because the messages borrow `self`.
         let Some(mut observer) = self.observer.take() else { return };
         for (envelope, message) in self.list_undelivered() {

@@ -22,7 +22,7 @@ use crate::base::time::Time;
 use crate::node::{ClusterState, EventOf, Invariants, Node, View, Violation};
 use crate::workload::EventCollector;
 
-mod outputs;
+pub(super) mod outputs;
 
 use outputs::Outputs;
 
@@ -179,7 +179,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     #[inline(never)]
     fn check_invariants(&mut self, changed: ChangedNodes) {
         if let Some(checks) = &mut self.invariant_checks {
-            checks.outputs.end_handler(&self.counters);
+            checks.outputs.end_handler(self.counters.sent + self.counters.answers);
         }
 
         let Some(checks) = &self.invariant_checks else { return };

@@ -82,12 +82,15 @@ pub enum EarlierInputs<'a> {
     /// The count is computed on demand, as few handlers need it, from a log of inputs that ends with the
     /// current one.
     Lazy(&'a mut OccurrenceCounter),
+    /// The input belongs to a step of an order. This word and the node are the whole seed, so the numbers
+    /// stay the same if other steps are removed.
+    Ordered(u64),
 }
 
 impl EarlierInputs<'_> {
     pub(super) fn count(&mut self) -> u64 {
         match self {
-            EarlierInputs::Known(count) => *count,
+            EarlierInputs::Known(count) | EarlierInputs::Ordered(count) => *count,
             EarlierInputs::Lazy(counter) => counter.count_earlier(),
         }
     }
@@ -119,6 +122,7 @@ impl HandlerEnv<'_> {
         let earlier = match &mut self.rng.earlier {
             EarlierInputs::Known(count) => EarlierInputs::Known(*count),
             EarlierInputs::Lazy(counter) => EarlierInputs::Lazy(counter),
+            EarlierInputs::Ordered(word) => EarlierInputs::Ordered(*word),
         };
         let RngScope { run, incarnation, source, .. } = self.rng;
         let HandlerEnv { me, host_time, now, members, adjacency, value_sizes, .. } = *self;
@@ -132,6 +136,10 @@ impl HandlerEnv<'_> {
     #[inline]
     pub(crate) fn stream(&mut self) -> Stream {
         let HandlerEnv { me, host_time, rng, .. } = self;
+        if let EarlierInputs::Ordered(word) = rng.earlier {
+            return rng.run.key_at(Time::ZERO).with(u64::from(me.0)).with(word).stream();
+        }
+
         let node_word = u64::from(me.0) << 32 | u64::from(rng.incarnation);
         let instant_key = rng.run.key_at(*host_time).with(node_word).with(host_time.as_nanos());
         instant_key.with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()

@@ -121,11 +121,8 @@ impl<N: Node<Workload: Workload>> SimBuilder<N> {
     fn to_idle_control(&self, scenario: &Scenario) -> IdleControl {
         let idle = Scenario {
             operations: Some(Vec::new()),
-            faults: Vec::new(),
-            nemesis: None,
-            deviations: Vec::new(),
             max_events: default_max_events(),
-            ..scenario.clone()
+            ..scenario.without_faults()
         };
         let status = Arc::clone(self.supervision.status());
         let subject = self.subject.clone();

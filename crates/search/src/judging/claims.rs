@@ -53,8 +53,9 @@ impl Claims {
     /// Returns those of one run.
     pub fn of_run(scenario: &Scenario, summary: &Summary) -> Claims {
         let mut requests = BTreeMap::new();
-        // A step may fail although it gets a response, so tests count steps themselves.
-        if !scenario.traits.has_steps {
+        // A step may fail although it gets a response, so tests count steps themselves. During an order, no
+        // request times out.
+        if !scenario.traits.has_steps && scenario.order.is_empty() {
             requests.extend(summary.stats.list_attempts().map(|(name, it)| (name.to_owned(), it)));
         }
 

@@ -147,8 +147,9 @@ pub fn fault_effects(summary: &Summary, scenario: &Scenario) -> Vec<FaultEffect>
 
 /// Returns whether the scenario asks for faults, and whether any of them took effect in this run.
 pub fn fault_coverage(summary: &Summary, scenario: &Scenario) -> FaultCoverage {
-    // A deviation that was not missed has taken effect.
+    // A deviation or a step that was not missed has taken effect.
     if summary.missed.len() < scenario.deviations.len()
+        || summary.missed_steps.len() < scenario.order.len()
         || fault_effects(summary, scenario).contains(&FaultEffect::TookEffect)
     {
         FaultCoverage::SomeTookEffect

@@ -115,6 +115,7 @@ pub fn to_idle_setup<N: Node>(setup: Setup<N>) -> Setup<N> {
         operations: Vec::new(),
         faults: Vec::new(),
         deviations: Vec::new(),
+        order: Vec::new(),
         reseed: None,
         storm_end: setup.load_start,
         end: setup.load_start,

@@ -163,6 +163,9 @@ pub struct Summary {
     pub aimed_hits: Vec<AimedHit>,
     /// Indices of the deviations that had no effect, because their message or input did not occur.
     pub missed: Vec<usize>,
+    /// The same for the ids of the steps of its order.
+    #[doc(hidden)]
+    pub missed_steps: Vec<u32>,
     /// End of the storm.
     pub storm_end: Time,
     /// End of the settling time, when the final reads begin.
@@ -633,6 +636,7 @@ impl WorkloadResult {
             untouched: Vec::new(),
             aimed_hits: Vec::new(),
             missed: Vec::new(),
+            missed_steps: Vec::new(),
             storm_end: Time::ZERO,
             settled: Time::ZERO,
             ended: Time::ZERO,
@@ -652,6 +656,21 @@ pub(crate) fn screen_history<W: Workload>(
         return Verdict::Fail;
     }
     W::verdict(config, history, collector, run_context)
+}
+
+/// Returns a history without the final reads before the entry `first`, which have come too soon.
+pub(crate) fn without_early_reads<Q: Clone, A: Clone>(
+    history: &[Entry<Q, A>],
+    first: usize,
+) -> Cow<'_, [Entry<Q, A>]> {
+    let mut history = Cow::Borrowed(history);
+    // Removing from the back keeps the remaining indices valid.
+    for index in (0..first).rev() {
+        if history[index].phase == Phase::Final {
+            history.to_mut().remove(index);
+        }
+    }
+    history
 }
 
 /// Returns whether an operation has succeeded, or was rejected with an error that tells the state.

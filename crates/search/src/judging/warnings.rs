@@ -146,6 +146,7 @@ impl fmt::Display for NemesisTiming {
 }
 
 /// A warning about the faults, the network or the results of a run. `Display` writes its message.
+/// Stored hunts have hashes of the positions of these variants, so add a new one at the end.
 enum Warning<'a> {
     IneffectiveFault { index: usize, name: &'static str, cause: NoEffectCause },
     ShortenedFault { index: usize, name: &'static str, written_end: Time, storm_end: Time },
@@ -158,6 +159,7 @@ enum Warning<'a> {
     NoRegion(NodeId),
     EndlessMessages(Idle),
     LimitedSetback { index: usize, at: Time },
+    MissedSteps { first_id: u32, count: usize },
 }
 
 impl WarningCause for Discriminant<Warning<'_>> {
@@ -189,6 +191,7 @@ impl Warning<'_> {
             | Warning::LimitedSetback { .. }
             | Warning::EndedBeforeFaults { .. }
             | Warning::MissedDeviation { .. }
+            | Warning::MissedSteps { .. }
             | Warning::NoRegion(_) => WarningKind::about(Faults, &variant),
         }
     }
@@ -240,6 +243,13 @@ impl fmt::Display for Warning<'_> {
                 write!(
                     f,
                     "deviations[{index}] had no effect: its message or input did not occur ({deviation})"
+                )
+            }
+            Warning::MissedSteps { first_id, count } => {
+                let steps = format_count(count as u64, "step");
+                write!(
+                    f,
+                    "{steps} of `order` had no input or no time left, first that with the id {first_id}"
                 )
             }
             Warning::FewResults { invoked, answered, noun, dropped } => {
@@ -346,6 +356,9 @@ impl Summary {
 
         // The first release had none of the following kinds.
         let count_before = warnings.len();
+        if let Some(&first_id) = self.missed_steps.first() {
+            warnings.push(Warning::MissedSteps { first_id, count: self.missed_steps.len() });
+        }
         if let Some(warning) = self.find_shortened_fault(scenario) {
             warnings.push(warning);
         }

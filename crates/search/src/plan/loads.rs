@@ -68,7 +68,7 @@ impl Load {
     }
 
     /// Gives its values to the open settings of a scenario.
-    pub(super) fn apply(self, scenario: &mut Scenario, open: OpenSettings) {
+    pub(crate) fn apply(self, scenario: &mut Scenario, open: OpenSettings) {
         if open.time_limit && storm_end(scenario).is_some() {
             set_storm_end(scenario, Time::ZERO + scenario.warmup + self.time_limit);
         }
@@ -87,8 +87,10 @@ pub fn choose_delay(interval: Span, time_limit: Span) -> Span {
 pub fn find_open_settings(document: &Document, scenario: &Scenario) -> OpenSettings {
     let is_open = |path: &str| document.root().find(path).is_none();
     let workload = &scenario.workload.name;
-    let has_listed_events =
-        scenario.operations.is_some() || !scenario.faults.is_empty() || !scenario.deviations.is_empty();
+    let has_listed_events = scenario.operations.is_some()
+        || !scenario.faults.is_empty()
+        || !scenario.deviations.is_empty()
+        || !scenario.order.is_empty();
     OpenSettings {
         rate: is_open(&format!("workload.{workload}.rate")),
         time_limit: is_open(&format!("workload.{workload}.time_limit")) && !has_listed_events,
@@ -214,6 +216,6 @@ pub(super) fn enlarge(mut scenario: Scenario, open: OpenSettings) -> Scenario {
     scenario
 }
 
-pub(super) fn find_time_limit(scenario: &Scenario) -> Option<Span> {
+pub fn find_time_limit(scenario: &Scenario) -> Option<Span> {
     Some(storm_end(scenario)?.since(Time::ZERO + scenario.warmup))
 }

@@ -42,6 +42,7 @@ impl ScenarioTrials<'_> {
             nemesis: None,
             faults: trial.outage.iter().map(|(_, fault)| fault.clone()).collect(),
             deviations: Vec::new(),
+            order: Vec::new(),
             // A lower limit was meant for the scenario's own length.
             max_events: given.max_events.max(default_max_events()),
             ..given.clone()

@@ -19,7 +19,7 @@ const STEADY_PERIOD: u64 = 5;
 const LARGER_PERIOD: u64 = 3;
 
 /// The keys that name nodes, and so need their number.
-const KEYS_WITH_NODES: [&str; 10] = [
+const KEYS_WITH_NODES: [&str; 11] = [
     "nodes",
     "edges",
     "names",
@@ -29,6 +29,7 @@ const KEYS_WITH_NODES: [&str; 10] = [
     "faults",
     "operations",
     "deviations",
+    "order",
     "network.links",
 ];
 

@@ -67,6 +67,9 @@ impl MissingDurable {
                 self.check_fault(&FaultKind::Crash(NodeSet::from_nodes([outage.node])))?;
             }
         }
+        for fault in scenario.order.iter().filter_map(|step| step.action.to_node_fault()) {
+            self.check_fault(&fault)?;
+        }
 
         let kinds = scenario.nemesis.as_ref().map_or_default(|nemesis| nemesis.kinds_to_mix());
         match kinds.into_iter().find(|kind| may_take_down(*kind)) {
@@ -116,7 +119,7 @@ pub(super) fn probe_nodes<N: Node<Workload: Workload>>(
     let probe = |node: NodeId| {
         let builder = subject.to_builder(scenario);
         let _names = builder.show_roles(scenario);
-        let idle = Scenario { operations: Some(Vec::new()), ..without_faults(scenario) };
+        let idle = Scenario { operations: Some(Vec::new()), ..scenario.without_faults() };
         builder.build_unchecked(&idle, subject.draw_setup(&idle)).0.probe_durable(node);
     };
 
@@ -147,14 +150,10 @@ fn probe_roles(
 
     // Only a run shows whether the node's own code, or the syncs of another role, ask for the state.
     if !all_missing.is_empty() {
-        let asked = detect_missing_durable(|| _ = protocol.run_for(&without_faults(scenario), &[]));
+        let asked = detect_missing_durable(|| _ = protocol.run_for(&scenario.without_faults(), &[]));
         for missing in &mut all_missing {
             missing.is_always_needed = asked == Some(missing.type_name);
         }
     }
     all_missing
-}
-
-fn without_faults(scenario: &Scenario) -> Scenario {
-    Scenario { faults: Vec::new(), deviations: Vec::new(), nemesis: None, ..scenario.clone() }
 }

@@ -4,6 +4,7 @@
 //! The setup that all reruns share is computed once.
 
 use std::ops::Range;
+use std::sync::{Arc, Mutex};
 
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::rng::Reseed;
@@ -12,6 +13,7 @@ use rumormill_engine::base::value::Value;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::roles::RoleMembers;
 use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::order::player::Record;
 use rumormill_engine::sim::{InjectionPoint, MultiObserver, Observer};
 use rumormill_engine::watch::durable_copies::{CounterReads, DurableCopies, IntactDisks};
 use rumormill_engine::workload::problem_kind::ProblemKind;
@@ -20,6 +22,7 @@ use rumormill_node::node::roles::layout::list_diskless_nodes;
 
 use super::Protocol;
 use crate::judging::Summary;
+use crate::ordered::host::ScreenedHost;
 use crate::walks::{Screening, Walker};
 
 /// A prepared scenario that can be rerun with different deviations (injected faults), or reseeded in mid-run.
@@ -47,6 +50,12 @@ pub trait RepeatedRuns {
     /// Lets a walker choose the faults and requests of a short run, and screens that.
     /// By default there are no walks.
     fn screen_walk(&mut self, _: &mut Walker<'_>) -> Option<Screening> {
+        None
+    }
+
+    /// Returns the host of an ordered run, whose steps will be in `record`. By default there is none.
+    #[doc(hidden)]
+    fn to_lean_host(&mut self, _record: &Arc<Mutex<Record>>) -> Option<Box<dyn ScreenedHost + '_>> {
         None
     }
 }

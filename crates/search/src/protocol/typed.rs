@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use rumormill_engine::base::rng::Reseed;
 use rumormill_engine::base::time::Time;
@@ -16,10 +16,12 @@ use rumormill_engine::scenario::regions::Regions;
 use rumormill_engine::scenario::source::LoadOf;
 use rumormill_engine::scenario::{Choice, ExplicitOperation, Scenario};
 use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::order::player::Record;
+use rumormill_engine::sim::order::takes_order;
 use rumormill_engine::sim::reactive::reactor::Reactor;
 use rumormill_engine::sim::reactive::{with_driver, with_reactor};
 use rumormill_engine::sim::script::driver::lock_driver;
-use rumormill_engine::sim::{InjectionPoint, Observer, SerializationCheck, Setup, ViewProbe};
+use rumormill_engine::sim::{InjectionPoint, Observer, SerializationCheck, Setup, Sim, ViewProbe};
 use rumormill_engine::watch::breakpoint::BreakpointObserver;
 use rumormill_engine::watch::log_sink::LogObserver;
 use rumormill_engine::watch::traffic::Traffic;
@@ -44,6 +46,8 @@ use crate::judging::figures::METRICS;
 use crate::judging::pipeline::{Need, Outcome};
 use crate::judging::recovery::HeldEvents;
 use crate::judging::simulated::{RunPlan, SimulatedCluster};
+use crate::ordered::host::{OrderedSetup, ScreenedHost};
+use crate::ordered::screening::follow_record;
 use crate::walks::cluster::WalkSetup;
 use crate::walks::{Screening, Walker};
 
@@ -80,6 +84,10 @@ impl<N: Node<Workload: Workload>> Subject for NodeSubject<N> {
         std::any::type_name::<N>()
     }
 
+    fn takes_order(&self) -> bool {
+        takes_order::<N>()
+    }
+
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
         N::Workload::keys(&operation.to_operation::<N::Workload>().request)
     }
@@ -98,6 +106,7 @@ impl<N: Node<Workload: Workload>> Subject for NodeSubject<N> {
             serialization_check: SerializationCheck::check_all(),
             snapshots: SnapshotCache::default(),
             walk_setup: None,
+            ordered_setup: None,
             builder,
             scenario,
         });
@@ -255,6 +264,7 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
     serialization_check: SerializationCheck,
     snapshots: SnapshotCache<N, CollectorOf<N>>,
     walk_setup: Option<WalkSetup<N>>,
+    ordered_setup: Option<OrderedSetup<N>>,
     builder: SimBuilder<N>,
 }
 
@@ -329,11 +339,25 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         Some(shared.screen(scenario, cluster, walker))
     }
 
+    fn to_lean_host(&mut self, record: &Arc<Mutex<Record>>) -> Option<Box<dyn ScreenedHost + '_>> {
+        if const { !Sim::<N>::TAKES_ORDER } {
+            return None;
+        }
+
+        let TypedRuns { scenario, setup, load, ordered_setup, builder, .. } = self;
+        let shared = ordered_setup.get_or_insert_with(|| {
+            follow_record(&builder.supervision, Box::new(builder.subject.clone()), Arc::clone(record));
+            OrderedSetup::new(scenario, setup.clone(), builder)
+        });
+        Some(shared.to_host(scenario, load, builder))
+    }
+
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         // Invariants and the count of bytes must see a run from its start, so such a run cannot resume from a
         // snapshot.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
-        if is_observed || N::Workload::LOAD_EXTENSION.is_some() || self.scenario.nodes > MAX_SNAPSHOT_NODES {
+        let is_scripted = N::Workload::LOAD_EXTENSION.is_some() || !self.scenario.order.is_empty();
+        if is_observed || is_scripted || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(SnapshotUnsupported);
         }
 

@@ -8,12 +8,14 @@
 //! A search discards only a run that fails. A pass counts, because its random numbers are as good as any.
 
 use std::ops::Range;
+use std::sync::{Arc, Mutex};
 
 use rumormill_engine::base::rng::Reseed;
 use rumormill_engine::base::time::Time;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::InjectionPoint;
 use rumormill_engine::sim::deviations::Deviation;
+use rumormill_engine::sim::order::player::Record;
 use rumormill_engine::sim::reactive::steering::Steering;
 use rumormill_engine::sim::script::driver::lock_driver;
 use rumormill_engine::workload::Verdict;
@@ -22,6 +24,7 @@ use super::options::{Additions, RunOptions};
 use super::{Judgement, RepeatedRuns, SnapshotUnsupported};
 use crate::judging::Summary;
 use crate::judging::warnings::{WarningKind, add_warnings, warn_of_differing_runs};
+use crate::ordered::host::ScreenedHost;
 use crate::walks::{Screening, Walker};
 
 /// Maximum number of discarded runs. Each one that differs from the last may reach a further static.
@@ -147,5 +150,9 @@ impl RepeatedRuns for WarmRuns<'_> {
     /// A whole run repeats each walk that looks wrong, so this needs no warm-up.
     fn screen_walk(&mut self, walker: &mut Walker<'_>) -> Option<Screening> {
         self.runs.screen_walk(walker)
+    }
+
+    fn to_lean_host(&mut self, record: &Arc<Mutex<Record>>) -> Option<Box<dyn ScreenedHost + '_>> {
+        self.runs.to_lean_host(record)
     }
 }

@@ -86,6 +86,10 @@ impl Subject for Wrapped<'_> {
         self.inner.announce_comparison(scenario);
     }
 
+    fn takes_order(&self) -> bool {
+        self.inner.takes_order()
+    }
+
     fn locate_clients(&self) -> Clients {
         self.inner.locate_clients()
     }

@@ -30,6 +30,7 @@ use crate::judging::Summary;
 use crate::judging::fault_effects::{FaultCoverage, fault_coverage};
 use crate::judging::summary::identify_failure;
 use crate::judging::warnings::{WarningKind, WarningTopic};
+use crate::ordered::variations::screen_variations;
 use crate::protocol::Protocol;
 use crate::shrink::rates::Effect;
 use crate::unknown_runs::is_too_small;
@@ -288,8 +289,31 @@ impl<'a> Search<'a> {
         self.is_stopped || self.events_left == 0
     }
 
+    /// Screens the variations of a saved order, until the search is over. The simulator repeats only those
+    /// that look wrong.
+    fn try_other_orders(&mut self, saved: &Scenario) {
+        if self.is_over() {
+            return;
+        }
+
+        screen_variations(self.protocol, saved, &mut |suspect| {
+            if let Some(suspect) = suspect {
+                self.count(&Trial::run(self.protocol, suspect));
+            } else {
+                self.run_count += 1;
+                let count = self.to_count();
+                self.is_stopped |= !(self.keep_going)(&self.best, count);
+            }
+            !self.is_over()
+        });
+    }
+
     /// Tries the variations of a saved run in stages, until the search is over.
     fn try_neighbours(&mut self, saved: Trial) {
+        if !saved.scenario.order.is_empty() {
+            return self.try_other_orders(&saved.scenario);
+        }
+
         self.try_longer_faults(&saved.scenario);
         if self.is_over() {
             return;

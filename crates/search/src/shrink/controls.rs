@@ -16,7 +16,7 @@ use super::reason::Symptom;
 use super::record::RunRecord;
 use super::solvable::Reference;
 use super::trials::{FaultFreeVerdicts, is_interrupted, key_of};
-use super::without_faults;
+use super::{has_faults, without_faults};
 use crate::judging::Summary;
 use crate::protocol::Protocol;
 use crate::protocol::repeated_runs::has_destroyed_data;
@@ -200,11 +200,4 @@ impl<'a> Controls<'a> {
         lock(&self.results).insert((control, key_of(scenario)), result);
         result
     }
-}
-
-/// Returns whether [`without_faults`] changes the scenario.
-pub(super) fn has_faults(scenario: &Scenario) -> bool {
-    !scenario.faults.is_empty()
-        || !scenario.deviations.is_empty()
-        || without_faults(scenario).network != scenario.network
 }

@@ -104,7 +104,7 @@ impl List {
 
 /// Removes the members at these positions, and switches to a full mesh if that splits the topology.
 /// Returns `None` if no node with clients is left, or if the mesh would add cycles to a tree.
-fn without_members(scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
+pub(super) fn without_members(scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
     let present: Vec<NodeId> = scenario.members().iter().collect();
     let remaining_count = present.len() - positions.len();
     if remaining_count == 0 {

@@ -20,8 +20,9 @@ use rumormill_harness::thread_pool::run_in_order;
 
 use super::aims::{Candidate, as_played};
 use super::clues::Clues;
-use super::controls::{Control, Controls, Subject, has_faults};
+use super::controls::{Control, Controls, Subject};
 use super::naming::{NamingPosition, Proposal, list_attempts};
+use super::order::OrderShrinker;
 use super::plan::Scope;
 use super::position::{SearchPosition, Stage};
 use super::rates::{HitRecorder, without_rates};
@@ -29,7 +30,7 @@ use super::reason::{Symptom, lost_after_wipes};
 use super::record::RunRecord;
 use super::solvable::Reference;
 use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted};
-use super::{End, Shrinker, request_count};
+use super::{End, Shrinker, has_faults, request_count};
 use crate::explicit::ExplicitScenario;
 use crate::judging::Summary;
 use crate::lookahead::{Lookahead, with_lookahead};
@@ -125,6 +126,28 @@ impl<'a> Search<'a> {
     /// # Errors
     /// If the run does not fail, or if the failure of the result cannot be repeated.
     pub fn run(
+        self,
+        failing: &ExplicitScenario,
+        summary: &Summary,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> Result<Shrunk, SearchError> {
+        if failing.scenario.order.is_empty() {
+            return self.run_timed(failing, summary, keep_going);
+        }
+
+        let OrderShrinker { smallest, candidate_count, end, .. } =
+            OrderShrinker::run(self.protocol, &failing.scenario, summary, keep_going);
+        let summary = self.protocol.run_without_digest(&smallest);
+        let run_indices = (0..request_count(&smallest)).collect();
+        let shrunk = ExplicitScenario { scenario: smallest, run_indices, record: RunRecord::default() };
+
+        // A search that may try no candidate only checks the result, and makes its timeline.
+        let checked = Search { start: None, ..self }.run_timed(&shrunk, &summary, &mut |_| false)?;
+        let position = if end == End::Stopped { checked.position } else { None };
+        Ok(Shrunk { end, position, candidate_count, ..checked })
+    }
+
+    fn run_timed(
         self,
         failing: &ExplicitScenario,
         summary: &Summary,

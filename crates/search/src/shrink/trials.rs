@@ -14,7 +14,7 @@ use rumormill_harness::thread_pool::{lock, run_in_order};
 
 use super::aims::Candidate;
 use super::clues::Clues;
-use super::controls::has_faults;
+use super::has_faults;
 use super::reason::{RunExtent, Symptom, lost_after_wipes};
 use super::solvable::{is_connected, is_tolerated};
 use super::{TINY_SCENARIO, step_count};

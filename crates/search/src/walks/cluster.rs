@@ -1,7 +1,6 @@
 //! The simulation of a walk, and the short settling with which the pipeline screens it.
 //! This module is compiled for each node type, so it chooses nothing.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
@@ -35,7 +34,7 @@ use crate::execution::build::to_run_context;
 use crate::judging::pipeline::{self, Need, Run, SettledCluster};
 use crate::judging::simulated::SimulatedCluster;
 use crate::judging::summary::{
-    has_result, list_nodes_without_clients, screen_history, without_final_answers,
+    has_result, list_nodes_without_clients, screen_history, without_early_reads, without_final_answers,
 };
 
 /// The time before the first final reads, in units. It grows by the factor for as long as they look wrong.
@@ -268,16 +267,8 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
             return Verdict::Fail;
         }
 
-        // The latest reads begin at `first_entry`. Final reads before it came too soon, so the judge must not
-        // see them. They are removed from the back, which keeps the remaining indices valid.
         let sim = &cluster.sim;
-        let mut history = Cow::Borrowed(sim.history());
-        for index in (0..self.first_entry).rev() {
-            if history[index].phase == Phase::Final {
-                history.to_mut().remove(index);
-            }
-        }
-
+        let history = without_early_reads(sim.history(), self.first_entry);
         let faults = cluster.judged_faults();
         let log = CitationLog::for_screening();
         let excused = &without_final_answers(self.stepped.shared.excused.clone(), &history);

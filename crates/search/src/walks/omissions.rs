@@ -26,7 +26,7 @@ impl Walks {
 }
 
 /// Returns the ways in which messages of a scenario with these kinds of faults may be late.
-pub(super) fn list_latenesses(scenario: &Scenario, kinds: &[NemesisKind]) -> &'static [Lateness] {
+pub(crate) fn list_latenesses(scenario: &Scenario, kinds: &[NemesisKind]) -> &'static [Lateness] {
     match find_late_omission(scenario, kinds) {
         Some((_, remaining)) => remaining,
         None => &[Lateness::Original, Lateness::Copy],

@@ -33,6 +33,9 @@ const COSTLY_CYCLE: [WalkSize; 20] = {
     cycle
 };
 
+/// The places in a [`CYCLE`] at which ordered runs may replace usual walks.
+const ORDERED_PLACES: [usize; 2] = [2, 6];
+
 /// The most requests in a unit of time if the rate is open: in loaded walks, and in others.
 const LOADED_REQUESTS_PER_UNIT: f64 = 400.0;
 const REQUESTS_PER_UNIT: f64 = 40.0;
@@ -135,6 +138,14 @@ impl WalkSize {
             set_key(scenario, &format!("time_limit={seconds}s"));
         }
     }
+}
+
+/// Returns the events of the batch with this number, if ordered runs may replace it. They reach nothing of
+/// what walks that wait or flood are for, so those keep their places.
+pub(crate) fn find_replaceable_events(number: u64, idle_cost: IdleCost) -> Option<u64> {
+    let place = number.checked_sub(SMALL_BATCH_COUNT)? as usize % CYCLE.len();
+    let size = WalkSize::of_batch(number, idle_cost);
+    (size == WalkSize::Usual && ORDERED_PLACES.contains(&place)).then(|| size.batch_events(idle_cost))
 }
 
 /// Returns the requests per second of a scenario, or `None` if it draws none at a fixed rate.

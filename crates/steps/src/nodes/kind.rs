@@ -71,6 +71,7 @@ impl NodeTest<'_> {
 
         let mut search = Search::new(&**protocol, scenario, open);
         search.determinism_check = Some(*ambient);
+        search.add_ordered_runs();
         if search.given.traits.has_steps {
             search.set_plan(to_plan(session, &search.given, open));
         }

@@ -104,6 +104,9 @@ impl WrittenKeys {
             "expect" => return self.check_expectations(),
             "seed" if !self.has_bounds() => "a test tries new seeds; to fix them, call `.seed(n)` on it",
             "names" | "absent" => "a test names its nodes, and has all of them; remove this key",
+            "order" => {
+                "only a saved failure has this key; remove it, or save the file with the test's failures"
+            }
             "system" | "tested_program" | "anchors" | "found" => "only a command uses this key; remove it",
             _ if calls.has_workload => return Ok(()),
             "settle" => "steps have no such deadline; call `.recovers_within(time)` on the nodes",

@@ -220,7 +220,7 @@ pub(super) fn to_plan(session: &NodeSession, given: &Scenario, open: OpenSetting
 
 /// Returns a scenario without faults.
 fn to_calm(session: &NodeSession, given: &Scenario) -> Scenario {
-    let mut calm = Scenario { nemesis: None, faults: Vec::new(), deviations: Vec::new(), ..given.clone() };
+    let mut calm = given.without_faults();
 
     // The network of a file counts as unreliable, so it would also excuse every unknown outcome.
     if session.file.has_key("network") {

@@ -19,7 +19,7 @@ use crate::session::remedy::Remedy;
 use crate::session::{Findings, Session};
 
 /// The settings of the protocol in a scenario. Those of the nodes come from the test, with their own type.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct RunSettings {
     /// The faults of the network that the test allowed when this run was made.
@@ -33,6 +33,9 @@ pub(super) struct RunSettings {
     /// The call that this run tries, before a report advises it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) remedy: Option<Remedy>,
+    /// Whether the run says nothing about how often steps succeed, because it may end before they do.
+    #[serde(skip)]
+    pub(super) is_uncounted: bool,
 }
 
 pub(super) struct NodeSession {

@@ -168,4 +168,13 @@ impl<N: Node> NodeSource<Machine<N>> for WithClients<N> {
     fn to_load(&self, scenario: &Scenario) -> Settings {
         Settings::of_run(scenario, self.0.session.clone())
     }
+
+    fn begin_run(&self, _: &Scenario, setup: &mut Setup<Machine<N>>) -> Invariants<Machine<N>> {
+        if setup.is_lean
+            && let (_, Link(Some(settings)), _) = &mut setup.config
+        {
+            Arc::make_mut(settings).is_uncounted = true;
+        }
+        Machine::invariants()
+    }
 }

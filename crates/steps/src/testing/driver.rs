@@ -187,12 +187,16 @@ pub(super) fn check_bounds<T: TestKind>(
     Err(TestError::Failures(vec![failure.report + &format_row("found", OWN_RUN)]).into())
 }
 
-/// Makes the first runs, and then searches for as long as the budget allows.
+/// Makes the ordered runs and the other first ones, and then searches for as long as the budget allows.
 pub fn search_runs<T: TestKind>(
     test: &T,
     search: &Search<'_>,
     allowance: Allowance,
 ) -> Result<SearchEnd, T::Error> {
+    let cycle = test.choose_cycle();
+    if let Some(failing) = search.run_ordered_stage(allowance, cycle) {
+        return Ok(SearchEnd::Fail(Box::new(failing)));
+    }
     if let Some(failing) = test.make_first_runs(search, allowance)? {
         return Ok(SearchEnd::Fail(Box::new(failing)));
     }
@@ -201,7 +205,7 @@ pub fn search_runs<T: TestKind>(
     if let Some(session) = test.session() {
         lock(&session.findings().counts).forget_steps();
     }
-    Ok(search.run(allowance, test.choose_cycle()))
+    Ok(search.run(allowance, cycle))
 }
 
 /// Returns why the runs so far prove nothing, although none has failed.
@@ -255,8 +259,9 @@ fn report_failures<T: TestKind>(
     let mut waived = Vec::from_iter(find_broken_promise(test));
     while known.len() < MAX_FAILURES {
         let _finished = FinishedReports::keep(&reports);
-        let further = test.go_on(search, &waived, |test, search| {
-            Some((report_further_failure(test, search, &known, allowance)?, find_broken_promise(test)))
+        let further = test.go_on(search, &waived, |test, further_search| {
+            let failing = find_further_failure(test, further_search, &known, search, allowance)?;
+            Some((examine(test, further_search, &failing, allowance).ok()?, find_broken_promise(test)))
         });
         let Some((failure, promise)) = further else { break };
 
@@ -288,20 +293,26 @@ impl Drop for FinishedReports {
     }
 }
 
-/// Searches with a part of the budget for a failure that no `known` one explains. An error ends only that
-/// search, because the test has already failed.
-fn report_further_failure<T: TestKind>(
+/// Searches for a failure that no `known` one explains, for at most as long as the `first` search has taken.
+/// An error ends only that search, because the test has already failed.
+fn find_further_failure<T: TestKind>(
     test: &T,
     search: &Search<'_>,
     known: &[KnownFailure],
+    first: &Search<'_>,
     allowance: Allowance,
-) -> Option<ReportedFailure> {
+) -> Option<FailingRun> {
     let _quiet = QuietThread::begin();
+    if let Some(group_count) = first.count_only_ordered_groups()
+        && !test.keeps_going()
+    {
+        return allowance.start_further().spend(|| search.search_further_orders(known, group_count))?;
+    }
+
     let part = if test.keeps_going() { allowance.start_again() } else { allowance.start_further() };
     let early = test.make_first_runs(search, part).ok()?;
     let early = early.and_then(|run| isolate_further_failure(search.protocol, known, run));
-    let failing = early.or_else(|| search.search_further(known, part, test.keeps_going()))?;
-    examine(test, search, &failing, allowance).ok()
+    early.or_else(|| search.search_further(known, part, test.keeps_going()))
 }
 
 /// Returns the promise that the latest run of a test has broken.

@@ -20,6 +20,7 @@ use rumormill_node::node::ambient::AmbientKind;
 use rumormill_search::determinism::check_scenario;
 use rumormill_search::judging::Summary;
 use rumormill_search::judging::warnings::groups::Addition;
+use rumormill_search::ordered::OrderedSearch;
 use rumormill_search::plan::omissions::omits_many_keys;
 use rumormill_search::plan::{Plan, Scenarios};
 use rumormill_search::protocol::Protocol;
@@ -30,6 +31,7 @@ use rumormill_search::walks::{OpenSettings, SMALL_BATCH_COUNT};
 use super::cluster::or_panic;
 
 mod further_failures;
+mod ordered_stage;
 pub(super) mod verdicts;
 
 use verdicts::{Cases, JudgedCase, StormVerdict};
@@ -82,6 +84,8 @@ pub struct Search<'a> {
     pub(super) has_many_keys: bool,
     /// What the advice after a difference depends on. `None` turns the check off.
     pub(crate) determinism_check: Option<AmbientKind>,
+    /// The ordered runs with which it begins, if it has any.
+    ordered: Option<OrderedSearch>,
     draw_further_run: Box<dyn Fn(u64) -> Option<Scenario> + Send + Sync + 'a>,
     plan: OnceLock<Plan<'a>>,
     pub(super) cases: Mutex<Cases>,
@@ -106,6 +110,7 @@ impl<'a> Search<'a> {
             bounded,
             has_many_keys,
             determinism_check: None,
+            ordered: None,
             draw_further_run: Box::new(|_| None),
             plan: OnceLock::new(),
             cases: Mutex::default(),
@@ -120,7 +125,9 @@ impl<'a> Search<'a> {
 
     /// Sets what the cases draw from, in place of measuring the nodes. Call it before they run.
     pub fn set_plan(&self, scenarios: Scenarios) {
-        self.plan.get_or_init(|| Plan::from_scenarios(self.protocol, scenarios));
+        self.plan.get_or_init(|| {
+            Plan::from_scenarios(self.protocol, scenarios).with_ordered(self.ordered.clone())
+        });
     }
 
     /// Returns the plan. Unless one is set, the first call measures the nodes.
@@ -128,7 +135,9 @@ impl<'a> Search<'a> {
         self.plan.get_or_init(|| {
             let _quiet = QuietThread::begin();
             let scenario = Scenario { expect: Expect::default(), ..self.given.clone() };
-            Plan::new(self.protocol, &scenario, self.open).with_larger_count(self.larger_count)
+            Plan::new(self.protocol, &scenario, self.open)
+                .with_larger_count(self.larger_count)
+                .with_ordered(self.ordered.clone())
         })
     }
 

@@ -21,6 +21,7 @@ fn a_key_that_cannot_work_is_refused_with_its_line() {
         (r#""timeout": "3s""#, "client.with_timeout"),
         (r#""topology": "line""#, "needs `sim.workload()`"),
         (r#""seed": 7"#, "`.seed(n)`"),
+        (r#""order": []"#, "only a saved failure"),
         (r#""expect": { "verdict": "fail" }"#, "only a pass"),
         (r#""warmup": "2s""#, "calls `warmup` with another value"),
         // The first client has the id that follows those of the nodes.

@@ -249,3 +249,22 @@ fn a_saved_failure_from_before_a_longer_warmup_no_longer_counts() {
         assert_fails(test.seed(1), &["do not converge", "`.seed(1)` makes the same runs"]);
     });
 }
+
+#[test]
+fn a_failure_of_the_first_stage_is_saved_as_an_order_that_passes_after_the_fix() {
+    let with_repair = |repair| {
+        move |sim: &mut Sim<Set>| {
+            sim.nodes(3, repair).converges(|node| node.elements.clone());
+            sim.workload();
+        }
+    };
+    capture_notes(|| {
+        assert_fails(new_test("ordered", with_repair(Repair::WithNextAddition)), &["converge"]);
+        let file = std::fs::read_dir("node-failures/ordered").unwrap().next().unwrap().unwrap();
+        let saved = std::fs::read_to_string(file.path()).unwrap();
+        assert!(saved.contains(r#""order""#), "{saved}");
+
+        assert_fails(Test::new("ordered", with_repair(Repair::WithNextAddition)), &["converge"]);
+        assert_eq!(check(Test::new("ordered", with_repair(Repair::Periodic)).seed(1), 1), None);
+    });
+}

@@ -423,8 +423,9 @@ fn describe_shrinking(before: &Scenario, after: &Scenario) -> String {
 }
 
 /// Returns the size of a scenario in which all random choices are written out, as (count, noun).
-fn count_parts(scenario: &Scenario) -> [(usize, &'static str); 3] {
+fn count_parts(scenario: &Scenario) -> [(usize, &'static str); 4] {
     [
+        (scenario.order.len(), "step"),
         (scenario.operations.as_ref().map_or(0, Vec::len), "request"),
         (scenario.faults.len() + scenario.deviations.len(), "fault"),
         (scenario.members().present_count() as usize, "node"),

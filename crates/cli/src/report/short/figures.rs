@@ -129,6 +129,9 @@ impl Report<'_> {
             facts.extend(faults.iter().map(describe));
         }
 
+        if let count @ 1.. = self.scenario.order.len() {
+            facts.push(format!("an order of {}", format_count(count as u64, "step")));
+        }
         if let count @ 1.. = self.scenario.deviations.len().saturating_sub(self.summary.missed.len()) {
             facts.push(format!("{} at a single message or input", format_count(count as u64, "fault")));
         }

@@ -53,6 +53,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
             responses: self.responses.clone(),
             clients,
             fault_injector: self.fault_injector.clone(),
+            order: self.order.clone(),
             late_messages: self.late_messages.clone(),
             send_queues: self.send_queues.clone(),
             adjusts_deliveries,

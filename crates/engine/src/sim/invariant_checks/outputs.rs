@@ -9,13 +9,12 @@ use rumormill_node::node::invariants::history::Exposure;
 
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::sim::Counters;
 
 /// The output of handlers whose timers have the type `T`.
 /// It compares counters, because a call for each message would slow down nodes without invariants.
 pub(in crate::sim) struct Outputs<T> {
     /// What the last finished handler may have shown.
-    pub(super) exposure: Exposure,
+    pub(in crate::sim) exposure: Exposure,
     /// The number of messages and responses that are no output of the current handler.
     earlier_count: u64,
     /// The syncs whose timers have not fired, oldest first.
@@ -34,11 +33,11 @@ struct BackgroundSync<T> {
 }
 
 impl<T: Eq> Outputs<T> {
-    pub(super) fn new() -> Outputs<T> {
+    pub(in crate::sim) fn new() -> Outputs<T> {
         Outputs { exposure: Exposure::default(), earlier_count: 0, syncs: Vec::new(), finished_sync: None }
     }
 
-    pub(super) fn exclude_message(&mut self) {
+    pub(in crate::sim) fn exclude_message(&mut self) {
         self.earlier_count += 1;
     }
 
@@ -59,13 +58,13 @@ impl<T: Eq> Outputs<T> {
         self.finished_sync.take_if(|sync| sync.period.start < invoked_at);
     }
 
-    pub(super) fn note_outage(&mut self, node: NodeId) {
+    pub(in crate::sim) fn note_outage(&mut self, node: NodeId) {
         self.syncs.retain(|sync| sync.node != node);
     }
 
     /// Updates `exposure` after a handler, or after the part of one that precedes a blocking sync.
-    pub(super) fn end_handler(&mut self, counters: &Counters) {
-        let count = counters.sent + counters.answers;
+    /// `count` is the number of all messages and responses so far.
+    pub(in crate::sim) fn end_handler(&mut self, count: u64) {
         let has_output = count > self.earlier_count;
         self.earlier_count = count;
 

@@ -13,6 +13,7 @@ use rumormill_engine::base::text::{printable, truncate_chars};
 use rumormill_engine::base::time::Time;
 use rumormill_engine::node::inspection::InspectedState;
 use rumormill_engine::sim::active_faults::{is_ruled_out, spare_roles};
+use rumormill_engine::sim::order::lean::UNCOUNTED_EVENTS;
 use rumormill_engine::sim::{Observer, TraceEvent};
 use rumormill_engine::watch::descriptions::describe_payload;
 use rumormill_harness::handler_status::{HandlerCall, InputKind};
@@ -175,11 +176,17 @@ impl Observer for InputFinder {
             self.requests.insert(operation, describe_payload(request, MAX_CHARS));
         }
 
-        // The call is identified by the number of events up to it.
+        // The call is identified by the number of events up to it, or else by its time and its input.
         if !event.is_annotation() {
             self.events += 1;
         }
-        if self.events == self.call.events {
+        let is_call = match self.call.events {
+            UNCOUNTED_EVENTS => {
+                now > self.call.at || (now == self.call.at && self.describe_event(event).is_some())
+            }
+            count => self.events == count,
+        };
+        if is_call {
             // At another time, the repetition has diverged from the run.
             let mut diagram = None;
             if now == self.call.at {

@@ -27,6 +27,7 @@ pub(in crate::nodes) struct Run<N: Node> {
     pub(super) progress: Progress,
     /// Whether the network is that of a scenario file, which may lose or delay a message at any time.
     pub(super) has_unreliable_network: bool,
+    is_uncounted: bool,
     /// The cluster that the nodes see, which has no clients.
     pub(super) nodes: Members,
     adjacency: Adjacency,
@@ -62,6 +63,7 @@ impl<N: Node> Run<N> {
         let duties = list_duties(&sim, members, &nodes);
         Run {
             has_unreliable_network: session.file.has_key("network") && !settings.is_calm,
+            is_uncounted: settings.is_uncounted,
             session,
             sim,
             progress: Progress::new(duties),
@@ -164,6 +166,10 @@ fn list_duties<N: Node>(sim: &Sim<N>, members: &Members, nodes: &Members) -> Vec
 
 impl<N: Node> Drop for Run<N> {
     fn drop(&mut self) {
+        if self.is_uncounted {
+            return;
+        }
+
         let mut counts = self.progress.counts.borrow_mut();
         counts.requests.extend(self.sim.mailbox.attempts.take().into_values());
         lock(&self.session.findings.counts).add_run(&counts);

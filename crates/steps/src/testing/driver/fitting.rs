@@ -5,12 +5,14 @@ use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::renumbering::renumber;
 use rumormill_engine::sim::active_faults::is_ruled_out;
 use rumormill_engine::sim::deviations::Deviation;
-use rumormill_engine::sim::fault::{FaultKind, Group, Partition};
+use rumormill_engine::sim::fault::{Fault as TimedFault, FaultKind, Group, Partition};
+use rumormill_engine::sim::order::Action;
 use rumormill_node::base::id::NodeSet;
 use rumormill_node::node::roles::layout::RoleLayout;
-use rumormill_node::time::Span;
+use rumormill_node::time::{Span, Time};
 use rumormill_node::{Members, NodeId};
 use rumormill_search::Protocol;
+use rumormill_search::plan::loads::find_time_limit;
 use serde::Deserialize;
 
 use crate::fault::FaultSet as _;
@@ -169,9 +171,10 @@ pub(super) fn judge_ruled_out_fault(
 ) -> Outcome {
     let Some(roles) = protocol.role_layout(&saved.protocol) else { return outcome };
     let of_deviations = saved.deviations.iter().filter_map(|deviation| Some(deviation.to_node_fault()?.1));
-    let ruled_out =
-        saved.faults.iter().cloned().chain(of_deviations).find(|fault| is_ruled_out(fault, &roles));
-    let Some(fault) = ruled_out else { return outcome };
+    let of_steps = saved.order.iter().filter_map(|step| step.action.to_node_fault());
+    let of_steps = of_steps.map(|fault| TimedFault { at: Time::ZERO, lasts: None, fault });
+    let mut faults = saved.faults.iter().cloned().chain(of_deviations).chain(of_steps);
+    let Some(fault) = faults.find(|fault| is_ruled_out(fault, &roles)) else { return outcome };
 
     let reason = describe_forbidden(fault.fault.name());
     match outcome {
@@ -220,16 +223,31 @@ fn needs_fault(saved: &Scenario, kind: NetworkFault, outline: &Outline) -> bool 
     // Both a partition and a slow link make a packet late.
     let allows_delays =
         [NetworkFault::Partition, NetworkFault::Slow].iter().any(|it| outline.faults.contains(it));
-    let has_forbidden_delay =
-        !allows_delays && saved.deviations.iter().any(|it| matches!(it, Deviation::Delay(_)));
+    let has_delay =
+        !saved.order.is_empty() || saved.deviations.iter().any(|it| matches!(it, Deviation::Delay(_)));
+    let has_forbidden_delay = !allows_delays && has_delay;
+
+    // Both a partition and a flaky link lose the message of a step.
+    let has_step = |is_of_kind: fn(&Action) -> bool| saved.order.iter().any(|it| is_of_kind(&it.action));
+    let allows_loss =
+        [NetworkFault::Partition, NetworkFault::Flaky].iter().any(|it| outline.faults.contains(it));
+    let has_forbidden_loss = !allows_loss && has_step(|it| matches!(it, Action::Lose(_)));
 
     match kind {
         NetworkFault::Partition => {
-            has_forbidden_delay || has_fault(|it| matches!(it, Partition(_) | Cut { .. } | Hold { .. }))
+            has_forbidden_delay
+                || has_forbidden_loss
+                || has_fault(|it| matches!(it, Partition(_) | Cut { .. } | Hold { .. }))
         }
-        NetworkFault::LongOutage => saved.faults.iter().any(|fault| fault.lasts > Some(LONGEST_SHORT_OUTAGE)),
+        NetworkFault::LongOutage => {
+            let order_length = if saved.order.is_empty() { None } else { find_time_limit(saved) };
+            let mut lengths = saved.faults.iter().map(|fault| fault.lasts).chain([order_length]);
+            lengths.any(|length| length > Some(LONGEST_SHORT_OUTAGE))
+        }
         NetworkFault::Flaky => {
-            has_fault(|it| matches!(it, Link(link) if link.loss.is_some() || link.duplicate.is_some()))
+            has_forbidden_loss
+                || has_step(|it| matches!(it, Action::Copy(_)))
+                || has_fault(|it| matches!(it, Link(link) if link.loss.is_some() || link.duplicate.is_some()))
                 || saved
                     .deviations
                     .iter()

@@ -22,7 +22,7 @@ use rumormill_search::tally::{CountedRun, Tally};
 use rumormill_search::unknown_runs::{
     UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small, lacks_drawn_faults,
 };
-use rumormill_search::walks::FailingWalk;
+use rumormill_search::walks::{ChosenWalk, FailingWalk};
 
 use crate::testing::notes::{describe_caveats, reword_for_test};
 use crate::testing::totals::RunTotals;
@@ -235,6 +235,8 @@ pub(crate) struct Cases {
     /// The part of the tally that the search has drawn. The rule for verdicts applies to it.
     drawn: UnknownCount,
     pub(crate) walk_count: u64,
+    /// The number of groups of ordered runs before the first case.
+    pub(crate) ordered_group_count: u64,
     fault_count: u64,
     /// The number of runs with a fault in the cases that the search has drawn.
     runs_with_faults: u64,
@@ -307,6 +309,17 @@ impl Cases {
     pub(crate) fn add_further_run(&mut self, case: &JudgedCase) {
         self.walk_count += 1;
         self.add_totals(case);
+    }
+
+    /// Counts a group of ordered runs that is no case. Returns its run that has failed, if any.
+    pub(crate) fn add_ordered_group(&mut self, group: ChosenWalk) -> Option<FailingRun> {
+        let mut totals = RunTotals::default();
+        totals.add_walks(group.reach);
+        self.totals.add(&totals);
+        self.ordered_group_count += 1;
+        self.walk_count += group.walk_count;
+        self.fault_count += group.fault_count;
+        Some(FailingRun::new(group.scenario, group.summary?))
     }
 
     fn add_totals(&mut self, case: &JudgedCase) {
