@@ -32,8 +32,9 @@ const WORKSPACES: &[&str] = &[
 const WRAPPERS: [&str; 4] =
     ["benches/trials", "examples/libraries", "crates/tokio/examples", "xtask/shared-features"];
 
-/// The latest commit whose [`WRAPPERS`] have passed this stage. Raise it when changed ones have passed, too.
-const LINTED_COMMIT: &str = "561337967";
+/// The checksum of the [`WRAPPERS`] that have last passed this stage, which prints a new one to write here.
+/// Unlike a commit, it also works in a clone without history.
+const LINTED_CHECKSUM: &str = "2421817154 758264";
 
 /// The only workspace that needs another flag. It shares no build with the others.
 const MADSIM: &str = "benches/trials/three-simulators/madsim";
@@ -68,13 +69,14 @@ pub(super) fn check_workspaces() -> Outcome {
         check_format(workspace)?;
     }
 
-    let lints_wrappers = is_thorough() || has_new_wrappers();
-    let mut times = String::new();
+    let checksum = hash_wrappers()?;
+    let lints_wrappers = is_thorough() || checksum != LINTED_CHECKSUM;
+    let mut times = format!("checksum of the wrappers: {checksum}\n");
     for workspace in WORKSPACES {
         let mut packages = list_members(workspace)?;
         packages.retain(|package| lints_wrappers || !package.is_wrapper());
         if packages.is_empty() {
-            times += &format!("{workspace}: unchanged since {LINTED_COMMIT}\n");
+            times += &format!("{workspace}: unchanged\n");
             continue;
         }
 
@@ -85,11 +87,11 @@ pub(super) fn check_workspaces() -> Outcome {
     Ok(times)
 }
 
-/// Returns whether the code or a manifest of a wrapper has changed since it was linted, or git cannot tell.
-fn has_new_wrappers() -> bool {
-    let changes = ["-c", "safe.directory=*", "diff", "--name-only", LINTED_COMMIT, "--"];
+/// Returns the checksum of the code and the manifests of all wrappers.
+fn hash_wrappers() -> Outcome {
+    let script = r#"git -c safe.directory="*" ls-files -z -- "$@" | xargs -0 cat | cksum"#;
     let patterns = WRAPPERS.map(|folder| [format!("{folder}/*.rs"), format!("{folder}/*Cargo.toml")]);
-    output(command("git").args(changes).args(patterns.as_flattened())).map_or(true, |names| !names.is_empty())
+    Ok(output(command("sh").args(["-c", script, "sh"]).args(patterns.as_flattened()))?.trim().to_owned())
 }
 
 /// Fails if there are too many workspaces, or if one of these manifests belongs to none of them.
