@@ -177,7 +177,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> SimulatedHost<'_, '
         immediate
     }
 
-    /// Removes the timers that are no longer set, and marks the syncs for which nodes wait.
+    /// Removes cancelled timers from `pending`, and marks which of its syncs block their node.
     fn update_waits(&mut self, pending: &mut Pending) {
         let Sim { hosts, alarms, .. } = &mut *self.sim;
         pending.timers.retain(|pending| {
