@@ -32,7 +32,7 @@ def count_lines(source: Path, test: str) -> int:
     """Counts the lines that a test needs apart from the library's calls, without comments and imports."""
     text = source.read_text().split("// The library's calls.")[0]
     if test == "plain_proptest":
-        text += (HERE / "held-out/src/lib.rs").read_text()
+        text += (HERE / "by-title/src/plain.rs").read_text()
     others = [f"fn {other}()" for other in TESTS if other != test]
     paragraphs = [part for part in text.split("\n\n") if not any(other in part for other in others)]
     return sum(not re.match(r"\s*(//|use |$)", line) for line in "\n".join(paragraphs).splitlines())
@@ -108,7 +108,7 @@ def measure(source: Path, executable: str, test: str, seed_count: int, reports: 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("sources", nargs="+", type=Path, help="files such as tuning/tests/negentropy.rs")
+    parser.add_argument("sources", nargs="+", type=Path, help="files such as by-title/tests/yrs_move.rs")
     parser.add_argument("--seeds", type=int, default=10)
     parser.add_argument("--reports", type=Path, default=HERE / "target/reports", help="a folder for the reports")
     arguments = parser.parse_args()

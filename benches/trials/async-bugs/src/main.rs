@@ -13,7 +13,6 @@ mod detached_task;
 mod half_open;
 mod lost_wakeup;
 mod refill_race;
-mod segment_store;
 mod stale_reply;
 mod truncated_transfer;
 
@@ -37,7 +36,6 @@ fn main() -> ExitCode {
             .and::<Async<half_open::Feed>>("half-open")
             .and::<Async<lost_wakeup::Outbox>>("lost-wakeup")
             .and::<Async<refill_race::Allocator>>("refill-race")
-            .and::<Async<segment_store::Store>>("segment-store")
             .and::<Async<stale_reply::Proxy>>("stale-reply")
             .and::<Async<truncated_transfer::Registry>>("truncated-transfer"),
     )
