@@ -10,15 +10,7 @@ use support::{find_usage_error, skip_without};
 const UNRUNNABLE_COMMANDS: [&str; 3] = ["cargo install ", "maelstrom ", "RUMORMILL_REPLAY=FILE"];
 
 fn all_pages() -> Vec<String> {
-    let others = [
-        "ARCHITECTURE",
-        "CHANGELOG",
-        "CHANGING",
-        "CONTRIBUTING",
-        "SECURITY",
-        "examples/contrib/README",
-        "examples/README",
-    ];
+    let others = ["ARCHITECTURE", "CHANGELOG", "CHANGING", "CONTRIBUTING", "SECURITY", "examples/README"];
     let pages = [manual_pages(), list_pages("xtask/results")].concat();
     pages.into_iter().chain(others.map(|name| format!("{name}.md"))).collect()
 }

@@ -3,7 +3,7 @@
 //!
 //! A node forwards each new value to its mesh, a few of its neighbours. At each heartbeat it announces recent
 //! values to other neighbours, which request those that they lack. All nodes are honest, so there are no peer
-//! scores. `docs/guides/gossipsub.md` has the settings and the limits.
+//! scores. `examples/gossipsub.md` has the settings and the limits.
 //!
 //! | on | a node |
 //! |---|---|

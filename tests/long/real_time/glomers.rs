@@ -1,4 +1,4 @@
-//! The commands with which the guide solves the challenges of Gossip Glomers, with less time, load and nodes.
+//! The commands with which the examples solve Gossip Glomers, with less time, load and nodes.
 
 use support::manual::read;
 use support::skip_without;
@@ -8,7 +8,7 @@ use crate::commands::assert_test_passes;
 /// Returns the options of each challenge on the page.
 fn list_challenges() -> Vec<String> {
     let mut challenges = Vec::new();
-    for line in read("docs/guides/glomers.md").lines() {
+    for line in read("examples/glomers/README.md").lines() {
         let Some(options) = line.trim().strip_prefix("rumormill test ") else { continue };
         if !options.contains("--bin examples/glomers/") || options.contains("--seeds") {
             continue;

@@ -106,7 +106,7 @@ for line in sys.stdin:
     }
 }
 
-/// The twenty solutions that docs/guides/fanout-exercises.md mentions.
+/// The twenty solutions that examples/fanout-exercises.md mentions.
 #[test]
 fn solutions_written_from_the_texts_get_their_verdicts() {
     if skip_without(&["python3", TRACING]) {

@@ -11,7 +11,7 @@ use super::{Generated, PUBLISHED_FIGURES, Scale};
 const INTRODUCTION: &str = "\
 ## GossipSub
 
-The figures under \"here\" are simulated with [`gossipsub`](../../docs/guides/gossipsub.md): the mean over the seeds, with the standard
+The figures under \"here\" are simulated with [`gossipsub`](../../examples/gossipsub.md): the mean over the seeds, with the standard
 deviation between them. Each seed has its own graph. The tolerances were set before the measurement. A *copy* is a message
 that carries a value. `xtask/src/pages/gossipsub/experiments.rs` has the scenarios.
 ";

@@ -229,7 +229,7 @@ fn spread(scale: Scale, page: &mut String) {
 pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = String::from(
         "## Failure detectors\n\n\
-         [Membership](../../docs/guides/membership.md) explains the protocols.\n\n\
+         [Membership](../../examples/membership.md) explains the protocols.\n\n\
          Sources: Das, Gupta and Motivala, \"SWIM\" (2002); Dadgar, Phillips and Currey, \"Lifeguard\" (2017); Hayashibara et al., \"The φ accrual \
          failure detector\" (2004); the wiki of ScaleCube.\n\n\
          We have compared only the figures below. The sources also measure other sizes of groups, how \

@@ -86,7 +86,7 @@ fn describe_round_trips(scenario: &Scenario) -> Option<String> {
     Some(join_facts(measured.into_iter().chain(describe_estimates(scenario)))).filter(|text| !text.is_empty())
 }
 
-/// Says which round trips are estimated, and how wrong they may be. docs/guides/networks.md has the source of
+/// Says which round trips are estimated, and how wrong they may be. examples/networks.md has the source of
 /// the factors.
 pub(crate) fn describe_estimates(scenario: &Scenario) -> Option<String> {
     let range = format_range(&scenario.regions.as_ref()?.estimates())?;
