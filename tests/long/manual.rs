@@ -22,9 +22,8 @@ macro_rules! pages {
 
 pages! {
     concepts: runs, virtual_time;
-    guides: any_language, checks, choosing, clients, experiments, explore, failures, histories, hunting,
-        installing, known_failures, logs, lost_nodes, rare_paths, running_a_node, scenarios, seeing,
-        troubleshooting;
+    guides: any_language, choosing, clients, experiments, explore, failures, histories, hunting, installing,
+        logs, lost_nodes, rare_paths, running_a_node, scenarios, seeing, servers, troubleshooting;
     reference: commands, fanout, formats, scenarios, system_file;
     tutorials: maelstrom, service;
 }

@@ -1,6 +1,10 @@
 //! The faults of a control: a run that shows whether a failure needs some kinds of faults.
 //!
 //! A crash is a kill that also cuts the power. So the two are told apart by turning crashes into kills.
+//!
+//! That applies only if the hunt uses kills. A kill erases memory, but keeps unsynced writes. So a server
+//! that only lacks a sync passes the control, and its failure needs a crash. A server that keeps its data
+//! only in memory fails again, so an entry with `needs = ["crash"]` does not accept its failure.
 
 use std::collections::BTreeSet;
 
