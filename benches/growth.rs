@@ -1,5 +1,5 @@
 //! Runs the program on inputs of size 1 and size 10, and prints CPU time, peak memory and their ratios: the
-//! table from which docs/measurements/speed.md quotes.
+//! table from which benches/README.md quotes.
 //!
 //! `cargo bench --bench growth [tiny] [ROW...]`. With `tiny`, each input is small and runs once, which only
 //! shows that the benchmark works. It reads `/proc`, so it needs Linux. For the row `connections`, this

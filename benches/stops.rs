@@ -1,5 +1,5 @@
 //! Tests real programs in virtual time, and prints their ptrace stops and CPU time: the table of
-//! docs/measurements/languages.md.
+//! benches/README.md.
 //!
 //! `cargo bench --bench stops -- [tiny] [--against=PROGRAM] [ROW...]`. `PROGRAM` is another rumormill, by its
 //! absolute path. It runs each test in turns with this one, and must get the same digest. With `tiny`, each

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the tests of docs/measurements/replicas.md on one core, and prints the medians of their seeds.
+"""Measures the tests of README.md on one core, and prints the medians of their seeds.
 
 Each seed runs twice: until its first failure, and then to its end, with shrinking.
 """

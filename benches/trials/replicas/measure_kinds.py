@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the models of docs/measurements/replicas.md on one core, and prints the tables of that page."""
+"""Measures the models of README.md on one core, and prints the tables of that page."""
 
 import os
 import re

@@ -1,5 +1,5 @@
 //! Differential tests: a program in tests/fixtures/differential/ prints what it observes, natively and in
-//! virtual time, and the lines must be equal. docs/reference/linux.md lists what differs on purpose.
+//! virtual time, and the lines must be equal. crates/linux/differences.md has the intended differences.
 //!
 //! A program includes `observe.h` or imports `observe.py`. It prints no measured time, because a native run
 //! may be slow. It has [`VIRTUAL_SECONDS`] to finish, and uses only loopback addresses and its working

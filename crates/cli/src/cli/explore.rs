@@ -120,7 +120,7 @@ Examples:
 
 Exit codes: 0 no run within the bounds breaks the protocol; 1 a run breaks it; 2 unknown, because not all runs were made, or no \
 deviation was possible.
-docs/guides/explore.md describes the deviations, and docs/measurements/explore.md has results for the built-in protocols.";
+docs/guides/explore.md describes the deviations, and xtask/results/explore.md has results for the built-in protocols.";
 
 /// Parses a time range: two times since the start of the run.
 fn parse_time_range(text: &str) -> Result<Range<Time>, String> {
