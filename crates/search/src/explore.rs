@@ -9,6 +9,11 @@
 //! learning something new are tried first.
 //!
 //! This module does not know the types of nodes, and reads no clock.
+//!
+//! Of the states that a crash can leave of a `Durable` value, at most 256 are tried, and the report says if
+//! there are more. A node with files is also crashed between any two file operations, each time with 18
+//! states of the disk, which differ in what remains of the unsynced changes. For a real process, each crash
+//! is tried with the loss of all unsynced writes, and with a sample of the partial losses.
 
 use std::ops::{ControlFlow, Range};
 

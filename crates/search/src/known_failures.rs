@@ -3,6 +3,8 @@
 //! One bug often has several symptoms. So a run shows a further bug only if it still fails without the
 //! classes of faults that the reported failures need, or if it panics in a new place. The classes are coarse,
 //! because one missing retry shows with a cut, a pause or a lossy link alike.
+//!
+//! The four classes are lost or late messages, restarts, wrong clocks, and failing disks.
 
 use std::collections::BTreeSet;
 

@@ -7,6 +7,21 @@
 //! `size`, `style`, `race_plan` and `leader_change_plan` draw what a walk is like, `walker` and `moves`
 //! choose its faults, and `cluster` carries them out. `shortening` reduces a walk that fails. A screening
 //! does not write, so a bug that only the write of the recovery shows is found in one walk of each batch.
+//!
+//! Walks use only what the scenario allows:
+//!
+//! | to try | the scenario needs |
+//! |---|---|
+//! | any walks | a `nemesis` without `max_faults`, and in a hunt without `churn` |
+//! | several changes of the leader in a row | the kind `partition` |
+//! | restarts at exact moments | the kind `crash` or `kill` |
+//! | elections that any node can win | the kind `pause` |
+//! | a message that arrives in a later round | the kind `partition` or `slow`. The network must have the profile `ideal`, no `fifo` order, and no limits on bandwidth or size |
+//! | rounds that succeed with bare majorities, each among other nodes | the same |
+//! | a copy of a message from an earlier round | the same, and also the kind `flaky` |
+//! | a clock that jumps while its node is cut off | the kind `skew` |
+//! | outages of up to ten minutes, in which leases expire | the kind `long-outage` |
+//! | hundreds of requests during an outage, so that buffers fill | no `time_limit`, and no list of `faults` or `operations` |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

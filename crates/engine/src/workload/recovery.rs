@@ -1,6 +1,19 @@
 //! The requests with which a workload finds out whether a cluster has recovered from its faults.
 //!
 //! This module does not know when they are sent, to which nodes, or how often.
+//!
+//! | workload | reads | write | further types, if the load had them |
+//! |---|---|---|---|
+//! | `lin-kv` | each key | a new value, which is then read | `cas` |
+//! | `txn-list-append`, `txn-rw-register` | each key | a new value, which is then read | |
+//! | `broadcast`, `g-set`, counters, `convergence` | the final request | a new value | |
+//! | `kafka` | the final request | a new message | `commit_offsets`, `list_committed_offsets` |
+//! | `membership`, `command`, `requests` | the final requests | | |
+//! | a model | up to 16 different reads | one update | each variant of its requests, up to 32 |
+//! | `replicated-log` | | a new value, which every node must then commit | |
+//! | `channel` | | a new message | |
+//! | `echo`, `unique-ids` | one request | | |
+//! | one of the user | its final request, if it has one | | earlier requests |
 
 use super::{Citation, Entry, EntryOf, Outcome, Phase, Problem, Reason, Workload};
 use crate::base::hash::IndexMap;

@@ -1,5 +1,8 @@
 //! The rule that a pass has exercised each of its claims: each type of request has been served, and a
 //! cluster that tolerates the loss of nodes has lost some. Tests and hunts share it.
+//!
+//! Even if its budget has ended, a test loses each node once that its role and its topology can spare. Of a
+//! role with more than five nodes, it loses the first four and the last.
 
 use std::collections::BTreeMap;
 

@@ -3,6 +3,11 @@
 //!
 //! Among many faults, nearly every error has an excuse, and one fault may repair what another has broken, as
 //! a restart ends a hang. So these runs keep a further kind of fault from hiding a bug.
+//!
+//! The kinds of faults take turns, and each gets runs in which it is the only one, followed by a long load.
+//! Long outages and churn get none. A `time_limit`, `max_faults` or a list of faults or requests rules these
+//! runs out. Each test makes at least one run without faults, which may have 50,000 events after the end of
+//! its time. If that is too little, its pass warns. A hunt without walks makes none of these runs.
 
 use std::collections::BTreeMap;
 

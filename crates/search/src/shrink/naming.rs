@@ -3,6 +3,9 @@
 //! Each message has its own random draws, so a run usually stays the same if deviations hit what the rate
 //! has hit. Bisection then finds the needed ones, the last first. The scenarios on the way are longer than
 //! the one with the rate, so only the result is accepted. This module proposes scenarios, and runs none.
+//!
+//! A rate stays if the failure needs more than six lost or duplicated messages, or if they are not found in
+//! time. It also stays for servers, and for nodes that are not deterministic.
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::deviations::Deviation;

@@ -7,6 +7,11 @@
 //!
 //! A fault can begin only between two instants. So in these runs of a system, a little time passes after each
 //! call that changes a file (`separate_changes`).
+//!
+//! Steps are recorded for each type of request, and for timers, restarts and actions. Clients read and write
+//! right after each fault. Delays of a message belong to the kind `partition`, and duplicates to `flaky`. A
+//! system whose checks run only at the end needs more runs than a built-in workload, because a restart may
+//! repair the damage before the checks see it.
 
 use std::collections::BTreeSet;
 

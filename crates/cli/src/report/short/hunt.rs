@@ -1,4 +1,8 @@
 //! The report of a hunt: its different failures, and what its faults have reached.
+//!
+//! A pass of programs is labelled "low coverage" unless the hunt has used each strategy, and has tried faults
+//! at half or more of its recorded steps. While some steps remain untried, it must also have made as many
+//! runs as the report estimates for all steps.
 
 use std::cmp::Reverse;
 

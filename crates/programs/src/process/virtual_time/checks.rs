@@ -1,5 +1,9 @@
 //! The last steps of a run of servers: its final requests, and the examination by checks and probes that
 //! follows.
+//!
+//! Final requests come from new client processes, so that a broken client library is not taken for a broken
+//! server. The next final request first tries the node that has served the last one, so that a final read
+//! sees a final write.
 
 use std::collections::BTreeSet;
 

@@ -7,6 +7,10 @@
 //! has a final request, it does so only if some node has refused that type, or has left it unanswered. The
 //! new cluster gets the duplicate after other requests and many times in a row, which shows whether it may
 //! block.
+//!
+//! If the new cluster panics or serves nothing, the run alone decides whether a silent node could be a
+//! follower. A node may ignore a type of request that neither the run nor the new cluster has ever served. It
+//! may also ignore a request that can wait forever even in a new cluster, such as one for a lock.
 
 use rumormill_engine::base::hash::{IndexMap, IndexSet};
 use rumormill_engine::base::id::NodeId;

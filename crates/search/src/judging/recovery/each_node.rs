@@ -1,5 +1,17 @@
 //! The second half of the rule: as many nodes must answer, and as many must serve, as in a
 //! [new cluster](super::control). They may be other ones, because leaders change.
+//!
+//! The check reads from every node. It also writes to each node that received writes during the run, but to
+//! at most 16, because each write may reach all other nodes.
+//!
+//! Even without `may_retire`, refusals do not fail a run in these situations:
+//!
+//! | situation | why |
+//! |---|---|
+//! | A new cluster also refuses the request of a user's workload, at the latest after 64 repetitions. | The refusal depends on earlier requests, as in a shop that is sold out. |
+//! | A connection of a `channel` has ended. | A transport need not open another one. |
+//! | In real time, the node has never served alongside another one. | It looks like a follower, and a new cluster would take seconds. |
+//! | The node is a server. The report warns of it if it has served alongside another one. | A former primary may stay fenced until an operator repairs it. |
 
 use rumormill_engine::base::hash::{IndexMap, IndexSet};
 use rumormill_engine::base::id::{NodeId, abbreviate_nodes};

@@ -1,4 +1,8 @@
 //! What the tracer knows about a node that has stopped answering, as data for reports.
+//!
+//! Threads that were already waiting before the hang are usually idle workers, so the report hides them
+//! unless they wait for a lock. For C and Go, the report also names the waiting function, unless the
+//! executable is stripped.
 
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::time::Time;

@@ -3,6 +3,9 @@
 //!
 //! Probes know no workload, and decide nothing: they collect an [`Ending`] for the rule of recovery.
 //! They follow the user's checks, which therefore never see a request twice.
+//!
+//! If a request has no `$ID`, its probe is an exact copy, which the server may not expect. So after such a
+//! copy, forbidden log lines are ignored, and an exit gives only a warning.
 
 use rumormill_engine::workload::problem_kind::ProblemKind;
 use rumormill_engine::workload::{Entry, Problem};
