@@ -19,6 +19,10 @@ pub struct MapOf<T>(pub T);
 ///
 /// This is the observed-remove map of Almeida, Shoker and Baquero, *Delta State Replicated Data Types*
 /// (2016). It does not fit a library in which a removal also discards concurrent edits of the value.
+///
+/// `ResetMapOf(Counter)` does not fit the counters in Riak's maps either. They keep one sum for each replica,
+/// so an increment that is concurrent with a removal brings that replica's earlier increments back. Test
+/// such a map with `MapOf(Counter)`, which removes no keys.
 #[derive(Clone, Copy, Debug)]
 pub struct ResetMapOf<T>(pub T);
 

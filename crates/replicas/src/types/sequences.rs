@@ -21,6 +21,10 @@ const LONG_LENGTH: usize = 40;
 ///
 /// This is the strong list specification of Attiya, Burckhardt, Gotsman, Morrison, Yang and Zawirski,
 /// *Specification and Complexity of Collaborative Text Editing* (2016).
+///
+/// It does not fit classic operational transformation, such as Jupiter, which promises only the weak list
+/// specification. There, two characters may end in the opposite order of the one that a deleted character
+/// between them implies. Test such a library with edits of your own.
 #[derive(Clone, Copy, Debug)]
 pub struct Text;
 
