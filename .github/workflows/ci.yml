@@ -20,7 +20,7 @@ jobs:
       # Programs in virtual time are traced, also after they have changed their user.
       options: --security-opt seccomp=unconfined --cap-add SYS_PTRACE
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
       - run: .ci/run ${{ matrix.job }}
 
@@ -37,7 +37,7 @@ jobs:
     container: ${{ matrix.container }}
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo run --locked -- run scenarios/quickstart.json
       - run: cargo test --locked --no-fail-fast
@@ -54,7 +54,7 @@ jobs:
       # The optimiser inlines functions whose names some tests would look for.
       WITHOUT_NAMES: "1"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo test --locked --no-fail-fast --profile long
         working-directory: crates/tokio
@@ -75,6 +75,6 @@ jobs:
     env:
       RUSTFLAGS: -D warnings
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
       - run: cargo +${{ matrix.rust }} check --workspace --all-targets --locked ${{ matrix.options }}

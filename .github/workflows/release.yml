@@ -31,8 +31,8 @@ jobs:
       RUMORMILL_GIT_URL: ${{ github.server_url }}/${{ github.repository }}
       RUMORMILL_GIT_COMMIT: ${{ github.sha }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
       - run: rustup toolchain install stable --profile minimal --no-self-update
@@ -48,7 +48,7 @@ jobs:
           fi
       - run: xtask/packages/build.py --target ${{ matrix.target }}
       - run: xtask/packages/check.py
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
           path: dist/
@@ -60,7 +60,7 @@ jobs:
     env:
       RUSTUP_TOOLCHAIN: stable
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --no-self-update
       - run: xtask/packages/crates.py
 
@@ -72,7 +72,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - run: sha256sum rumormill-* > SHA256SUMS

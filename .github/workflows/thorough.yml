@@ -31,6 +31,6 @@ jobs:
       # Programs in virtual time are traced, also after they have changed their user.
       options: --security-opt seccomp=unconfined --cap-add SYS_PTRACE
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
       - run: RUMORMILL_THOROUGH=1 .ci/run ${{ matrix.arguments }}
