@@ -13,7 +13,7 @@
 //! | `replicated-log` | | a new value, which every node must then commit | |
 //! | `channel` | | a new message | |
 //! | `echo`, `unique-ids` | one request | | |
-//! | one of the user | its final request, if it has one | | earlier requests |
+//! | a user's own | its final request, if it has one | | earlier requests |
 
 use super::{Citation, Entry, EntryOf, Outcome, Phase, Problem, Reason, Workload};
 use crate::base::hash::IndexMap;

@@ -23,8 +23,8 @@ const LONG_LENGTH: usize = 40;
 /// *Specification and Complexity of Collaborative Text Editing* (2016).
 ///
 /// It does not fit classic operational transformation, such as Jupiter, which promises only the weak list
-/// specification. There, two characters may end in the opposite order of the one that a deleted character
-/// between them implies. Test such a library with edits of your own.
+/// specification. If one replica deletes `x`, while others insert `a` before it and `b` after it, such a
+/// library may end with `ba`. Test it with edits of your own.
 #[derive(Clone, Copy, Debug)]
 pub struct Text;
 

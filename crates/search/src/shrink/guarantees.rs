@@ -3,7 +3,7 @@
 //! A correct node may rely on that. A candidate that promised less could fail with the same symptom for
 //! another cause, and would still fail after the fix. This module compares scenarios, and runs none.
 //!
-//! So `fifo` links stay in order, a tree stays a tree, and no link or disk gets slower. Other parts of the
+//! `fifo` links stay in order, a tree stays a tree, and no link or disk gets slower. Other parts of the
 //! shrinker keep `warmup`, `timeout` and `settle`, and each node to which another one sends, such as a fixed
 //! primary. If a fix sends to a node that was removed, a test reruns the file with all its nodes, unless the
 //! file has `edges` or still shows a wrong answer.
