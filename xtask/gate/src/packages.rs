@@ -34,7 +34,7 @@ const WRAPPERS: [&str; 4] =
 
 /// The checksum of the [`WRAPPERS`] that have last passed this stage, which prints a new one to write here.
 /// Unlike a commit, it also works in a clone without history.
-const LINTED_CHECKSUM: &str = "1641752652 628188";
+const LINTED_CHECKSUM: &str = "1420965733 628168";
 
 /// The only workspace that needs another flag. It shares no build with the others.
 const MADSIM: &str = "benches/trials/three-simulators/madsim";
