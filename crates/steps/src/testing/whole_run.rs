@@ -2,6 +2,7 @@
 //! packets. They are in Cargo's target folder, so that nobody commits them.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -11,10 +12,11 @@ use rumormill_engine::base::hash::hash_of;
 use rumormill_engine::base::id::NodeId;
 use rumormill_engine::base::text::printable;
 use rumormill_engine::base::time::Time;
-use rumormill_engine::node::inspection::InspectedState;
+use rumormill_engine::node::inspection::{InspectedState, Snapshot};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::sim::{MultiObserver, Observer, TraceEvent};
 use rumormill_engine::watch::breakpoint::Breakpoint;
+use rumormill_engine::watch::states::recorded::RecordedStates;
 use rumormill_harness::failure_file::{format_path, write_at_once};
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::secret_variables::mask_bytes;
@@ -70,9 +72,16 @@ pub(super) fn record_whole_run(
 
     let mut text_observer = UntilFull(&mut transcript, &text);
     let mut trace_observer = UntilFull(&mut tracer, &trace);
+    let mut states = StateRecorder { server_count: scenario.traits.server_count, ..StateRecorder::default() };
+    let mut state_observer = UntilFull(&mut states, &trace);
     let mut counter = EventCounter(0);
-    let mut observers =
-        MultiObserver(vec![&mut text_observer, &mut trace_observer, &mut capture, &mut counter]);
+    let mut observers = MultiObserver(vec![
+        &mut text_observer,
+        &mut trace_observer,
+        &mut state_observer,
+        &mut capture,
+        &mut counter,
+    ]);
     let mut options = RunOptions::new(None, Some(&mut observers));
     additions_of(&mut options).breakpoint = breakpoint;
     let summary = protocol.run_with(scenario, options);
@@ -82,7 +91,7 @@ pub(super) fn record_whole_run(
     text.end_with(format!("\n{}\n", describe_verdict(scenario, &summary)).as_bytes());
 
     let mut trace = trace.take();
-    tracer.result(summary.ended, &to_result(scenario, &summary));
+    tracer.result(summary.ended, &to_result(scenario, &summary, &states.recorded));
     trace.end_with(&tracer.finish().map_or_default(|lines| lines.0.take()));
 
     let path = to_whole_run_path(scenario, &summary);
@@ -156,8 +165,9 @@ fn find_target_folder() -> PathBuf {
     marked.unwrap_or(Path::new("target")).to_owned()
 }
 
-/// Returns the `result` of a trace, with as much as `view` needs to show the verdict and its evidence.
-fn to_result(scenario: &Scenario, summary: &Summary) -> String {
+/// Returns the `result` of a trace, with as much as `view` needs to show the verdict, its evidence and the
+/// states of the nodes.
+fn to_result(scenario: &Scenario, summary: &Summary, states: &RecordedStates) -> String {
     let verdict = describe_verdict(scenario, summary);
     let _ids = NodeLabels::show(Vec::new());
     let mut problems = Vec::new();
@@ -167,6 +177,11 @@ fn to_result(scenario: &Scenario, summary: &Summary) -> String {
         problems.push(
             json!({ "text": problem.text, "kind": problem.kind, "value": value, "evidence": evidence }),
         );
+    }
+
+    let mut figures = Vec::new();
+    for (key, metric) in summary.by_key(scenario, std::iter::empty()) {
+        figures.push(json!({ "key": key, "value": metric, "text": metric.to_string() }));
     }
 
     let result = json!({
@@ -180,7 +195,8 @@ fn to_result(scenario: &Scenario, summary: &Summary) -> String {
         "unmet": [],
         "warnings": summary.warnings,
         "text": verdict,
-        "figures": [],
+        "figures": figures,
+        "states": states,
         "digest": summary.digest.to_string(),
     });
     result.to_string()
@@ -258,6 +274,37 @@ impl Observer for EventCounter {
         if !event.is_annotation() {
             self.0 += 1;
         }
+    }
+}
+
+/// An observer that records the state which each node offers, or else its durable state.
+#[derive(Default)]
+struct StateRecorder {
+    recorded: RecordedStates,
+    durable_hashes: BTreeMap<NodeId, u64>,
+    /// Higher ids are those of clients, whose durable state is a placeholder.
+    server_count: Option<u32>,
+}
+
+impl Observer for StateRecorder {
+    fn see(&mut self, _: Time, _: &TraceEvent<'_>) {}
+
+    fn wants_states(&self) -> bool {
+        true
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        let mut shown = state.0.to_offered();
+        if shown.is_null() && self.server_count.is_none_or(|count| node.0 < count) {
+            let known_hash = self.durable_hashes.get(&node).copied();
+            let Some((hash, durable)) = state.0.to_changed_durable(known_hash) else { return };
+            self.durable_hashes.insert(node, hash);
+            shown = json!({ "durable": durable });
+        }
+
+        let snapshot =
+            Snapshot { role: state.0.role(), offered: shown.into(), durable: None, outputs: Vec::new() };
+        self.recorded.push(now, node, &InspectedState(&snapshot), Time::MAX);
     }
 }
 

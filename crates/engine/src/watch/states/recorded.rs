@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use rumormill_node::base::text::escape_invisible;
+use serde::{Deserialize, Serialize};
 
 use super::LastStates;
 use crate::base::id::NodeId;
@@ -14,7 +15,7 @@ use crate::node::inspection::InspectedState;
 const MAX_BYTES: usize = 8 << 20;
 
 /// The state of a node after a handler that has changed it.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RecordedState {
     /// When the handler ran.
     pub at: Time,
@@ -32,12 +33,14 @@ impl RecordedState {
     }
 }
 
-/// The states of all nodes over a part of a run.
-#[derive(Clone, Debug, Default)]
+/// The states of all nodes over a part of a run. The trace of a test stores them.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RecordedStates {
     /// The states at the end of the run.
+    #[serde(skip)]
     pub last: LastStates,
     recent: VecDeque<RecordedState>,
+    #[serde(skip)]
     recent_bytes: usize,
     /// Each node's last state before `recent`.
     earlier: BTreeMap<NodeId, RecordedState>,
@@ -74,9 +77,8 @@ impl RecordedStates {
 
     /// Returns the states in the order of time.
     pub fn to_list(&self) -> Vec<&RecordedState> {
-        let mut states: Vec<_> = self.earlier.values().collect();
+        let mut states: Vec<_> = self.earlier.values().chain(&self.recent).collect();
         states.sort_by_key(|state| state.at);
-        states.extend(&self.recent);
         states
     }
 
