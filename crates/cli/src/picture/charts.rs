@@ -278,6 +278,8 @@ pub(super) fn cost_chart(
     limit: Option<Span>,
 ) -> Drawing {
     const COST_HEIGHT: u32 = 300;
+    /// The line "never" has no room for labels above it.
+    const NEVER_Y: u32 = 8;
     let mut times = Vec::new();
     let mut costs = Vec::new();
     for CostPoint { cost, latency, .. } in points {
@@ -291,7 +293,7 @@ pub(super) fn cost_chart(
     // A wide gap keeps "never" from looking like a near miss.
     let gap = if times.iter().all(|time| time.is_finite()) { 40 } else { 110 };
     let y = |value: f64| {
-        if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - gap) } else { 8 }
+        if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - gap) } else { NEVER_Y }
     };
 
     let x = |value: f64| LEFT + x_scale.position(value, RIGHT - LEFT - 300);
@@ -349,8 +351,10 @@ pub(super) fn cost_chart(
         let (x, y) = positions[index];
         if front.contains(&index) && x > 3_000 {
             drawing.text(x - 130, y + 15, Anchor::End, class, &name)
+        } else if y == NEVER_Y {
+            drawing.text(x + 60, y + 17, Anchor::Start, class, &name)
         } else {
-            drawing.text(x + 60, y.saturating_sub(8), Anchor::Start, class, &name)
+            drawing.text(x + 60, y - 8, Anchor::Start, class, &name)
         }
     }
 

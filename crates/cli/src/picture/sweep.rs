@@ -37,7 +37,8 @@ const MAX_CHART_ROWS: usize = 60;
 pub fn page(findings: &Findings<'_>) -> String {
     let header_text = findings.header_text();
     let (_answer, totals) = header_text.split_once("\n\n").unwrap_or_default();
-    let mut body = header_html("", &findings.answer(), &describe_conditions(findings), &findings.repeat);
+    let answer = findings.name_choices().map_or_default(|choices| choices + " ") + &findings.answer();
+    let mut body = header_html("", &answer, &describe_conditions(findings), &findings.repeat);
     let cheapest = findings.cheapest();
 
     if cheapest.len() > 1 && findings.has_choices() {

@@ -128,6 +128,21 @@ impl Findings<'_> {
         best.map(|(index, _)| index).collect()
     }
 
+    /// Returns a short sentence that begins with the recommended settings, unless there are none or many.
+    pub(crate) fn name_choices(&self) -> Option<String> {
+        let names: Vec<String> =
+            self.choices().iter().map(|index| self.points[*index].short_label()).collect();
+        let best = self.criterion()?.superlative();
+        let in_time = self.within.map_or_default(|limit| format!(" within {limit}"));
+        match names.as_slice() {
+            [name] if self.environments().len() == 1 => {
+                Some(format!("{name} is the {best} setting that passes{in_time}."))
+            }
+            _ if names.is_empty() || names.len() > MAX_NAMED_SETTINGS => None,
+            _ => Some(format!("{}: the {best} that passes{in_time}, by environment.", names.join("; "))),
+        }
+    }
+
     /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies
     /// [`Self::meets_requirements`].
     ///
