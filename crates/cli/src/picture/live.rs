@@ -74,6 +74,8 @@ struct ListedFault<'a> {
     entry: &'a Fault,
     text: String,
     at_ns: u64,
+    /// When it has ended in this run, which may be sooner than its entry says.
+    until_ns: u64,
 }
 
 #[derive(Debug, Serialize)]
@@ -91,9 +93,11 @@ impl<'a> Controls<'a> {
             texts: slider.steps.iter().map(|step| slider.text(step)).collect(),
         };
 
-        let list_fault = |fault: &'a Fault| {
+        let list_fault = |(index, fault): (usize, &'a Fault)| {
             let text = format!("{} {}", truncate_chars(&fault_without_index(fault), 60), fault_times(fault));
-            ListedFault { entry: fault, text, at_ns: fault.at.as_nanos() }
+            let until =
+                run.faults.get(&index).map_or(fault.at, |recorded| recorded.until.unwrap_or(run.ended));
+            ListedFault { entry: fault, text, at_ns: fault.at.as_nanos(), until_ns: until.as_nanos() }
         };
 
         let list_deviation = |deviation: &'a Deviation| ListedDeviation {
@@ -104,14 +108,15 @@ impl<'a> Controls<'a> {
 
         Controls {
             sliders: sliders.iter().map(list_slider).collect(),
-            faults: scenario.faults.iter().map(list_fault).collect(),
+            faults: scenario.faults.iter().enumerate().map(list_fault).collect(),
             deviations: scenario.deviations.iter().map(list_deviation).collect(),
             fixed: describe_fixed_parts(scenario),
         }
     }
 }
 
-/// Describes what has no control: listed nodes and requests, as in a shrunk failure, and the nemesis.
+/// Describes what has no control: listed nodes and requests, as in a shrunk failure, the links of particular
+/// regions, and the nemesis.
 fn describe_fixed_parts(scenario: &Scenario) -> Vec<String> {
     let mut sentences = Vec::new();
     if !scenario.absent.is_empty() {
@@ -122,6 +127,14 @@ fn describe_fixed_parts(scenario: &Scenario) -> Vec<String> {
 
     if let Some(operations) = &scenario.operations {
         sentences.push(format!("The scenario lists {}.", format_count(operations.len() as u64, "request")));
+    }
+
+    if let Some(regions) = &scenario.regions
+        && !(regions.round_trips.is_empty() && regions.places.is_empty() && regions.pairs.is_empty())
+    {
+        sentences.push(
+            "No slider changes round trips that the scenario gives by a table, places or pairs.".to_owned(),
+        );
     }
 
     if scenario.nemesis.is_some() {

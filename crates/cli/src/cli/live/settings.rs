@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, ScenarioError};
+use rumormill_engine::scenario::regions::Regions;
 use rumormill_node::base::hash::hash_of;
 use rumormill_node::time::Span;
 use serde::Deserialize;
@@ -61,15 +62,16 @@ impl Settings {
             settings.add_sliders(&format!("protocol.{}", scenario.protocol.name), "");
         }
 
-        if scenario.regions.is_some() {
-            settings.add_sliders("regions.within", "round trip in a region");
-            settings.add_sliders("regions.between", "round trip between regions");
-            settings.add_sliders("regions.loss", "loss between regions");
-        } else {
-            settings.add_sliders("network.latency", "latency");
+        match &scenario.regions {
+            Some(regions) => settings.add_region_sliders(regions, scenario.nodes),
+            None => settings.add_sliders("network.latency", "latency"),
         }
 
-        settings.add_sliders("network.loss", "random message loss");
+        let has_own_loss = scenario.regions.as_ref().is_some_and(|regions| regions.loss.is_some());
+        settings.add_sliders(
+            "network.loss",
+            if has_own_loss { "loss in a region" } else { "random message loss" },
+        );
         if scenario.operations.is_none() {
             settings.add_sliders(&format!("workload.{}.rate", scenario.workload.name), "requests/s");
         }
@@ -129,6 +131,22 @@ impl Settings {
         let with_names =
             rumormill_search::protocol::role_names::with_role_names(self.subject.protocol, &document);
         self.subject.protocol.in_full(&Scenario::read(&with_names)?, &document)
+    }
+
+    /// Adds the sliders of regions. A round trip gets one only if it applies to some link: a table, places and
+    /// pairs take precedence.
+    fn add_region_sliders(&mut self, regions: &Regions, node_count: u32) {
+        let has_effect = |changed: Regions| changed.links(node_count) != regions.links(node_count);
+        let delay = Span::from_millis(1);
+        if has_effect(Regions { within: regions.within + delay, ..regions.clone() }) {
+            self.add_sliders("regions.within", "round trip in a region");
+        }
+        if has_effect(Regions { between: regions.between + delay, ..regions.clone() }) {
+            self.add_sliders("regions.between", "round trip between regions");
+        }
+
+        self.add_sliders("regions.jitter", "jitter");
+        self.add_sliders("regions.loss", "loss between regions");
     }
 
     /// Adds a slider for each number, duration and switch at or below `key`.

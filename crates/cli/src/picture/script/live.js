@@ -114,9 +114,9 @@ function listFaults({ faults, deviations }, sent, texts) {
   const replace = (key, index, ...others) => setList(key, schedule[key].flatMap((entry) => (entry === sent[key][index] ? others : [entry])));
   const removeButton = (key, index) => button("✕", () => replace(key, index), { title: "remove it", "aria-label": "remove" });
 
-  const faultItem = ({ text, at_ns: start }, index) => {
+  const faultItem = ({ text, at_ns: start, until_ns: end }, index) => {
     const heal = () => replace("faults", index, { ...sent.faults[index], for: `${cursorNanos() - start}ns` });
-    const healButton = button("heal", heal, { title: "end it at the cursor", "data-start": start });
+    const healButton = button("heal", heal, { title: "end it at the cursor", "data-start": start, "data-end": end });
     return element("li", {}, element("span", {}, text), healButton, removeButton("faults", index));
   };
   const deviationItem = ({ text, took_effect: tookEffect }, index) => {
@@ -137,7 +137,9 @@ const offerFaults = memoized((selected) => {
 });
 
 addEventListener("painted", () => {
-  for (const heal of byId("faults").querySelectorAll("[data-start]")) heal.disabled = cursorNanos() <= +heal.dataset.start;
+  for (const heal of byId("faults").querySelectorAll("[data-start]")) {
+    heal.disabled = cursorNanos() <= +heal.dataset.start || cursorNanos() >= +heal.dataset.end;
+  }
   offerFaults(view.node);
 });
 
