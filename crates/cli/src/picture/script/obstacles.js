@@ -20,10 +20,12 @@
  * @property {(node: number) => Outage[]} outagesOf
  *
  * @typedef {object} Separation What is between a node and all nodes that have a value.
+ * @property {number} from When the last of its cuts and outages began.
+ * @property {number} until When the first of them ends.
  * @property {Fault[]} cuts
  * @property {boolean} hasAbsentHolders Whether some of these nodes are not cut off, but down or paused.
  *
- * @typedef {({ outage: Outage } | Separation) & { endedAt?: number }} Obstacle
+ * @typedef {Outage | Separation} Obstacle
  */
 
 // It caches what it is asked, so it is made for one explanation.
@@ -92,52 +94,65 @@ class Obstacles {
    */
   findSeparation(node, value, time) {
     const active = this.history.faults.filter((fault) => fault.groups && this.includes(fault, time));
-    const used = new Set();
-    let hasAbsentHolders = false;
+    /** @type {Set<Fault | Outage>} */
+    const parts = new Set();
     for (const holder of this.listHolders(value, time)) {
-      const cut = active.find((fault) => this.isCutBy(fault, holder, node));
-      if (cut) used.add(cut);
-      else if (this.findOutage(holder, time)) hasAbsentHolders = true;
-      else return undefined;
+      const part = active.find((fault) => this.isCutBy(fault, holder, node)) ?? this.findOutage(holder, time);
+      if (!part) return undefined;
+      parts.add(part);
     }
+    if (parts.size === 0) return undefined;
 
-    const cuts = active.filter((fault) => used.has(fault));
-    return cuts.length > 0 || hasAbsentHolders ? { cuts, hasAbsentHolders } : undefined;
+    const cuts = active.filter((fault) => parts.has(fault));
+    const from = Math.max(...Array.from(parts, (part) => part.from));
+    const until = Math.min(...Array.from(parts, (part) => part.until));
+    return { from, until, cuts, hasAbsentHolders: parts.size > cuts.length };
   }
 
   /**
-   * Returns what keeps a value from a node at this time. The node's own outage comes first.
+   * Returns what keeps a value from a node at this time: its own outage, a separation, or both.
    * @param {number} node
    * @param {number} value
    * @param {number} time
-   * @returns {Obstacle | undefined}
+   * @returns {Obstacle[]}
    */
-  findPresent(node, value, time) {
-    const outage = this.findOutage(node, time);
-    return outage ? { outage } : this.findSeparation(node, value, time);
+  listPresent(node, value, time) {
+    return [this.findOutage(node, time), this.findSeparation(node, value, time)].filter((obstacle) => obstacle !== undefined);
   }
 
   /**
-   * Returns the present obstacle, or else the one that has ended last since the value exists.
+   * Returns the obstacles that have ended since the value exists, and since the node last had it.
+   * @param {number} node
+   * @param {number} value
+   * @param {number} time
+   * @returns {Obstacle[]}
+   */
+  listPast(node, value, time) {
+    const { faults, end, changes, changesOf, outagesOf } = this.history;
+    const start = changes.at[changesOf(value)[0]];
+    const ends = [...faults, ...outagesOf(node)].map(({ until }) => until).filter((until) => start < until && until <= time && until < end);
+
+    const past = [];
+    for (const until of new Set(ends.sort((one, other) => other - one))) {
+      if (this.listHolders(value, until - 1).has(node)) break;
+      past.push(...this.listPresent(node, value, until - 1).filter((obstacle) => obstacle.until === until));
+    }
+    return past;
+  }
+
+  /**
+   * Returns the first obstacle between a value and a node. If that has ended, the oldest present one follows.
    * @param {number} node A node that lacks the value.
    * @param {number} value
    * @param {number} time
-   * @returns {Obstacle | undefined}
+   * @returns {(Obstacle & { isOver: boolean })[]}
    */
   find(node, value, time) {
-    const present = this.findPresent(node, value, time);
-    if (present) return present;
-
-    const { faults, changes, changesOf, outagesOf } = this.history;
-    const start = changes.at[changesOf(value)[0]];
-    const ends = [...faults, ...outagesOf(node)].map(({ until }) => until);
-    for (const endedAt of ends.filter((end) => start < end && end <= time).sort((one, other) => other - one)) {
-      // A node that still had the value then has lost it for another reason.
-      if (this.listHolders(value, endedAt - 1).has(node)) return undefined;
-      const earlier = this.findPresent(node, value, endedAt - 1);
-      if (earlier) return { ...earlier, endedAt };
-    }
-    return undefined;
+    const present = this.listPresent(node, value, time).map((obstacle) => ({ ...obstacle, isOver: false }));
+    const past = this.listPast(node, value, time).map((obstacle) => ({ ...obstacle, isOver: true }));
+    const all = [...present, ...past].sort((one, other) => one.from - other.from);
+    const oldestPresent = all.find((obstacle) => !obstacle.isOver);
+    return all.filter((obstacle, index) => index === 0 || obstacle === oldestPresent);
   }
 }
 

@@ -6,7 +6,7 @@ const MAX_REASONS = 8;
 const MAX_MISSED = 3;
 
 function aboutValue(value) {
-  const { updates, operations, values } = run, request = operations.value.indexOf(value), toAll = values.toAll[value];
+  const { updates, operations, values } = run, request = operations.value.indexOf(value);
   // Maps each node to the update with which it first got the value.
   const first = new Map();
   for (const update of run.arrivalsOf(value)) if (!first.has(updates.node[update])) first.set(updates.node[update], update);
@@ -15,12 +15,24 @@ function aboutValue(value) {
     heading(`Value ${values.label[value]}`),
     request < 0 ? [] : paragraph(requestLink(request), ` at ${seconds(operations.at[request])}; the request ${outcomeText(request)}.`),
     paragraph(`In the end, ${first.size} of ${run.present.length} nodes received it${repairs > 0 ? `, ${repairs} of them by a repair` : ""}.`,
-      toAll === NONE ? "" : ` Time to all nodes: ${duration(toAll)}.`),
+      timeToAllText(value, [...first.values()].at(-1))),
     values.forgivenAt[value] === NONE ? [] : paragraph("The only node that had it lost its disk, so no protocol could keep it."),
     run.spreads[value].count.at(-1) === run.present.length ? [] : lackingNodes(value),
     thumbnails(momentsOf(value)),
     first.size > 1 ? [element("h3", {}, "How it spread"), treeOf(value, first)] : [],
   ];
+}
+
+// Gives the time to all nodes as the report counts it. If the last arrival was later than that, it says why.
+function timeToAllText(value, lastArrival) {
+  const { toAll, ackedAt } = run.values;
+  if (toAll[value] === NONE) return "";
+
+  const text = ` Time to all nodes: ${duration(toAll[value])}.`;
+  const elapsed = run.updates.at[lastArrival] - ackedAt[value];
+  // Each of the times is rounded to the unit of the page.
+  if (elapsed <= toAll[value] + 1) return text;
+  return `${text} That leaves out the time that nodes were down or paused: the last node got it ${duration(elapsed)} after the acknowledgement.`;
 }
 
 // Returns the moments of a value in the order of time: its start, the fault that held it up, how it spread, and its end.
@@ -61,8 +73,8 @@ const trafficOf = memoized((run, value) => ({
   attemptsTo: Map.groupBy(run.attemptsOf(value), (message) => run.messages.dst[message]),
 }));
 
-// Returns why a node lacks a value at a time: the update with which it had the value (`past`), the fault in
-// its way (`obstacle`), the dropped messages with the value (`missed`), and one that is on its way
+// Returns why a node lacks a value at a time: the update with which it had the value (`past`), the faults in
+// its way (`barriers`), the dropped messages with the value (`missed`), and one that is on its way
 // (`inFlight`).
 function explainLack(obstacles, node, value, time) {
   const { updates, messages } = run;
@@ -74,14 +86,15 @@ function explainLack(obstacles, node, value, time) {
     value,
     past: own.findLast((update) => updates.at[update] <= time && updates.kind[update] !== KNOWN) ?? null,
     isGone: obstacles.listHolders(value, time).size === 0,
-    obstacle: obstacles.find(node, value, time) ?? null,
+    barriers: obstacles.find(node, value, time),
     missed: (attemptsTo.get(node) ?? []).filter((message) => messages.sent[message] <= time),
     inFlight: next === undefined ? null : updates.message[next],
   };
 }
 
 // Returns whether nothing explains a lack: no node has sent the value to this one, or it has ignored that.
-const isUntried = ({ past, isGone, obstacle, missed, inFlight }) => past === null && !isGone && !obstacle && missed.length === 0 && inFlight === null;
+const isUntried = ({ past, isGone, barriers, missed, inFlight }) =>
+  past === null && !isGone && barriers.length === 0 && missed.length === 0 && inFlight === null;
 
 // Says why a node lacks a value that it has had or received. `them` stands for the value or the values.
 function lossText(update, them) {
@@ -91,25 +104,23 @@ function lossText(update, them) {
   return `It received ${them} with ${messageText(message[update])} at ${seconds(at[update])}, but no read returned ${them}.`;
 }
 
-function obstacleText({ outage, cuts, hasAbsentHolders, endedAt }, them) {
-  const isOver = endedAt !== undefined;
-  if (outage && isOver) return `It was ${outage.kind} from ${seconds(outage.from)} to ${seconds(endedAt)}.`;
-  if (outage) return `It has been ${outage.kind} since ${seconds(outage.from)}.`;
-  if (cuts.length === 0 && isOver) return `Until ${seconds(endedAt)}, all nodes that had ${them} were down or paused.`;
+function obstacleText({ kind, from, until, cuts, hasAbsentHolders, isOver }, them) {
+  if (kind) return isOver ? `It was ${kind} from ${seconds(from)} to ${seconds(until)}.` : `It has been ${kind} since ${seconds(from)}.`;
+  if (cuts.length === 0 && isOver) return `Until ${seconds(until)}, all nodes that had ${them} were down or paused.`;
   if (cuts.length === 0) return `All nodes that have ${them} are down or paused.`;
 
   const names = cuts.map((cut) => `“${shortened(cut.text, 60)}”`).join(" and ");
-  const [noun, verb] = cuts.length === 1 ? ["fault", "cuts"] : ["faults", "cut"];
+  const [noun, verb] = cuts.length === 1 ? ["fault", "has"] : ["faults", "have"];
   const holders = hasAbsentHolders ? "all running nodes" : "all nodes";
-  if (isOver) return `Until ${seconds(endedAt)}, the ${noun} ${names} cut its links to ${holders} that had ${them}.`;
-  return `The ${noun} ${names} ${verb} its links to ${holders} that have ${them}.`;
+  if (isOver) return `Until ${seconds(until)}, the ${noun} ${names} cut its links to ${holders} that had ${them}.`;
+  return `Since ${seconds(from)}, the ${noun} ${names} ${verb} cut its links to ${holders} that have ${them}.`;
 }
 
 // Returns the sentences about a lack. They are empty if its messages are the whole reason.
 function reasonText(lack, them) {
   if (isUntried(lack)) return `No message with ${them} has been sent to it, unless it has ignored one.`;
   const loss = lack.past === null ? "" : lossText(lack.past, them);
-  const barrier = lack.isGone ? `No node has ${them}.` : lack.obstacle ? obstacleText(lack.obstacle, them) : "";
+  const barrier = lack.isGone ? `No node has ${them}.` : lack.barriers.map((obstacle) => obstacleText(obstacle, them)).join(" ");
   return `${loss} ${barrier}`.trim();
 }
 
