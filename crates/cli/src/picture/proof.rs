@@ -9,6 +9,7 @@ use rumormill_engine::workload::evidence::{CitedOperation, Evidence, Proof};
 use rumormill_node::base::rounded::format_time;
 use rumormill_programs::recording::Recording;
 
+use super::sequence::format_target;
 use crate::picture::svg::{Anchor, Drawing};
 
 mod bars;
@@ -65,7 +66,7 @@ fn add_paragraph(drawing: &mut Drawing, class: &str, text: &str) {
 fn draw_row(drawing: &mut Drawing, top: u32, height: u32, class: &str, operation: &CitedOperation) {
     let at = operation.completed.unwrap_or(operation.invoked);
     let tooltip = describe_outcome(operation);
-    drawing.timed_row(top, height, class, at, Some(operation.index), &tooltip);
+    drawing.timed_row(top, height, class, &format_target(at, Some(operation.index)), &tooltip);
 }
 
 fn describe_outcome(operation: &CitedOperation) -> String {

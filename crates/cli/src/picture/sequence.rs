@@ -10,6 +10,7 @@ use rumormill_diagram::selection::{LaneState, Mark, Row, Selection, Shape};
 use rumormill_diagram::sequence_diagram::draw::symbol as mark_symbol;
 use rumormill_diagram::sequence_diagram::fit::wrap as wrap_row;
 use rumormill_node::id::NodeId;
+use rumormill_node::time::Time;
 
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 
@@ -72,7 +73,7 @@ pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
             _ = write!(parts.lanes, "M{} {top}v{height}", x(*node));
         }
         let class = if row.is_offending { "row offending" } else { "row" };
-        drawing.timed_row(HEADER_HEIGHT + top, height, class, row.at, row.operation, &row.to_string());
+        drawing.timed_row(HEADER_HEIGHT + top, height, class, &format_row_target(row), &row.to_string());
         top += height;
     }
 
@@ -90,6 +91,25 @@ pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
         drawing.paragraph("quiet", omitted, MAX_LINE_CHARS);
     }
     drawing
+}
+
+/// Returns the attributes with which a click in a page goes to a time, and selects the operation with that
+/// index.
+pub(super) fn format_target(at: Time, operation: Option<usize>) -> String {
+    let operation = operation.map_or_default(|index| format!(" data-operation=\"{index}\""));
+    format!("data-at=\"{}\"{operation}", at.as_nanos())
+}
+
+/// Like [`format_target`]. A row with messages also names the link of the first dropped one, or else of the
+/// first one.
+pub(super) fn format_row_target(row: &Row) -> String {
+    let mut target = format_target(row.at, row.operation);
+    if let Shape::Arrows(arrows) = &row.shape
+        && let Some(arrow) = arrows.iter().min_by_key(|arrow| !arrow.is_dropped)
+    {
+        _ = write!(target, " data-src=\"{}\" data-dst=\"{}\"", arrow.src.0, arrow.dst.0);
+    }
+    target
 }
 
 impl Parts {

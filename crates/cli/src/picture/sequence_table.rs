@@ -8,6 +8,7 @@ use std::fmt::Write as _;
 use rumormill_diagram::selection::{Arrow, LaneState, Mark, Row, Selection, Shape};
 use rumormill_diagram::sequence_diagram::draw::symbol as mark_symbol;
 
+use super::sequence::format_row_target;
 use super::svg::escaped;
 
 /// The distance of marks and arrows from the top of their row, in pixels.
@@ -45,13 +46,12 @@ pub(super) fn to_html(selection: &Selection) -> String {
             Shape::Arrows(_) | Shape::Marks(Mark::Request, _) => "",
         };
 
-        let operation = row.operation.map_or_default(|index| format!(" data-operation=\"{index}\""));
         let remark =
             if row.remark.is_empty() { String::new() } else { format!(" <i>({})</i>", escaped(&row.remark)) };
         _ = writeln!(
             html,
-            "<div class=\"row{class}\" data-at=\"{}\"{operation}><span class=\"quiet\">{}</span><svg width=\"{width}\" aria-hidden=\"true\">{}</svg><span>{}{remark}{}</span></div>",
-            row.at.as_nanos(),
+            "<div class=\"row{class}\" {}><span class=\"quiet\">{}</span><svg width=\"{width}\" aria-hidden=\"true\">{}</svg><span>{}{remark}{}</span></div>",
+            format_row_target(row),
             row.time,
             draw_lanes(selection, row),
             escaped(&row.label.to_string()),

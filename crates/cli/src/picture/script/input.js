@@ -21,12 +21,11 @@ const KEYS = {
 // Whether the focus was last moved by the pointer, as opposed to the Tab key.
 let isFocusByPointer = false;
 
-// Returns whether a key is meant for the control that has the focus. A text field gets all keys. Other
-// controls get those that operate them, unless a click has left the focus there.
+// Returns whether a key is meant for the control that has the focus. A text field gets all keys, and a slider
+// those that move it. Other controls get those that operate them, unless a click has left the focus there.
 function isForControl({ target, key }) {
-  if (target.matches?.("input:not([type=range])")) return true;
+  if (target.matches?.("input")) return target.type !== "range" || /^(Arrow|Page|Home|End)/.test(key);
   if (isFocusByPointer || !target.matches) return false;
-  if (target.matches("input")) return /^(Arrow|Page|Home|End)/.test(key);
   return target.matches("select") || key === " " && target.matches("button, summary, a");
 }
 
@@ -71,11 +70,12 @@ function listenToCluster(map) {
   };
 }
 
-// Goes to a row in a drawing of the failure, and selects its request if it has one.
+// Goes to a row in a drawing of the failure, and selects its request or its message.
 function selectRow(row) {
   const { number, at: sent } = run.operations, at = timeOfRow(row);
   const operation = number.findLastIndex((number, operation) => number === +row.dataset.operation && sent[operation] <= at);
-  jump(operation < 0 ? { at, operation: null } : { at, operation, node: null });
+  const [message = null] = messagesAt(at, +row.dataset.src, +row.dataset.dst);
+  jump(operation < 0 ? { at, message } : { at, operation, node: null });
 }
 
 // Returns the item whose point is nearest to a position, or null if none is within `maxDistance`.
