@@ -92,7 +92,7 @@ fn a_page_contains_the_result_and_is_deterministic() {
     assert!(kept.contains("PASS</span>") && !kept.contains("id=\"replay\""));
 }
 
-/// The limit is 4 bytes per event and 150 kB, besides the messages.
+/// The limit is 4 bytes per event and 165 kB, besides the messages.
 #[test]
 #[ignore = "slow without the optimiser"]
 fn a_page_is_small() {
@@ -104,7 +104,7 @@ fn a_page_is_small() {
         let page = read(workspace.path(), "page.html");
         let bodies = data(&page, "bodies").len();
         assert!(
-            events > min_events && page.len() - bodies < 4 * events + 150_000,
+            events > min_events && page.len() - bodies < 4 * events + 165_000,
             "{} bytes for {events} events",
             page.len()
         );

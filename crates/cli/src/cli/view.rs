@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use rumormill_diagram::capture::{Capture, CaptureFile};
 use rumormill_diagram::transcript::Window;
 use rumormill_engine::scenario::traits::HOST_PROTOCOL;
+use rumormill_engine::watch::states::recorded::RecordedStates;
 use rumormill_engine::watch::trace_reader::{TraceReader, header, replay_trace};
 use rumormill_harness::panics::QuietPanics;
 use rumormill_node::base::id::labels::NodeLabels;
@@ -18,8 +19,9 @@ use rumormill_node::value::Value;
 use rumormill_programs::encoding;
 use rumormill_programs::output_files::{self, choose_path, is_empty_or_own};
 use rumormill_programs::packets::new_recorder;
-use rumormill_programs::recording::label;
+use rumormill_programs::recording::{Recording, label};
 use rumormill_programs::report::node_logs::LoggedRuns;
+use serde::Deserialize;
 
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;
@@ -36,6 +38,7 @@ use crate::campaign::difference::{is_trace_file, open_text, read_first_line};
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::export::{ExportError, Exporter, Format, Part};
 use crate::interrupt::{Interrupt, WorkerOutput};
+use crate::picture::run::follows_values;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
 use crate::report::{Report, ReportSummary};
@@ -205,11 +208,15 @@ impl Args {
             return Err(Failure::usage(text));
         }
 
-        let is_unknown = |value: &str| !page.recording.values.contains(&label(value));
-        note_unused(
-            &[("--value", self.value.as_deref().is_some_and(is_unknown))],
-            "the run has no such value",
-        );
+        if follows_values(page.recording, page.report) {
+            let is_unknown = |value: &str| !page.recording.values.contains(&label(value));
+            note_unused(
+                &[("--value", self.value.as_deref().is_some_and(is_unknown))],
+                "the run has no such value",
+            );
+        } else {
+            note_unused(&[("--value", self.value.is_some())], "the page of this run follows no values");
+        }
 
         let prefix = page.report.map(|report| format!("{}  {}: ", format_verdict(report), report.scenario));
         let prefix = prefix.unwrap_or_default();
@@ -422,6 +429,19 @@ pub(super) fn read_host_names(trace: &Path) -> Result<Option<Vec<String>>, Failu
     Ok(of_hosts.map(|header| header.list_names()))
 }
 
+/// The part of a trace's result that has the states of the nodes. Only a test writes it.
+#[derive(Deserialize)]
+struct StoredStates {
+    #[serde(default)]
+    states: RecordedStates,
+}
+
+/// Parses the result in the last line of a trace.
+fn parse_result(result: &str) -> serde_json::Result<(ReportSummary, RecordedStates)> {
+    let StoredStates { states } = serde_json::from_str(result)?;
+    Ok((serde_json::from_str(result)?, states))
+}
+
 /// Shows a trace without running anything. The result of the run is the last line of the trace.
 fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
@@ -438,12 +458,13 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let reader = replay_trace(file, &mut recorder).map_err(|error| invalid(error.to_string()))?;
     let missing = reader.missing().unwrap_or_default();
     let TraceReader { header, result, .. } = reader;
-    let report = result.map(|result| serde_json::from_str::<ReportSummary>(&result)).transpose();
-    let report = report.map_err(|error| invalid(format!("its last line cannot be read: {error}")))?;
+    let result = result.as_deref().map(parse_result).transpose();
+    let (report, states) =
+        result.map_err(|error| invalid(format!("its last line cannot be read: {error}")))?.unzip();
     let members = header.members();
     let nodes = format_count(members.present_count().into(), "node");
     let subject = format!("{}, {nodes}, seed {}", header.protocol, header.seed);
-    let recording = recorder.finish();
+    let recording = Recording { states: states.unwrap_or_default(), ..recorder.finish() };
     let page = RunPage {
         recording: &recording,
         members,

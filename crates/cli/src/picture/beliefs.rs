@@ -5,17 +5,17 @@
 //! member was really down. So a false alarm is colour without grey, and a late detection is grey without
 //! colour.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use rumormill_engine::workload::membership::Event;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
-use rumormill_programs::recording::Lifecycle;
 
 use super::RunView;
 use super::overview::{draw_faults, draw_time_axis};
-use super::periods::{Period, PeriodKind, downtimes, group_by_node, leaves};
+use super::periods::{Period, PeriodKind, absences, accumulate, count_live_others, group_by_node};
 use crate::picture::svg::{Anchor, Drawing};
 
 /// Maximum number of rows. If there are more members, those that were removed by the most nodes are shown.
@@ -33,110 +33,86 @@ const MAX_LABELLED_CROSSES: usize = 8;
 /// CSS classes for the share of nodes that have removed a member: up to a third, up to two thirds, more.
 const REMOVED_CLASSES: [&str; 3] = ["removed1", "removed2", "removed3"];
 
-/// What one node believes about another.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Belief {
-    Suspect,
-    Removed,
-}
+/// What one node believes about another, as the kinds of periods in which it counts.
+type Belief = &'static [PeriodKind];
 
-/// How many nodes suspect a member, and how many have removed it.
-#[derive(Clone, Copy, Default)]
-struct BeliefCount {
-    suspect: u32,
-    removed: u32,
-}
+const ALIVE: Belief = &[];
+const SUSPECT: Belief = &[PeriodKind::Suspected];
+const REMOVED: Belief = &[PeriodKind::Removed];
+const REMOVED_WHILE_LIVE: Belief = &[PeriodKind::Removed, PeriodKind::RemovedByMistake];
 
-/// The current beliefs of all nodes, and their counts over time. Both are indexed by node id.
+/// The current beliefs of all nodes, and how their counts have changed.
+#[derive(Default)]
 struct BeliefTracker {
-    /// The members that each node suspects or has removed.
-    beliefs: Vec<IndexMap<NodeId, Belief>>,
-    counts: Vec<Vec<(Time, BeliefCount)>>,
+    /// What each observer believes about each member.
+    beliefs: IndexMap<NodeId, IndexMap<NodeId, Belief>>,
+    /// For each member and kind, the times at which the count has risen or fallen by one.
+    steps: BTreeMap<(NodeId, PeriodKind), Vec<(Time, i64)>>,
 }
 
 impl BeliefTracker {
-    /// Records what `observer` now believes about `peer`. `None` means that `peer` is believed to be alive.
-    fn set(&mut self, time: Time, observer: NodeId, peer: NodeId, new: Option<Belief>) {
-        // An external program can report node ids that do not exist.
-        let Some(beliefs) = self.beliefs.get_mut(observer.index()) else { return };
-        let Some(history) = self.counts.get_mut(peer.index()) else { return };
-        let old = match new {
-            Some(belief) => beliefs.insert(peer, belief),
-            None => beliefs.swap_remove(&peer),
-        };
-        if old == new {
-            return;
-        }
-
-        let mut count = history.last().map_or(BeliefCount::default(), |(_, count)| *count);
-        for (belief, delta) in [(old, -1), (new, 1)] {
-            match belief {
-                None => {}
-                Some(Belief::Suspect) => count.suspect = count.suspect.saturating_add_signed(delta),
-                Some(Belief::Removed) => count.removed = count.removed.saturating_add_signed(delta),
+    /// Records what `observer` now believes about `peer`.
+    fn set(&mut self, time: Time, observer: NodeId, peer: NodeId, new: Belief) {
+        let beliefs = self.beliefs.entry(observer).or_default();
+        let old = if new == ALIVE { beliefs.swap_remove(&peer) } else { beliefs.insert(peer, new) };
+        for (belief, delta) in [(old.unwrap_or(ALIVE), -1), (new, 1)] {
+            for kind in belief {
+                self.steps.entry((peer, *kind)).or_default().push((time, delta));
             }
         }
-
-        history.push((time, count));
     }
 
     /// Discards the beliefs of a node that crashes, leaves or restarts.
     fn reset(&mut self, time: Time, observer: NodeId) {
-        while let Some((&peer, _)) = self.beliefs.get(observer.index()).and_then(IndexMap::last) {
-            self.set(time, observer, peer, None);
+        while let Some((&peer, _)) = self.beliefs.get(&observer).and_then(IndexMap::last) {
+            self.set(time, observer, peer, ALIVE);
         }
     }
 }
 
 /// Replays the membership events.
-/// Returns for each member, by node index, how the counts of beliefs about it changed over time.
-fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
-    let nodes = view.members.id_count() as usize;
-    let beliefs = (0..nodes).map(|_| IndexMap::default()).collect();
-    let mut tracker = BeliefTracker { beliefs, counts: vec![Vec::new(); nodes] };
-    let mut exits = leaves(view);
-    for &(time, node, event) in &view.run.lives {
-        if matches!(event, Lifecycle::Crashes | Lifecycle::IsWiped) {
-            exits.push((time, node));
-        }
-    }
-
-    exits.sort();
-    let mut exits = exits.into_iter().peekable();
+fn track_beliefs(view: &RunView<'_>) -> BeliefTracker {
+    let absences = absences(view);
+    let absences_by_node = group_by_node(view, absences.clone());
+    let mut exits = absences.iter().peekable();
+    let mut tracker = BeliefTracker::default();
     for &(time, observer, event) in &view.run.beliefs {
-        while let Some((exited_at, node)) = exits.next_if(|(exited_at, _)| *exited_at <= time) {
-            tracker.reset(exited_at, node);
+        while let Some(exit) = exits.next_if(|exit| exit.from <= time) {
+            tracker.reset(exit.from, exit.node);
         }
+
         match event {
             Event::Began { .. } => tracker.reset(time, observer),
             Event::Renewed => {}
-            Event::Joined { peer } | Event::Refuted { peer } => tracker.set(time, observer, peer, None),
-            Event::Suspected { peer } => tracker.set(time, observer, peer, Some(Belief::Suspect)),
-            Event::Removed { peer } => tracker.set(time, observer, peer, Some(Belief::Removed)),
+            Event::Joined { peer } | Event::Refuted { peer } => tracker.set(time, observer, peer, ALIVE),
+            Event::Suspected { peer } => tracker.set(time, observer, peer, SUSPECT),
+            Event::Removed { peer } => {
+                let mut own = absences_by_node.get(peer.index()).into_iter().flatten();
+                let is_absent = own.any(|absence| absence.contains(time));
+                tracker.set(time, observer, peer, if is_absent { REMOVED } else { REMOVED_WHILE_LIVE });
+            }
         }
     }
 
-    for (exited_at, node) in exits {
-        tracker.reset(exited_at, node);
+    for exit in exits {
+        tracker.reset(exit.from, exit.node);
     }
-    tracker.counts
+    tracker
 }
 
-/// Returns the periods in which members were suspected or removed, in order of time for each member.
-/// Periods may have zero length.
+/// Returns the periods in which members were suspected or removed, in order of time for each member and kind.
 pub(super) fn belief_periods(view: &RunView<'_>) -> Vec<Period> {
     let mut periods = Vec::new();
-    for (node, history) in (0..).map(NodeId).zip(count_beliefs(view)) {
-        for (index, &(from, count)) in history.iter().enumerate() {
-            let until = history.get(index + 1).map_or(view.run.ended, |(time, _)| *time);
-            let (kind, count) = match (count.removed, count.suspect) {
-                (0, 0) => continue,
-                (0, suspect) => (PeriodKind::Suspected, suspect),
-                (removed, _) => (PeriodKind::Removed, removed),
-            };
-            periods.push(Period { from, until, node, kind, count });
+    for ((node, kind), mut counts) in track_beliefs(view).steps {
+        accumulate(&mut counts);
+        for (index, &(from, count)) in counts.iter().enumerate() {
+            let until = counts.get(index + 1).map_or(view.run.ended, |(time, _)| *time);
+            periods.push(Period { from, until, node, kind, count: count as u32 });
         }
     }
+
+    // An external program can report node ids that do not exist.
+    periods.retain(|period| period.count > 0 && period.node.0 < view.members.id_count());
     periods
 }
 
@@ -179,7 +155,8 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     }
 
     let beliefs = group_by_node(view, belief_periods(view));
-    let outages = group_by_node(view, downtimes(view, &leaves(view)));
+    let absences = absences(view);
+    let outages = group_by_node(view, absences.clone());
     let max_removed = |node: &NodeId| {
         let removals = beliefs[node.index()].iter().filter(|period| period.kind == PeriodKind::Removed);
         removals.map(|period| period.count).max()
@@ -209,22 +186,23 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     for (row, node) in (0..).zip(&rows) {
         let top = row * ROW_HEIGHT;
         let outages = &outages[node.index()];
-        for period @ &Period { from, until, kind, count, .. } in &beliefs[node.index()] {
-            if from >= until {
-                continue;
-            }
+        for period @ &Period { from, kind, count, .. } in &beliefs[node.index()] {
             if kind == PeriodKind::Suspected {
                 suspected.add(view, period, top + 1);
                 continue;
             }
+            if kind == PeriodKind::Removed {
+                let shade = ((count * 3).div_ceil(peer_count).clamp(1, 3) - 1) as usize;
+                removed[shade].add(view, period, top + 1);
+                continue;
+            }
 
-            let shade = ((count * 3).div_ceil(peer_count).clamp(1, 3) - 1) as usize;
-            removed[shade].add(view, period, top + 1);
             let is_down = outages.iter().any(|outage| outage.contains(from));
             if !is_down && view.stretch.contains(from) && crosses.len() < MAX_BELIEF_CROSSES {
+                let others = count_live_others(view, &absences, period);
                 let tooltip =
-                    format!("{node} is alive, but {count} of {peer_count} others have removed it at {from}");
-                let label = format!("removed by {count} of {peer_count}");
+                    format!("{node} is alive, but {count} of {others} others have removed it at {from}");
+                let label = format!("removed by {count} of {others}");
                 let y = HEADER_HEIGHT + top + ROW_HEIGHT / 2 - 1;
                 crosses.push((view.stretch.x(from), y, tooltip, label));
             }

@@ -10,7 +10,7 @@ use rumormill_programs::recording::{Operation, Outcome, RecordedFault};
 
 use super::RunView;
 use super::data::Subject;
-use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
+use super::periods::{Period, PeriodKind, absences, count_live_others, stale_counts};
 use super::words::{describe_fault, format_duration};
 
 const MAX_MOMENTS: usize = 4;
@@ -103,30 +103,29 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     moments
 }
 
-/// Returns up to two moments. The worst false alarm: the most nodes have removed a member that is alive.
-/// The first detection: half of the nodes have removed a member that is down.
+/// Returns the worst false alarm, in which the most nodes have removed a live member. Without one, returns the
+/// first time at which half of the others have removed a member. The page adds when all knew of each crash.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
-    let removals = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
-    let outages = periods.iter().copied().filter(|period| period.kind == PeriodKind::Down);
-    let outages = group_by_node(view, outages.collect());
-    let is_down =
-        |removal: &Period| outages[removal.node.index()].iter().any(|outage| outage.contains(removal.from));
-    let false_alarms = removals().filter(|period| !is_down(period));
-    let false_alarm = false_alarms.max_by_key(|period| (period.count, Reverse(period.from)));
-    let peer_count = view.members.present_count().saturating_sub(1);
-    let detection = removals().find(|period| 2 * period.count >= peer_count && is_down(period));
-    let false_alarm = false_alarm.map(|period| Moment {
-        time: period.from,
-        text: format!("{} of {peer_count} others have removed {}, which is alive", period.count, period.node),
-        is_worst: true,
-    });
+    let absences = absences(view);
+    let to_moment = |period: &Period, status: &str| {
+        let Period { from, node, count, .. } = *period;
+        let others = count_live_others(view, &absences, period);
+        let text = format!("{count} of {others} others have removed {node}, which is {status}");
+        Moment { time: from, text, is_worst: true }
+    };
 
-    let detection = detection.map(|period| Moment {
-        time: period.from,
-        text: format!("{} of {peer_count} others know that {} is down", period.count, period.node),
-        is_worst: false_alarm.is_none(),
+    let false_alarms = periods.iter().filter(|period| period.kind == PeriodKind::RemovedByMistake);
+    if let Some(worst) = false_alarms.max_by_key(|period| (period.count, Reverse(period.from))) {
+        return vec![to_moment(worst, "alive")];
+    }
+
+    let mut removals = periods.iter().filter(|period| period.kind == PeriodKind::Removed);
+    let detection = removals.find(|period| {
+        let is_absent =
+            absences.iter().any(|absence| absence.node == period.node && absence.contains(period.from));
+        is_absent && 2 * period.count >= count_live_others(view, &absences, period)
     });
-    false_alarm.into_iter().chain(detection).collect()
+    Vec::from_iter(detection.map(|period| to_moment(period, "gone")))
 }
 
 /// Returns up to two moments: the end of the first request with an unknown outcome, and the end of the

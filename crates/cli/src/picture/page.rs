@@ -39,6 +39,8 @@ pub(super) const RUN_SCRIPTS: &[&str] = &[
     include_str!("script/details.js"),
     include_str!("script/causes.js"),
     include_str!("script/obstacles.js"),
+    include_str!("script/detection.js"),
+    include_str!("script/regions.js"),
     include_str!("script/value.js"),
     include_str!("script/input.js"),
     include_str!("script/address.js"),

@@ -27,6 +27,8 @@ pub(super) enum PeriodKind {
     Removed = 4,
     /// The node waited for a sync of its disk.
     Syncing = 5,
+    /// Other nodes had removed the node while it was live. They also count in a period `Removed`.
+    RemovedByMistake = 6,
 }
 
 /// A period in which something was wrong with a node.
@@ -36,7 +38,7 @@ pub(super) struct Period {
     pub(super) until: Time,
     pub(super) node: NodeId,
     pub(super) kind: PeriodKind,
-    /// For `Suspected` and `Removed`, the number of nodes with this belief. 1 for all other kinds.
+    /// For a suspicion or a removal, the number of nodes with this belief. 1 for all other kinds.
     pub(super) count: u32,
 }
 
@@ -107,6 +109,23 @@ pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
 /// A node in `leaves` counts as down from the time at which it left.
 pub(super) fn downtimes(view: &RunView<'_>, leaves: &[(Time, NodeId)]) -> Vec<Period> {
     lifecycle_periods(view, PeriodKind::Down, &[Crashes, IsWiped], &[Starts], leaves)
+}
+
+/// Returns the periods in which nodes were not live, ordered by their beginning: they were down, had left, or
+/// were paused forever. `script/state.js` has the same rule.
+pub(super) fn absences(view: &RunView<'_>) -> Vec<Period> {
+    let mut absences = pauses(view);
+    absences.retain(|pause| pause.kind == PeriodKind::Paused && pause.until == view.run.ended);
+    absences.extend(downtimes(view, &leaves(view)));
+    absences.sort_by_key(|absence| absence.from);
+    absences
+}
+
+/// Returns the number of nodes that are live when a period begins, apart from the node of that period.
+pub(super) fn count_live_others(view: &RunView<'_>, absences: &[Period], period: &Period) -> u32 {
+    let absent =
+        absences.iter().filter(|absence| absence.node != period.node && absence.contains(period.from));
+    view.members.present_count().saturating_sub(1 + absent.count() as u32)
 }
 
 /// Returns the invocation time and the node of each successful `leave` request.

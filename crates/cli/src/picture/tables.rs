@@ -3,7 +3,10 @@
 //! `crates/cli/src/picture/page-data.md` describes every column, and `script/recording.js` has the same
 //! codes.
 
+use std::collections::BTreeSet;
+
 use rumormill_engine::sim::Cause;
+use rumormill_engine::workload::membership::Event;
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
 use rumormill_programs::recording::spread::ValueSpread;
@@ -16,7 +19,7 @@ use super::columns::Columns;
 use super::data::TimeUnit;
 use super::log_excerpt::LogExcerpt;
 use super::node_order::{sorted_by_links, sorted_by_partition};
-use super::periods::{Period, stale_counts};
+use super::periods::{Period, absences, stale_counts};
 use super::send_times::add_send_times;
 
 /// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
@@ -39,6 +42,7 @@ pub(super) fn event_columns(
     add_operations(&mut columns, view.run, unit);
     add_values(&mut columns, view, unit);
     add_periods(&mut columns, periods, unit);
+    add_listings(&mut columns, view, unit);
     add_traffic(&mut columns, view);
     columns.numbers("links.from", links.iter().map(|(node, _)| node.0));
     columns.numbers("links.to", links.iter().map(|(_, other)| other.0));
@@ -265,6 +269,24 @@ fn add_periods(columns: &mut Columns, periods: &[Period], unit: TimeUnit) {
     let stale = stale_counts(periods);
     columns.ascending("stale.at", stale.iter().map(|(time, _)| unit.time(*time)));
     columns.numbers("stale.count", stale.iter().map(|(_, count)| *count as u64));
+}
+
+/// Adds the changes of member lists that concern a node which is ever absent.
+fn add_listings(columns: &mut Columns, view: &RunView<'_>, unit: TimeUnit) {
+    let absent: BTreeSet<NodeId> = absences(view).iter().map(|absence| absence.node).collect();
+    let to_listing = |event: &Event| match *event {
+        Event::Began { everybody } => Some((None, everybody)),
+        Event::Joined { peer } => absent.contains(&peer).then_some((Some(peer), true)),
+        Event::Removed { peer } => absent.contains(&peer).then_some((Some(peer), false)),
+        Event::Suspected { .. } | Event::Refuted { .. } | Event::Renewed => None,
+    };
+
+    let changes = || view.run.beliefs.iter().filter(|(.., event)| to_listing(event).is_some());
+    let listings = || changes().filter_map(|(.., event)| to_listing(event));
+    columns.ascending("listings.at", changes().map(|(time, ..)| unit.time(*time)));
+    columns.numbers("listings.node", changes().map(|(_, node, _)| node.0));
+    columns.optional("listings.peer", listings().map(|(peer, _)| peer.map(|peer| peer.0.into())));
+    columns.numbers("listings.isListed", listings().map(|(_, is_listed)| is_listed));
 }
 
 /// Adds the message counts of each node. The counts include messages that the page leaves out.

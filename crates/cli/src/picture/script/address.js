@@ -1,5 +1,7 @@
 // Keeps the view in the address, so that a link shows others the same.
 
+let addressTimer = 0;
+
 const inSeconds = (at) => +(at * run.unit / 1e9).toFixed(9);
 
 // Returns the messages from one node to another that arrive or are dropped in one instant.
@@ -31,6 +33,14 @@ function saveAddress() {
     view.isStretched && "stretched", operation !== null && `request=${operation}`, message !== null && `message=${messageName(message)}`,
   ];
   history.replaceState(null, "", `#${parts.filter(Boolean).join("&")}`);
+}
+
+// Saves the address after a while, also during playback. Safari allows only 100 changes in 30 s.
+function saveAddressSoon() {
+  addressTimer ||= setTimeout(() => {
+    addressTimer = 0;
+    saveAddress();
+  }, playing ? 400 : 200);
 }
 
 // Shows the view of an address. After a click on a link, `saveAddress` may already have overwritten `location`.

@@ -26,7 +26,8 @@ function easedOpenness(cut, at) {
 function paintCluster(canvas, state, { value, node: selected = null, message = null, kind = null, glow, isSmall = false }) {
   const opennessOf = (cut) => (isSmall ? +isActive(cut, state.at) : easedOpenness(cut, state.at));
   const { run } = state, layout = partitionedLayout(run, canvas, opennessOf), { points } = layout;
-  const drawing = { canvas, run, state, ...layout, value, kind, glow, isSmall, isDense: run.present.length > MAX_CIRCLES, marks: [] };
+  const isDense = run.present.length > MAX_CIRCLES, liveCount = state.liveNodes().length;
+  const drawing = { canvas, run, state, ...layout, value, kind, glow, isSmall, isDense, liveCount, marks: [] };
   for (const { nodes } of layout.sides) paintSide(drawing, nodes);
   for (const { name, nodes } of layout.areas) {
     const edge = layout.radius + (isSmall ? 2 : 6), xs = nodes.map((node) => points[node][0]), ys = nodes.map((node) => points[node][1]);
@@ -151,8 +152,8 @@ function paintMessage({ canvas, run, state, points, radius, glow, isSmall, isDen
 
 // Returns the colour of a node, how full it is, a sign that says what is wrong with it, and the tint of its
 // empty part.
-function appearance({ run, state, radius, value }, node, troubles) {
-  const others = run.present.length - 1;
+function appearance({ state, radius, value, liveCount }, node, troubles) {
+  const others = Math.max(liveCount - (troubles[DOWN] ? 0 : 1), 1);
   if (troubles[DOWN]) return { colour: colours.down, share: value !== null ? +state.knows(node, value) : troubles[REMOVED] / others, sign: "✕" };
   if (troubles[REMOVED]) return { colour: colours.cut, share: 1 - troubles[REMOVED] / others, sign: `−${troubles[REMOVED]}` };
   if (troubles[SUSPECTED]) return { colour: colours.lost, share: 1 - troubles[SUSPECTED] / others, sign: `?${troubles[SUSPECTED]}` };

@@ -1,5 +1,9 @@
 // The panel beside the cluster: the moments of the run, or details of what is selected.
 
+// Maximum number of crashes with a picture, and of nodes in the list of states.
+const MAX_CRASH_PICTURES = 30;
+const MAX_LISTED_STATES = 12;
+
 const heading = (text) => element("h2", {}, text);
 const link = (text, changes) => button(text, () => jump(changes), { class: "link" });
 const nodeLink = (node) => link(nodeName(node), { node });
@@ -27,7 +31,8 @@ function showDetails() {
   const value = describe("value", aboutValue);
   const rest = loggedNode() === null ? [otherCauses, states, value, logs] : [states, logs, otherCauses, value];
   const isSelected = Object.keys(NOTHING).some((key) => view[key] !== null);
-  byId("details").replaceChildren(...(isSelected ? [back, details, rest] : [aboutRun(), logs]).flat(Infinity));
+  const allStates = run.failure && view.message === null ? element("div", { id: "states" }) : [];
+  byId("details").replaceChildren(...(isSelected ? [back, allStates, details, rest] : [allStates, aboutRun(), logs]).flat(Infinity));
   byId("details").scrollTop = 0;
   byId("value").value = run.values.label[view.value] ?? "";
   setTimeout(paintThumbnails, 100);
@@ -71,8 +76,55 @@ function paintThumbnails() {
 function aboutRun() {
   const slowest = byId("slowest") ? Object.assign(byId("slowest").cloneNode(true), { open: true, id: "" }) : [];
   const requests = run.shows === "requests" ? [heading("Requests"), element("ul", { id: "requests" })] : [];
-  const moments = [...run.moments, ...(run.failure ? [{ at: run.failure.at, text: `✗ ${run.failure.text}` }] : [])];
-  return [heading("The run"), stateComparison(), thumbnails(moments.sort((one, other) => one.at - other.at)), slowest, requests];
+  const toMoment = (crash) => ({ at: crash.detection.at ?? Math.min(crash.until - 1, run.end), text: crashText(crash) });
+  const crashes = crashesOf(run).slice(0, MAX_CRASH_PICTURES).map(toMoment);
+  const moments = [...run.moments, ...crashes, ...(run.failure ? [{ at: run.failure.at, text: `✗ ${run.failure.text}` }] : [])];
+  const pictures = thumbnails(moments.sort((one, other) => one.at - other.at));
+  return [heading("The run"), stateComparison(), crashTable(crashesOf(run)), pictures, slowest, requests];
+}
+
+// Returns a table that says for each crash how long it took until all nodes knew, and those of each region.
+function crashTable(crashes) {
+  if (crashes.length === 0) return [];
+
+  const regions = regionsOf(run);
+  const cell = (content, tag = "td") => element(tag, { class: "number" }, content);
+  const row = (crash) => {
+    const { node, from, until, took, detection } = crash;
+    const all = took === null ? (until === NONE ? "never" : "back before") : link(duration(took), { node, at: detection.at });
+    const byRegion = regions.map(({ nodes }) => measureDetection(crash, nodes)).map((time) => (time === null ? "–" : durationOrNever(time)));
+    return element("tr", {}, element("td", {}, nodeLink(node)), [timeLink(from), all, ...byRegion].map((content) => cell(content)));
+  };
+  const titles = ["gone at", "all knew after", ...regions.map(({ name }) => name)];
+  const head = element("thead", {}, element("tr", {}, element("th"), titles.map((title) => cell(title, "th"))));
+  return element("div", { id: "crashes", class: "wide" }, element("table", {}, head, element("tbody", {}, crashes.map(row))));
+}
+
+// Says which values a node has at the cursor, and which it lacks although other nodes have them.
+function heldValuesText(node) {
+  const existing = [...run.spreads.keys()].filter((value) => state.holders[value] > 0);
+  const { has = [], lacks = [] } = Object.groupBy(existing, (value) => (state.knows(node, value) ? "has" : "lacks"));
+  const held = has.length === 0 ? "no value" : has.length > 6 ? counted(has.length, "value") : listItems(has, 6, valueLink);
+  return ["has ", held, lacks.length === 0 ? "" : element("span", { class: "bad" }, "; lacks ", listItems(lacks, 6, valueLink))];
+}
+
+// Lists the state of each node of a small cluster at the cursor: the one that the node shows, or else its values.
+function showAllStates() {
+  const nodes = run.present.filter((node) => run.shows === "values" || run.states?.node.includes(node));
+  if (!byId("states") || nodes.length === 0 || nodes.length > MAX_LISTED_STATES) return;
+
+  const item = (node) => {
+    const json = run.states?.json[stateRowsOf(node).at(-1)];
+    const shown = json ? element("code", {}, shortened(json, 100)) : run.shows === "values" ? heldValuesText(node) : "no state at this time";
+    return element("li", {}, nodeLink(node), state.troubles(node)[DOWN] ? " is down; before that: " : " ", shown);
+  };
+  byId("states").replaceChildren(element("h3", {}, `The nodes at ${seconds(view.at)}`), element("ul", {}, nodes.map(item)));
+}
+
+// Returns the rows of a node in the table `states` up to the cursor, or none if the page lacks the states of that time.
+function stateRowsOf(node) {
+  const { states, statePeriod: [from, until] } = run;
+  return view.at < from || view.at > until ? [] : rowsWith(states.node, node).filter((row) => states.at[row] <= view.at);
 }
 
 function aboutNode(node) {
@@ -82,6 +134,7 @@ function aboutNode(node) {
     heading(`Node ${nodeName(node)}`),
     run.failure?.node === node && run.failure.operation === null ? failureNote() : [],
     element("p", { id: "status" }),
+    crashTable(crashesOf(run).filter((crash) => crash.node === node)),
     run.shows === "values" && view.message === null ? element("div", { id: "lacks" }) : [],
     paragraph(`In the whole run it sent ${counted(traffic.sent[node], "message")} and received ${traffic.received[node]}; `,
       `${traffic.dropped[node]} to it were dropped. Clients sent it ${counted(rowsWith(operations.node, node).length, "request")}.`),
@@ -125,9 +178,8 @@ function showNodeState() {
   }
 
   const { at, json, changes } = run.states;
-  const allRows = rowsWith(run.states.node, node);
-  const missing = allRows.length > 0 ? "It has no state yet." : "It shows no state in this run.";
-  const rows = allRows.filter((row) => at[row] <= view.at).slice(-4);
+  const missing = run.states.node.includes(node) ? "It has no state yet." : "It shows no state in this run.";
+  const rows = stateRowsOf(node).slice(-4);
   const items = rows.flatMap((row) => changes[row].split("\t").map((change) => element("li", {}, timeLink(at[row]), ` ${change}`)));
   panel.replaceChildren(title, element("pre", {}, json[rows.at(-1)] ?? missing), element("ul", { class: "changes" }, items));
 }
@@ -187,7 +239,7 @@ function inputList({ bodies }, inputs, time) {
     return causeItem(at, `${nodeName(src[message])} → ${nodeName(dst[message])}`, { message }, text + effect);
   };
 
-  const isComplete = run.messagePeriods.some(([from, until]) => from <= time && time <= until);
+  const isComplete = state.hasAllMessages(time);
   if (isComplete && inputs.length === 0) return [paragraph("No message or request has reached it so far.")];
   const hint = isComplete ? "The page has no timers and no changes of state for this time."
     : "The page has only some of the messages of this time. For all, choose it with --from and --until.";

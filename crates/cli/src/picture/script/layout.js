@@ -10,6 +10,7 @@ const MAX_NODES_WITH_LINES = 7;
 const showsLines = (run) => run.logs.at.length > 0 && run.present.length <= MAX_NODES_WITH_LINES && !(run.names && run.shape?.tree);
 const isIn = (ranges, node) => ranges.some(([first, last]) => first <= node && node <= last);
 const sideOf = (cut, node) => cut.groups.findIndex((ranges) => isIn(ranges, node));
+const listAreas = (run) => run.areas.map(([name, ranges]) => ({ name, nodes: run.present.filter((node) => isIn(ranges, node)) }));
 const isActive = (fault, at) => fault.from <= at && at < fault.until;
 
 // Splits a box among areas by their numbers of nodes, always across its longer side.
@@ -26,7 +27,7 @@ function split(areas, box, use) {
 
 // Returns the position of each node, their radius, the named areas, and whether links can be told apart.
 const layoutOf = memoized((run, width, height) => {
-  const areas = run.areas.map(([name, ranges]) => ({ name, nodes: run.present.filter((node) => isIn(ranges, node)) }));
+  const areas = listAreas(run);
   const layout = { points: [], radius: 17, areas: areas.filter((area) => area.name !== ""), hasLinks: true };
   const margin = Math.min(width / 16, 40), box = { left: margin, top: margin, width: width - 2 * margin, height: height - 2 * margin };
   if (showsLines(run) && height >= 200) box.height -= 30;

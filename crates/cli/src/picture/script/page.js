@@ -5,7 +5,7 @@ const NOTHING = { value: null, node: null, message: null, operation: null };
 
 const page = document.documentElement, view = { at: 0, from: 0, until: 1, ...NOTHING, kind: null, order: "fault", isStretched: false };
 // On a live page, `before` is the state of the run before the last change.
-let run = null, state = null, before = null, colours = {}, layout = null, rows = null, pendingFrame = 0, addressTimer = 0;
+let run = null, state = null, before = null, colours = {}, layout = null, rows = null, pendingFrame = 0;
 
 // Returns the index that the selected value has in another run.
 const sameValueIn = (other) => indexOrNull(other.values.label, run.values.label[view.value]);
@@ -55,13 +55,13 @@ function paint() {
   if (run.shows === "requests") showRequests();
   showLacks(byId("lacks"), view.at);
   showActivity();
+  showAllStates();
   showNodeState();
   showCauses();
   showLogs();
   page.classList.toggle("squares", hasSquares(run, layout));
   for (const row of document.querySelectorAll("#failure .row")) row.classList.toggle("current", timeOfRow(row) === view.at);
-  clearTimeout(addressTimer);
-  if (!playing) addressTimer = setTimeout(saveAddress, 200);
+  saveAddressSoon();
 }
 
 // The arguments are only the key of the cache: the timeline and its controls stay as they are while only the cursor moves.
@@ -89,6 +89,7 @@ function setRun(next) {
   byId("kind").replaceChildren(new Option("all", ""), ...run.kinds.map((kind) => new Option(kind, kind)));
   byId("sideKey").hidden = !run.faults.some((fault) => fault.groups?.length > 1);
   byId("toFailure").hidden = !run.failure;
+  byId("answer").textContent = `${detectionText(crashesOf(run))} ${regionsText()}`.trim();
   byId("old").textContent = `nodes that lack values older than ${duration(run.grace)}`;
 }
 

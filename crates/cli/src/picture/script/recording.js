@@ -21,6 +21,7 @@ async function readRun(textOf) {
   run.readBodies = memoized(() => readTables(textOf("bodies"), data.bodyColumns));
   run.present = Array.from(run.orders.name);
   run.messages.sent = sendTimes(run);
+  run.absences = listAbsences(run);
   completeUpdates(run);
   return Object.assign(run, indexesOf(run), replayUpdates(run));
 }

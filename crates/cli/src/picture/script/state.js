@@ -1,6 +1,17 @@
 // What each node knows, and what is wrong with it, at any time.
 
-const [STALE, DOWN, PAUSED, SUSPECTED, REMOVED, SYNCING] = [0, 1, 2, 3, 4, 5];
+const [STALE, DOWN, PAUSED, SUSPECTED, REMOVED, SYNCING, REMOVED_BY_MISTAKE] = [0, 1, 2, 3, 4, 5, 6];
+
+// Returns the periods in which nodes are not live: they are down, have left, or are paused forever.
+// crates/cli/src/picture/periods.rs has the same rule.
+function listAbsences({ periods: { at, length, node, kind }, end }) {
+  const absences = [];
+  kind.forEach((kind, period) => {
+    const until = at[period] + length[period] < end ? at[period] + length[period] : NONE;
+    if (kind === DOWN || kind === PAUSED && until === NONE) absences.push({ node: node[period], from: at[period], until });
+  });
+  return absences;
+}
 
 // Returns `changes`: all times at which a node gains or loses a value, in order. And `spreads`: for each value the times at which the number of
 // nodes with it changed, and these numbers.
@@ -58,7 +69,7 @@ class State {
 
   // Returns what is wrong with a node: for each kind of period, how many other nodes think so.
   troubles(node) {
-    const { at, length, kind, count } = this.run.periods, troubles = [0, 0, 0, 0, 0, 0];
+    const { at, length, kind, count } = this.run.periods, troubles = [0, 0, 0, 0, 0, 0, 0];
     for (const period of this.run.periodsOf(node)) {
       if (at[period] > this.at) break;
       // A period that the end of the run cuts short includes that instant.
@@ -66,6 +77,11 @@ class State {
       if (this.at < until || until >= this.run.end) troubles[kind[period]] = count[period];
     }
     return troubles;
+  }
+
+  liveNodes() {
+    const absent = new Set(this.run.absences.filter((absence) => isActive(absence, this.at)).map(({ node }) => node));
+    return this.run.present.filter((node) => !absent.has(node));
   }
 
   // Returns whether a value should have reached all nodes by now.
@@ -83,6 +99,11 @@ class State {
   latestRequests(max) {
     const count = lowerBound(this.run.operations.at, this.at + 1);
     return Array.from({ length: Math.min(count, max) }, (_, index) => count - 1 - index);
+  }
+
+  // Returns whether the page has all messages and the exact counts of suspicions at this time.
+  hasAllMessages(time = this.at) {
+    return this.run.messagePeriods.some(([from, until]) => from <= time && time <= until);
   }
 
   // Returns whether the page has the log lines of this time.

@@ -72,9 +72,17 @@ function summaryText(state, value) {
   const { present, values, shows } = state.run;
   if (value !== null) return `${state.holders[value]} of ${present.length} nodes have value ${shortened(values.label[value], 30)}`;
   if (shows === "requests") return `${counted(state.openRequests().length, "request")} without an answer`;
-  const count = countNodes(state, (troubles) => troubles[STALE] || troubles[REMOVED] && !troubles[DOWN]);
-  if (shows === "values") return count === 0 ? "all nodes have all old values" : `${count} of ${present.length} nodes lack old values`;
-  return count === 0 ? "no live member is removed" : `${counted(count, "live member")} removed by mistake`;
+  if (shows === "members") return membersText(state);
+  const count = countNodes(state, (troubles) => troubles[STALE]);
+  return count === 0 ? "all nodes have all old values" : `${count} of ${present.length} nodes lack old values`;
+}
+
+// Says which live members others have removed. That is no mistake if the member was down when they did.
+function membersText(state) {
+  const removed = state.liveNodes().map((node) => state.troubles(node)).filter((troubles) => troubles[REMOVED]);
+  const mistakes = removed.filter((troubles) => troubles[REMOVED_BY_MISTAKE]).length;
+  if (mistakes > 0) return `${counted(mistakes, "live member")} removed by mistake`;
+  return removed.length > 0 ? `not all know yet of the return of ${counted(removed.length, "member")}` : "no live member is removed";
 }
 
 // Returns the caption of the cluster.
@@ -100,6 +108,72 @@ function statusText(node) {
   const { failure } = run, hasFailed = failure?.node === node && failure.operation === null && failure.at <= view.at;
   if (hasFailed && status === "runs") return `It failed at ${seconds(failure.at)}.`;
   const lacks = run.shows === "values" ? `, and lacks ${counted(state.missing(node), "old value")}` : "";
-  const doubts = run.shows === "members" ? `; ${troubles[REMOVED]} others have removed it, and ${troubles[SUSPECTED]} suspect it` : "";
+  const suspicions = `${troubles[SUSPECTED] > 0 && !state.hasAllMessages() ? "up to " : ""}${troubles[SUSPECTED]} suspect it`;
+  const doubts = run.shows === "members" ? `; ${troubles[REMOVED]} others have removed it, and ${suspicions}` : "";
   return `It ${status} at ${seconds(view.at)}${lacks}${doubts}.`;
+}
+
+// Returns the absences that begin during the run, each with its `detection` and the time that this `took`, or null.
+// A run whose nodes do not report their member lists has none.
+const crashesOf = memoized((run) => run.absences.filter(({ from }) => from > 0 && run.listings.at.length > 0).map((absence) => {
+  const detection = findDetection(run, absence, run.present);
+  return { ...absence, detection, took: detection.at === null ? null : detection.at - absence.from };
+}));
+
+function crashText({ node, from, until, took, detection: { liveCount, unawareCount } }) {
+  const name = nodeName(node), unaware = `${unawareCount} of ${counted(liveCount, "live node")} still listed it`;
+  if (took !== null) return `All live nodes (${liveCount}) knew after ${duration(took)} that ${name} was gone.`;
+  if (until === NONE) return `${name} was gone forever, but in the end ${unaware}.`;
+  return `${name} was back after ${duration(until - from)}, when ${unaware}.`;
+}
+
+// Says how long it took until all nodes knew of the crashes.
+function detectionText(crashes) {
+  if (crashes.length <= 2) return crashes.map(crashText).join(" ");
+  const known = crashes.filter(({ took }) => took !== null);
+  if (known.length === 0) return `The run had ${crashes.length} outages of a node. None became known to all live nodes.`;
+
+  const slowest = duration(Math.max(...known.map(({ took }) => took)));
+  const cases = known.length === crashes.length ? "each" : `${known.length} of them`;
+  return `The run had ${crashes.length} outages of a node. All live nodes knew of ${cases} within ${slowest}.`;
+}
+
+// Returns how long some nodes took to learn of a crash: Infinity if they never did, and null if the node was back
+// before or none of them was live.
+function measureDetection(crash, nodes) {
+  const { at, liveCount } = findDetection(run, crash, nodes);
+  if (at !== null) return at - crash.from;
+  return crash.until === NONE && liveCount > 0 ? NONE : null;
+}
+
+const regionsOf = (run) => listAreas(run).filter(({ name }) => name !== "");
+const durationOrNever = (span) => (span === NONE ? "never" : duration(span));
+
+// Returns the title of the time by which regions are compared, and a function that measures it for some nodes.
+function chooseRegionMeasure() {
+  if (run.shows === "requests") return { title: "Median time until an answer", measure: (nodes) => measureAnswers(run, nodes) };
+  if (run.shows === "values") {
+    const remaining = new Set(new State(run).seek(run.end).liveNodes());
+    const measure = (nodes) => measureSpread(run, nodes.filter((node) => remaining.has(node)));
+    return { title: "Median time from the request until the whole region has a value", measure };
+  }
+
+  const measure = (nodes) => {
+    const times = crashesOf(run).map((crash) => measureDetection(crash, nodes)).filter((time) => time !== null);
+    return times.length > 0 ? Math.max(...times) : null;
+  };
+  return { title: `${crashesOf(run).length > 1 ? "Longest time" : "Time"} until the whole region knew`, measure };
+}
+
+// Names the slowest region, and gives the time of each.
+function regionsText() {
+  if (regionsOf(run).length === 0) return "";
+
+  const { title, measure } = chooseRegionMeasure();
+  const regions = regionsOf(run).map(({ name, nodes }) => ({ name, time: measure(nodes) })).filter(({ time }) => time !== null);
+  if (regions.length < 2) return "";
+
+  const [first, second] = regions.sort((one, other) => other.time - one.time || 0);
+  const slowest = first.time > second.time ? `The slowest region is ${first.name}. ` : "";
+  return `${slowest}${title}: ${listItems(regions, 8, ({ name, time }) => `${name} ${durationOrNever(time)}`).flat(Infinity).join("")}.`;
 }

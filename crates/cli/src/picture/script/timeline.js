@@ -114,7 +114,7 @@ function paintFailureTime({ canvas, axis, y, marks }, { at, node, operation }) {
 function paintPeriods({ canvas, axis, y, pitch, perRow }) {
   const { at, length, node, kind, count } = run.periods;
   at.forEach((from, period) => {
-    if (!isVisible(from, from + length[period])) return;
+    if (!isVisible(from, from + length[period]) || kind[period] === REMOVED_BY_MISTAKE) return;
     const [left, right] = [from, from + length[period]].map((time) => axis.x(clamp(time, view.from, view.until)));
     const [colour, strength] = PERIOD_STYLES[kind[period]], isDoubt = kind[period] === SUSPECTED || kind[period] === REMOVED;
     const alpha = strength * (isDoubt ? 0.3 + 0.7 * count[period] / run.present.length : 1) / perRow ** 0.8;
