@@ -20,7 +20,7 @@ pub(crate) fn partition(workspace: &Workspace, browser: &mut Browser) {
         browser,
         "#lacks li",
         "27, 28, 29, 30, 31, 32, 33, 34, 45, 46, 47: \
-         The fault “partition n0..n11 | the rest” cuts its links to all nodes that have them.",
+         Since 5.000 s, the fault “partition n0..n11 | the rest” has cut its links to all nodes that have them.",
     );
 
     assert_shows(browser, "#lacks li", "rumor n4 → n13 was stopped by partition");
@@ -66,15 +66,37 @@ pub(crate) fn obstacles(workspace: &Workspace, browser: &mut Browser) {
         (1, 1.05, "1: 1.000 s: rumor n0 → n1 is still in flight"),
         (1, 3.5, "2: It has been down since 2.000 s.3.000 s: rumor n0 → n1 found the receiver down"),
         (1, 4.5, "2: It was down from 2.000 s to 4.000 s."),
-        (2, 6.5, "cuts its links to all nodes that have the value."),
+        (2, 6.5, "has cut its links to all nodes that have the value."),
         // The cut does not stop what n2 sends.
         (1, 6.5, "2: It was down from 2.000 s to 4.000 s."),
-        (2, 8.5, "3: All nodes that have the value are down or paused."),
+        (2, 8.5, "that had the value. All nodes that have the value are down or paused."),
         (0, 11.5, "3: It had the value, but lost its disk. No node has the value."),
     ] {
         let reasons = explain(browser, node, seconds);
         assert!(reasons.contains(expected), "n{node} at {seconds} s: {reasons}");
     }
+}
+
+pub(crate) fn first_obstacle(workspace: &Workspace, browser: &mut Browser) {
+    workspace.rumormill("view crash-and-wipe");
+    open(workspace, browser, "crash-and-wipe.html#node=n5&at=7.01");
+    assert_shows(
+        browser,
+        "#lacks li",
+        "Since 3.000 s, the fault “partition n3 | n5 | the rest” has cut its links",
+    );
+
+    let reasons = explain(browser, 5, 8.5);
+    assert!(reasons.contains("that had them. It has been down since 7.000 s."), "{reasons}");
+}
+
+pub(crate) fn time_to_all(workspace: &Workspace, browser: &mut Browser) {
+    workspace.rumormill("view counter-survives");
+    open(workspace, browser, "counter-survives.html");
+    assert_shows(browser, "#details", "9.21 s. That leaves out the time that nodes were down or paused");
+
+    open(workspace, browser, "quickstart.html");
+    assert!(!text(browser, "#details").contains("leaves out"));
 }
 
 pub(crate) fn missed(workspace: &Workspace, browser: &mut Browser) {

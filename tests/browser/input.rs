@@ -7,7 +7,7 @@ use crate::{Browser, Modifier, Workspace, assert_shows, click, open, position, t
 /// Clicks a message in a canvas, and checks that its details begin within the window.
 /// `marks` is a JavaScript expression for the lines of that canvas.
 #[track_caller]
-fn click_message(browser: &mut Browser, canvas: &str, marks: &str) {
+pub(crate) fn click_message(browser: &mut Browser, canvas: &str, marks: &str) {
     // Of the lines, it takes one whose middle is not covered by a node or by another line.
     browser.eval(&format!(
         "window.target = {marks}.map(({{ selection, from, to }}) => ({{ ...selection, at: between(from, to, 0.5) }})).find(({{ message, at }}) => \
@@ -50,6 +50,19 @@ pub(crate) fn address(workspace: &Workspace, browser: &mut Browser) {
     assert_eq!(text(browser, "#clock"), "6.277 s");
     open(workspace, browser, "quickstart.html#message=n2-n15-7");
     assert_shows(browser, "#details h2", "The run");
+}
+
+pub(crate) fn reload(workspace: &Workspace, browser: &mut Browser) {
+    open(workspace, browser, "quickstart.html");
+    browser.eval("togglePlay(); setView({ node: 3 })");
+    let is_saved = |_| {
+        assert_shows(browser, "#play", "pause");
+        browser.eval("location.hash.includes('n3')") == true
+    };
+    assert!((0..200).any(is_saved));
+
+    browser.reload();
+    assert_shows(browser, "#details h2", "Node n3");
 }
 
 pub(crate) fn focus(workspace: &Workspace, browser: &mut Browser) {

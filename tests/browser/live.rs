@@ -5,7 +5,8 @@ use std::process::Stdio;
 
 use serde_json::{Value as Json, json};
 
-use crate::{Browser, Process, Workspace, assert_shows, click, click_node, text};
+use crate::members::THREE_REGIONS;
+use crate::{Browser, Process, Workspace, assert_on_first_screen, assert_shows, click, click_node, text};
 
 /// Starts a server, and opens its page.
 pub(crate) fn open(workspace: &Workspace, browser: &mut Browser, scenario: &str) -> Process {
@@ -129,14 +130,8 @@ pub(crate) fn keys(workspace: &Workspace, browser: &mut Browser) {
 
     wait_for_run(browser, |browser| click(browser, "document.getElementsByName('seed')[0]"));
     let seed = browser.eval("settings.seed");
-    let before = browser.eval("view.at").as_f64();
-    browser.press("ArrowRight");
-    assert!(browser.eval("view.at").as_f64() > before, "the key moves the cursor");
-    assert_eq!(browser.eval("settings.seed"), seed);
 
-    // With Tab, a slider gets the arrows, and the page the other keys.
-    browser.press("Tab");
-    browser.eval("document.getElementsByName('seed')[0].focus()");
+    // A slider gets the arrows, and the page the other keys.
     wait_for_run(browser, |browser| browser.press("ArrowRight"));
     assert_ne!(browser.eval("settings.seed"), seed);
     browser.press("s");
@@ -169,6 +164,38 @@ pub(crate) fn heavy_loss(workspace: &Workspace, browser: &mut Browser) {
     let are_above = "[...document.querySelectorAll('#maps h3')].map((caption) => \
         caption.getBoundingClientRect().bottom <= caption.nextSibling.getBoundingClientRect().top)";
     assert_eq!(browser.eval(are_above), json!([true, true]));
+}
+
+pub(crate) fn regions(workspace: &Workspace, browser: &mut Browser) {
+    let _with_table = open(workspace, browser, THREE_REGIONS);
+    assert_shows(browser, "#fixed", "No slider changes round trips");
+    assert!(!text(browser, "#sliders").contains("round trip"));
+    assert_eq!(browser.errors(), [""; 0]);
+
+    let regions = json!({ "nodes": { "eu": ["n0..n11"], "us": ["n12..n24"] } });
+    let _without_table = open(workspace, browser, &format!("quickstart --set regions={regions}"));
+    let digest = browser.eval("run.report.digest");
+    slide(browser, "regions.between", "300ms");
+    assert_ne!(browser.eval("run.report.digest"), digest);
+}
+
+pub(crate) fn heal(workspace: &Workspace, browser: &mut Browser) {
+    let _server = open(workspace, browser, "quickstart");
+    for (second, is_disabled) in [(4, true), (7, false), (15, true)] {
+        let script =
+            format!("jump({{ at: {second}e6 }}); paint(); byId('faults').querySelector('button').disabled");
+        assert_eq!(browser.eval(&script), is_disabled, "at {second} s");
+    }
+}
+
+pub(crate) fn narrow(workspace: &Workspace, browser: &mut Browser) {
+    let _server = open(workspace, browser, "quickstart");
+    browser.resize(680, 800);
+    text(browser, "#now");
+    assert_on_first_screen(browser, "#sliders");
+    let is_uncovered =
+        "byId('map').getBoundingClientRect().bottom <= byId('panel').getBoundingClientRect().top";
+    assert_eq!(browser.eval(is_uncovered), true);
 }
 
 pub(crate) fn waiting(workspace: &Workspace, browser: &mut Browser) {

@@ -21,6 +21,8 @@ mod explanations;
 mod failures;
 mod input;
 mod live;
+mod members;
+mod rust_test;
 mod sweeps;
 
 use browser::{Browser, Kind, Modifier};
@@ -71,12 +73,23 @@ const TESTS: &[Test] = &[
     ("a link shows the same again", links),
     ("input: a click on a message shows it in the window", input::messages),
     ("input: the address has the selected message", input::address),
+    ("input: a reload during playback keeps the view", input::reload),
     ("input: a control keeps only the keys that are meant for it", input::focus),
     ("explanation: a node in a partition says what it lacks, and why", explanations::partition),
     ("explanation: each kind of obstacle is named", explanations::obstacles),
+    ("explanation: the first obstacle is named, not the latest", explanations::first_obstacle),
+    ("explanation: the time to all nodes says what it leaves out", explanations::time_to_all),
     ("explanation: all messages that a node has missed are listed", explanations::missed),
     ("explanation: a passing run has causes at any moment", explanations::causes),
     ("explanation: a node is yellow once it should have the value", explanations::colours),
+    ("members: the page says when all knew of a crash, and counts suspicions", members::detection),
+    ("members: removing a node that is down is no mistake", members::restart),
+    ("members: each crash has a picture, and only live nodes count", members::many_crashes),
+    ("members: the legend is legible", members::legend),
+    ("regions: the slowest is named", members::slowest_region),
+    ("Rust test: its page has the values of each node, and the lost message", rust_test::values),
+    ("Rust test: its page has the states that nodes offer", rust_test::states),
+    ("a page without values says that --value has no effect", rust_test::unused_value),
     ("failure: code in a heading is shown as code", failures::code),
     ("a small failure begins with its sequence diagram", failure),
     ("failure: the page opens at it and marks it, for every workload", failures::every_workload),
@@ -97,8 +110,12 @@ const TESTS: &[Test] = &[
     ("live: keys work after a click, and a fault begins at the time of the clock", live::keys),
     ("live: the controls of a shrunk failure describe its run", live::shrunk),
     ("live: the heading names the loss, and captions are above the nodes", live::heavy_loss),
+    ("live: a round trip has a slider only if that changes the run", live::regions),
+    ("live: only an active fault can be healed", live::heal),
+    ("live: a narrow window shows the cluster and the sliders", live::narrow),
     ("sweep: the heading names its bounds, and the table marks its choice", sweeps::choice),
     ("sweep: values that never arrive are drawn at never", sweeps::never),
+    ("sweep: the answer comes first, and labels at never are whole", sweeps::answer),
     ("sweep: a wide window has room for all labels", sweeps::labels),
     ("charts of sweeps and comparisons", charts),
     ("labels neither overlap nor leave their drawing", labels),
@@ -110,6 +127,10 @@ const CHROMIUM_TESTS: &[Test] =
     &[("in the dark, on a small screen and on paper", other_media), ("without a script", without_script)];
 
 fn main() {
+    if std::env::args().any(|argument| argument == rust_test::ARGUMENT) {
+        return rust_test::fail();
+    }
+
     let has_firefox_option = std::env::args().any(|argument| argument == "--firefox");
     let kind = if has_firefox_option { Kind::Firefox } else { Kind::Chromium };
     let workspace = Workspace(tempfile::tempdir().unwrap());
@@ -191,6 +212,16 @@ fn text(browser: &mut Browser, selector: &str) -> String {
 fn assert_shows(browser: &mut Browser, selector: &str, expected: &str) {
     let shown = text(browser, selector);
     assert!(shown.contains(expected), "{shown}");
+}
+
+/// Checks that an element is in the window, and has a size.
+#[track_caller]
+fn assert_on_first_screen(browser: &mut Browser, selector: &str) {
+    let is_in_view = format!(
+        "(({{ top, bottom }}) => 0 <= top && top < bottom && bottom <= innerHeight)\
+         (document.querySelector('{selector}').getBoundingClientRect())"
+    );
+    assert_eq!(browser.eval(&is_in_view), true, "{selector}");
 }
 
 /// Returns the brightness of a pixel just below the name of a node, from 0 to 765.
@@ -532,7 +563,7 @@ fn hostile(workspace: &Workspace, browser: &mut Browser) {
 
     assert_eq!(browser.eval("document.title.startsWith('<script>') && document.images.length"), 0);
     // Three with data, and the scripts of the page.
-    assert_eq!(browser.eval("document.scripts.length"), 21);
+    assert_eq!(browser.eval("document.scripts.length"), 23);
 }
 
 fn other_media(workspace: &Workspace, browser: &mut Browser) {
@@ -631,7 +662,8 @@ fn charts(workspace: &Workspace, browser: &mut Browser) {
     }
 }
 
-/// Pairs of labels that overlap, and labels that leave their drawing. The halo of a text does not count.
+/// Pairs of labels that overlap, and labels that leave their drawing or their part of it.
+/// The halo of a text does not count.
 const MISPLACED_LABELS: &str = "[...document.querySelectorAll('svg.drawing')].flatMap((drawing) => { \
     const frame = drawing.getBoundingClientRect(), found = []; \
     if (frame.width === 0) return found; \
@@ -639,6 +671,7 @@ const MISPLACED_LABELS: &str = "[...document.querySelectorAll('svg.drawing')].fl
     const toWindow = ({ x, y, width, height }, { e, f }) => new DOMRect(x + e, y + f, width, height); \
     const boxes = texts.map((text) => [text.textContent, toWindow(text.getBBox(), text.getScreenCTM())]); \
     boxes.forEach(([name, box], at) => { \
+      if (box.top < texts[at].ownerSVGElement.getScreenCTM().f - 3) found.push(`${name} is cut off`); \
       if (box.left < frame.left - 2 || box.right > frame.right + 2 || box.bottom > frame.bottom + 2) found.push(`${name} leaves its drawing`); \
       for (const [other, its] of boxes.slice(at + 1)) { \
         if (box.left < its.right - 2 && its.left < box.right - 2 && box.top < its.bottom - 2 && its.top < box.bottom - 2) found.push(`${name} and ${other}`); \
