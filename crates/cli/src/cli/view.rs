@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use rumormill_diagram::capture::{Capture, CaptureFile};
 use rumormill_diagram::transcript::Window;
-use rumormill_engine::scenario::traits::HOST_PROTOCOL;
+use rumormill_engine::scenario::traits::{HOST_PROTOCOL, NODE_TEST_PROTOCOL};
 use rumormill_engine::watch::states::recorded::RecordedStates;
 use rumormill_engine::watch::trace_reader::{TraceReader, header, replay_trace};
 use rumormill_harness::panics::QuietPanics;
@@ -451,7 +451,11 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     }
 
     args.note_unused_run_options(TRACE_IS_SHOWN);
-    let _names = read_host_names(trace)?.map(NodeLabels::show);
+    // The verdict of a test calls its hosts, roles and clients by their names.
+    let of_test = header(&read_first_line(trace)?)
+        .ok()
+        .filter(|header| [HOST_PROTOCOL, NODE_TEST_PROTOCOL].contains(&&*header.protocol));
+    let _names = of_test.map(|header| NodeLabels::show(header.list_names()));
     let file = open_text(trace)?;
     let mut recorder = new_recorder(args.window());
     let invalid = |text: String| Failure::bad_scenario(format!("{path}: {text}"));

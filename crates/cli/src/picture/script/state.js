@@ -5,10 +5,20 @@ const [STALE, DOWN, PAUSED, SUSPECTED, REMOVED, SYNCING, REMOVED_BY_MISTAKE] = [
 // Returns the periods in which nodes are not live: they are down, have left, or are paused forever.
 // crates/cli/src/picture/periods.rs has the same rule.
 function listAbsences({ periods: { at, length, node, kind }, end }) {
-  const absences = [];
+  const absences = [], latest = [];
   kind.forEach((kind, period) => {
     const until = at[period] + length[period] < end ? at[period] + length[period] : NONE;
-    if (kind === DOWN || kind === PAUSED && until === NONE) absences.push({ node: node[period], from: at[period], until });
+    const isAbsent = kind === DOWN || kind === PAUSED && until === NONE;
+    if (!isAbsent) return;
+
+    // A node that is paused as it restarts has not been back.
+    const previous = latest[node[period]];
+    if (previous?.until === at[period]) {
+      previous.until = until;
+      return;
+    }
+    latest[node[period]] = { node: node[period], from: at[period], until };
+    absences.push(latest[node[period]]);
   });
   return absences;
 }
