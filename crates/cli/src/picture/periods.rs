@@ -1,7 +1,7 @@
 //! The periods in which something was wrong with a node: it lagged behind, was down or paused, or others
 //! suspected or had removed it.
 
-use rumormill_node::base::hash::IndexMap;
+use rumormill_node::base::hash::{IndexMap, IndexSet};
 use rumormill_node::id::NodeId;
 use rumormill_node::time::Time;
 use rumormill_programs::recording::Lifecycle::{
@@ -123,9 +123,9 @@ pub(super) fn absences(view: &RunView<'_>) -> Vec<Period> {
 
 /// Returns the number of nodes that are live when a period begins, apart from the node of that period.
 pub(super) fn count_live_others(view: &RunView<'_>, absences: &[Period], period: &Period) -> u32 {
-    let absent =
-        absences.iter().filter(|absence| absence.node != period.node && absence.contains(period.from));
-    view.members.present_count().saturating_sub(1 + absent.count() as u32)
+    let current = absences.iter().filter(|absence| absence.contains(period.from));
+    let excluded: IndexSet<NodeId> = current.map(|absence| absence.node).chain([period.node]).collect();
+    view.members.present_count().saturating_sub(excluded.len() as u32)
 }
 
 /// Returns the invocation time and the node of each successful `leave` request.

@@ -11,10 +11,10 @@ function listAbsences({ periods: { at, length, node, kind }, end }) {
     const isAbsent = kind === DOWN || kind === PAUSED && until === NONE;
     if (!isAbsent) return;
 
-    // A node that is paused as it restarts has not been back.
+    // A node that is paused while it is down does not come back in between.
     const previous = latest[node[period]];
-    if (previous?.until === at[period]) {
-      previous.until = until;
+    if (previous?.until >= at[period]) {
+      previous.until = Math.max(previous.until, until);
       return;
     }
     latest[node[period]] = { node: node[period], from: at[period], until };
