@@ -9,7 +9,7 @@ use rumormill::workload::g_set::{GSet, Request, Response};
 use crate::input::click_message;
 use crate::{Browser, Workspace, assert_on_first_screen, assert_shows, click, click_node, open, text};
 
-/// The argument with which this program runs the failing test. A second one makes the nodes offer their state.
+/// The argument that makes this program run the failing test. A second one makes the nodes offer their state.
 pub(crate) const ARGUMENT: &str = "--failing-test";
 
 #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]

@@ -103,8 +103,8 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     moments
 }
 
-/// Returns the worst false alarm, in which the most nodes have removed a live member. Without one, returns the
-/// first time at which half of the others have removed a member. The page adds when all knew of each crash.
+/// Returns the worst false alarm, in which the most nodes have removed a live member. Without one, returns
+/// the first time at which half of the others have removed a member. The page adds when all knew of it.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let absences = absences(view);
     let to_moment = |period: &Period, status: &str| {

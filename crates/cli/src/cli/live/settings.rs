@@ -133,8 +133,8 @@ impl Settings {
         self.subject.protocol.in_full(&Scenario::read(&with_names)?, &document)
     }
 
-    /// Adds the sliders of regions. A round trip gets one only if it applies to some link: a table, places and
-    /// pairs take precedence.
+    /// Adds the sliders of regions. A round trip gets one only if it applies to some link: a table, places
+    /// and pairs take precedence.
     fn add_region_sliders(&mut self, regions: &Regions, node_count: u32) {
         let has_effect = |changed: Regions| changed.links(node_count) != regions.links(node_count);
         let delay = Span::from_millis(1);
