@@ -176,7 +176,10 @@ fn a_missed_bound_fails_a_property_test_and_its_saved_run_passes_with_the_fix() 
         });
         let broken = to_scenario(Flaw::Sulks, &keys);
         assert_fails(|| storms::<Mirror>(&broken.to_string()).assert_pass(1), &["`availability`"]);
-        assert_fails(|| search::<Mirror>(&broken), &["`availability`", "own run", "bound-on-availability-"]);
+        assert_fails(
+            || search::<Mirror>(&broken),
+            &["`availability`", "the bounds apply", "bound-on-availability-"],
+        );
 
         let saved = std::fs::read_to_string(&list_files(FOLDER)[0]).unwrap();
         assert!(saved.contains("pause") && !saved.contains("crash"), "{saved}");

@@ -5,6 +5,7 @@
 //! and `events` indexes them. `ranking` goes back from the failure to its causes, `choice` takes the events
 //! that fit, and `rows` writes them in the order of the run. No module here knows a protocol.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use rumormill_engine::base::id::NodeId;
@@ -78,6 +79,8 @@ pub struct Focus {
     pub routine_request: Option<&'static str>,
     /// Whether requests are the steps of clients that have columns, and so have the names of those.
     pub has_client_nodes: bool,
+    /// The names of the clients of a script, by the indices of their operations.
+    pub senders: BTreeMap<usize, String>,
 }
 
 impl Focus {

@@ -6,6 +6,7 @@
 use std::io::{self, Write};
 
 use rumormill_engine::base::id::NodeId;
+use rumormill_engine::base::id::labels::NamedIds;
 use rumormill_engine::base::json_difference::Extent;
 use rumormill_engine::base::text::{printable, truncate_chars};
 use rumormill_engine::base::time::Time;
@@ -58,6 +59,8 @@ pub struct Transcript<W: Write> {
     window: Window,
     /// The names of n0, n1 and so on, as far as they have any.
     names: Vec<String>,
+    /// Whether requests are the steps of a test. Users know only the host that takes one, and no client.
+    has_steps: bool,
     error: Option<io::Error>,
     lines_written: u64,
     events_seen: u64,
@@ -85,6 +88,7 @@ impl<W: Write> Transcript<W> {
             out,
             window,
             names: Vec::new(),
+            has_steps: false,
             error: None,
             lines_written: 0,
             events_seen: 0,
@@ -100,6 +104,12 @@ impl<W: Write> Transcript<W> {
     #[must_use]
     pub fn with_names(self, names: &[String]) -> Transcript<W> {
         Transcript { names: names.iter().map(|name| printable(name)).collect(), ..self }
+    }
+
+    /// Says whether the requests are the steps of a test.
+    #[must_use]
+    pub fn with_steps(self, has_steps: bool) -> Transcript<W> {
+        Transcript { has_steps, ..self }
     }
 
     /// Describes packets with a reader from this function.
@@ -172,6 +182,7 @@ impl<W: Write> Transcript<W> {
 
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
+        let _names = NamedIds::begin();
         // These see events outside the window, too, because later lines depend on them.
         self.states.see(event);
         let packet = read_event(&mut self.packets, event);
@@ -197,6 +208,9 @@ impl<W: Write> Observer for Transcript<W> {
         self.lines_written += count;
         let number = if event.is_annotation() { None } else { Some(self.events_seen) };
         let mut fields = EventFields::from_event(event);
+        for end in [&mut fields.src, &mut fields.dst] {
+            end.take_if(|end| self.has_steps && matches!(end, Endpoint::Client(_)));
+        }
         // The simulator reports a kill as a crash. Only the fault that began last tells them apart.
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
             fields.kind = "kill";
@@ -219,6 +233,7 @@ impl<W: Write> Observer for Transcript<W> {
     }
 
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        let _names = NamedIds::begin();
         let offered_changes = self.states.update(node, state);
         let durable_changes = match self.form {
             Form::Brief => Vec::new(),

@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use super::variables::read_cases_variable;
+use super::variables::{read_budget_variable, read_cases_variable};
 use crate::abandonment::{EVENTS_PER_CHECK, with_abandonment};
 
 /// The time after a budget of seconds in which the runs that are under way may still end.
@@ -64,9 +64,11 @@ pub struct Allowance {
 
 #[expect(clippy::disallowed_methods, reason = "no run can see this clock")]
 impl Allowance {
-    /// Begins to spend a budget, or the one of the variable `PROPTEST_CASES`.
+    /// Begins to spend a budget, or the one of the variable `RUMORMILL_BUDGET` or `PROPTEST_CASES`.
     pub fn start(budget: Budget) -> Allowance {
-        Allowance::start_exactly(read_cases_variable().map_or(budget, Budget::Cases))
+        let chosen =
+            read_budget_variable().map(Budget::Seconds).or_else(|| read_cases_variable().map(Budget::Cases));
+        Allowance::start_exactly(chosen.unwrap_or(budget))
     }
 
     /// Begins to spend a budget that no variable replaces.

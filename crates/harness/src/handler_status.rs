@@ -95,6 +95,8 @@ pub struct HandlerStatus {
     input_and_node: AtomicU64,
     nanos: AtomicU64,
     events: AtomicU64,
+    /// The name of the step of a test that the handler runs.
+    pub(crate) step: Mutex<Option<&'static str>>,
     /// The first panics in or after one call, for the report if the process cannot go on.
     panics: Mutex<Vec<(HandlerCall, SeenPanic)>>,
 }
@@ -139,6 +141,7 @@ impl HandlerStatus {
     pub fn reset(&self) {
         self.state.store(RETURNED, Relaxed);
         lock(&self.panics).clear();
+        *lock(&self.step) = None;
     }
 
     /// If the latest handler has panicked, counts it as running again until the result is dropped.

@@ -12,6 +12,7 @@ pub mod failure_file;
 pub mod failure_folder;
 pub mod further_failures;
 pub mod handler_status;
+pub mod interruption;
 pub mod output;
 pub mod overflow_checks;
 pub mod overtime;

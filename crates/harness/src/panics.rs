@@ -14,6 +14,7 @@ use rumormill_node::node::panic_hook::PanicFilter;
 use crate::callers::list_callers_in;
 use crate::handler_status::{HandlerStatus, SeenPanic};
 use crate::stack_text::format_stack;
+use crate::thread_pool::lock;
 
 /// Maximum number of panics among which the location of a caught one is looked up.
 const MAX_RECENT_PANICS: usize = 64;
@@ -60,6 +61,15 @@ pub(crate) fn record_panics_in(status: &Arc<HandlerStatus>) {
     STATUSES.with_borrow_mut(|statuses| {
         statuses.retain(|status| status.strong_count() > 0);
         statuses.push(Arc::downgrade(status));
+    });
+}
+
+/// Says which step of a test runs on this thread, for the report if it does not return.
+pub fn note_running_step(name: Option<&'static str>) {
+    STATUSES.with_borrow(|statuses| {
+        for status in statuses.iter().filter_map(Weak::upgrade) {
+            *lock(&status.step) = name;
+        }
     });
 }
 

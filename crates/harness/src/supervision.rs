@@ -115,6 +115,11 @@ impl StuckCall {
         self.run.status.list_panics()
     }
 
+    /// Returns the name of the step of a test that the call runs, if any.
+    pub fn find_step(&self) -> Option<&'static str> {
+        *lock(&self.run.status.step)
+    }
+
     /// Returns what the call did and what to do, in words that follow its subject. `noun` names the call.
     pub fn describe_symptom(&self, noun: &str) -> String {
         self.symptom.describe(&self.run.thread, noun)

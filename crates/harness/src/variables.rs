@@ -1,4 +1,4 @@
-//! The two variables of proptest that all tests obey, also in a build without that crate.
+//! The variables that all tests obey. Two are those of proptest, also in a build without that crate.
 //! They choose which runs are made, and never what happens in one.
 
 use std::hash::BuildHasher as _;
@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use rand::rngs::ChaCha20Rng;
 use rand::{Rng as _, SeedableRng as _};
+use rumormill_node::time::Span;
 
 use crate::output::print_note;
 
@@ -17,6 +18,21 @@ pub const SEEDS_PER_CYCLE: u64 = 100;
 /// Returns the number of cases with which `PROPTEST_CASES` replaces a budget, if any.
 pub fn read_cases_variable() -> Option<u32> {
     read_number("PROPTEST_CASES", "positive whole number of 32 bits").map(NonZeroU32::get)
+}
+
+/// Returns the seconds with which `RUMORMILL_BUDGET` replaces a budget, if any.
+///
+/// # Panics
+/// If its value is no duration of at least a second. A nightly search would otherwise be short unnoticed.
+pub fn read_budget_variable() -> Option<u32> {
+    let value = std::env::var_os("RUMORMILL_BUDGET").filter(|value| !value.is_empty())?;
+    let time = value.to_str().and_then(|text| text.trim().parse::<Span>().ok());
+    match time.and_then(|time| u32::try_from(time.as_millis() / 1_000).ok()) {
+        Some(seconds @ 1..) => Some(seconds),
+        Some(0) | None => {
+            panic!("RUMORMILL_BUDGET is {value:?}; write a time of a second or more, such as 30s or 10m")
+        }
+    }
 }
 
 /// Returns the seed that `PROPTEST_RNG_SEED` fixes, or else a new one.

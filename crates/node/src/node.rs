@@ -29,6 +29,7 @@ pub mod file_operation;
 pub mod file_support;
 #[cfg(feature = "fs")]
 pub mod fs;
+pub mod halting;
 mod host;
 pub mod hosted;
 mod input;
@@ -68,6 +69,7 @@ pub use effect::Effect;
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
 pub use file_support::Files;
+pub use halting::halt;
 pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
 pub use input::Call;
 pub use input::{Input, InputOf};
@@ -189,6 +191,10 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     const FIND_STREAM_KERNEL: Option<streams::KernelFinder<Self>> = None;
 
+    /// Finds the versions that the nodes of a run have. Only nodes in an upgrade set this.
+    #[doc(hidden)]
+    const FIND_ROLLOUT: Option<upgrade::rollout::FindRollout<Self::Config>> = None;
+
     /// Starts a node, for the first time or after a crash, with the state that is on its disk.
     fn start(config: &Self::Config, durable: Self::Durable, ctx: &mut Context<'_, Self>) -> Self;
 
@@ -295,6 +301,12 @@ pub trait Node: Sized + 'static {
     /// Such timers are left out of traces and digests.
     #[doc(hidden)]
     fn is_tick(_: &Self::Timer) -> bool {
+        false
+    }
+
+    /// Returns whether only the new version of an upgrade can read a request.
+    #[doc(hidden)]
+    fn is_new_request(_: &RequestOf<Self>) -> bool {
         false
     }
 

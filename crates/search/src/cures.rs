@@ -12,10 +12,12 @@ use rumormill_engine::sim::order::Action;
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_harness::panics::QuietThread;
+use rumormill_node::node::adapters::DAMAGE_PATHS;
 
 use crate::judging::Summary;
 use crate::judging::claims::Attempts;
 use crate::judging::patience::find_chosen_settle;
+use crate::judging::rare_paths::rare_path_uses;
 use crate::judging::summary::count_forgiven;
 use crate::protocol::Protocol;
 use crate::shrink::without_faults;
@@ -90,7 +92,13 @@ impl Cure {
         let has_other_faults = cured.faults != scenario.faults || cured.order != scenario.order;
         let is_relevant = match self {
             Cure::SteadyClocks | Cure::RightClocks => has_other_faults,
-            Cure::NoPowerLoss => has_other_faults && summary.disk.lossy_crashes > 0,
+            Cure::NoPowerLoss => {
+                // A kill also spares the run its damage, which no sync would.
+                let has_damage = rare_path_uses(summary)
+                    .iter()
+                    .any(|path| path.taken_count > 0 && DAMAGE_PATHS.contains(&path.name));
+                has_other_faults && summary.disk.lossy_crashes > 0 && !has_damage
+            }
             Cure::LongerSettling => summary.find_unsafe_problem().is_none(),
             Cure::LongerWarmup | Cure::LongerTimeout => true,
         };
@@ -137,7 +145,8 @@ impl Cure {
             }
             Cure::RightClocks => "with right clocks. If the code may assume those",
             Cure::NoPowerLoss => {
-                "if unsynced writes survive. Sync them, or if a power loss need not be survived"
+                "if unsynced writes survive. Look for a missing sync, or for a start that mishandles a torn write. \
+                 If a power loss need not be survived"
             }
             Cure::LongerSettling => "with 20 more minutes. If a repair may take that long",
             Cure::LongerWarmup => "if the clients begin later. If the nodes may need that long to start",

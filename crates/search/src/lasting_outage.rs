@@ -11,6 +11,7 @@ use rumormill_engine::base::text::printable;
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::base::topology::Topology;
 use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::gone_nodes::list_taken_nodes;
 use rumormill_engine::scenario::groups::nodes_without_clients;
 use rumormill_engine::sim::active_faults::is_ruled_out;
 use rumormill_engine::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
@@ -20,7 +21,7 @@ use rumormill_engine::sim::script::scale;
 use rumormill_engine::sim::{Observer, TraceEvent};
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::problem_kind::ProblemKind;
-use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::node::roles::layout::{RoleLayout, find_host_faults};
 
 use crate::judging::progress::describe_outage_opt_out;
 use crate::judging::warnings::WarningKind;
@@ -184,10 +185,8 @@ impl LastingOutage {
         let mut base = scenario.clone();
         base.tolerates = scenario.tolerates().or(Some(1));
 
-        // No protocol survives if the last copy of a value is wiped. And programs do not say where a value
-        // is, so their judges could not tell that other faults have kept it on the node that goes.
         let must_be_calm =
-            list_kinds(scenario).contains(&NemesisKind::Wipe) || !scenario.traits.is_transparent;
+            list_kinds(scenario).contains(&NemesisKind::Wipe) || !candidates.allow_other_faults(scenario);
         if choice != OutageChoice::Drawn || must_be_calm || stream.below(3) == 0 {
             base.nemesis = None;
         }
@@ -206,6 +205,32 @@ impl LastingOutage {
             }
         }
         None
+    }
+
+    /// Returns the scenario of a walk in which the node that was last taken away never returns. That finds a
+    /// state which several faults have built up, and which only that node can end.
+    ///
+    /// Returns `None` unless the scenario tolerates that.
+    pub(crate) fn prolong_last(protocol: &dyn Protocol, mut scenario: Scenario) -> Option<Scenario> {
+        let candidates = Candidates::find(protocol, &scenario)?;
+        let has_wipe = scenario.faults.iter().any(|fault| matches!(fault.fault, FaultKind::Wipe(_)));
+        if has_wipe || !candidates.allow_other_faults(&scenario) {
+            return None;
+        }
+
+        let members = scenario.members();
+        let replicas = candidates.roles.concat();
+        let find_outage = |fault: &Fault| {
+            let mut nodes = list_taken_nodes(fault, &members);
+            nodes.retain(|node| replicas.contains(node));
+            let [node] = nodes[..] else { return None };
+            Some((fault.at, node))
+        };
+        let (at, node) = scenario.faults.iter().filter_map(find_outage).max()?;
+
+        let stream = &mut Key::new(scenario.seed, "lasting").stream();
+        scenario.faults.push(candidates.draw_fault(node, at + Span::from_nanos(1), stream));
+        is_connected(&scenario).then_some(scenario)
     }
 
     /// Returns the scenario without the key `tolerates`, and with nodes that return after `longest`, or at
@@ -266,6 +291,15 @@ impl Candidates {
             return None;
         }
         Some(Candidates { roles, layout, kinds, max_count })
+    }
+
+    /// Returns whether a run may have faults besides the outage, unless it has a wipe. No protocol survives
+    /// if the last copy of a value is wiped or damaged. And programs do not say where a value is, so their
+    /// judges could not tell that other faults have kept it on the node that goes.
+    fn allow_other_faults(&self, scenario: &Scenario) -> bool {
+        let find_faults = |node: &NodeId| find_host_faults(self.layout.as_ref()?, *node);
+        let mut faults = self.roles.iter().flatten().filter_map(find_faults);
+        scenario.traits.is_transparent && !faults.any(|faults| faults.allows_damage())
     }
 
     /// Returns a scenario with the faults of an outage, which follow a step unless the choice names a node.

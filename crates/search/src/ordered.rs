@@ -123,13 +123,13 @@ impl OrderedSearch {
             match self.run_group(protocol, seed, &mut counts)? {
                 GroupEnd::Failed(scenario, summary) => {
                     spare_work();
-                    return Some(ChosenWalk::of_order(scenario, Some(*summary), counts));
+                    return Some(ChosenWalk::with_summary(scenario, Some(*summary), counts));
                 }
                 GroupEnd::Passed(scenario) => passing = Some(scenario),
                 GroupEnd::Unknown => {}
             }
         }
-        Some(ChosenWalk::of_order(passing?, None, counts))
+        Some(ChosenWalk::with_summary(passing?, None, counts))
     }
 
     /// Makes and counts the runs of one seed. Returns `None` if the nodes need more than the lean host has.

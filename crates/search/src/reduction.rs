@@ -16,6 +16,7 @@ use crate::judging::fault_effects::{FaultEffect, fault_effects};
 use crate::protocol::Protocol;
 use crate::shrink::excerpts::find_excerpt;
 use crate::shrink::position::SearchPosition;
+use crate::shrink::request_count;
 use crate::shrink::search::Search;
 use crate::shrink::step_count;
 use crate::unknown_runs::is_lost_to_wipes;
@@ -27,6 +28,11 @@ const MAX_READABLE_FAULTS: usize = 4;
 
 /// Maximum number of times that the reduction of a walk begins anew, while its result is hard to read.
 const MAX_RESTARTS: u64 = 2;
+
+/// The requests from which a run is large, and the most that the candidates of such runs may have in all. A
+/// failure that needs a thousand requests would otherwise get thousands of candidates, and stay as long.
+const LARGE_RUN_REQUESTS: usize = 500;
+const MAX_LARGE_REQUESTS: usize = 150_000;
 
 /// A run that has failed, as its search has found it.
 #[derive(Debug)]
@@ -214,7 +220,14 @@ impl<'a> Reduction<'a> {
     fn shrink(&mut self, limit: StageLimit<'_>) {
         let listed = ExplicitRecorder::new(self.protocol, &self.smallest).finish(&self.smallest, None);
         let search = Search { start: self.position.take(), ..Search::new(self.protocol) };
-        if let Ok(shrunk) = search.run(&listed, &self.summary, &mut |_| limit(ReductionStage::Shrinker)) {
+
+        let mut large_request_count = 0;
+        let mut keep_going = |smallest: &Scenario| {
+            large_request_count +=
+                Some(request_count(smallest)).filter(|count| *count >= LARGE_RUN_REQUESTS).unwrap_or(0);
+            large_request_count <= MAX_LARGE_REQUESTS && limit(ReductionStage::Shrinker)
+        };
+        if let Ok(shrunk) = search.run(&listed, &self.summary, &mut keep_going) {
             self.smallest = shrunk.scenario;
             self.summary = shrunk.summary;
             self.position = shrunk.position;

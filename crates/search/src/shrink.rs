@@ -109,7 +109,7 @@ struct Size {
 }
 
 /// Returns the number of requests that a scenario lists.
-fn request_count(scenario: &Scenario) -> usize {
+pub(crate) fn request_count(scenario: &Scenario) -> usize {
     scenario.operations.as_ref().map_or(0, Vec::len)
 }
 

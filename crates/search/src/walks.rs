@@ -20,6 +20,7 @@
 //! | rounds that succeed with bare majorities, each among other nodes | the same |
 //! | a copy of a message from an earlier round | the same, and also the kind `flaky` |
 //! | a clock that jumps while its node is cut off | the kind `skew` |
+//! | a node that never returns from the last fault | `tolerates` |
 //! | outages of up to ten minutes, in which leases expire | the kind `long-outage` |
 //! | hundreds of requests during an outage, so that buffers fill | no `time_limit`, and no list of `faults` or `operations` |
 
@@ -44,6 +45,7 @@ use rumormill_node::node::roles::layout::RoleLayout;
 use crate::explicit::explicit_without_run;
 use crate::judging::Summary;
 use crate::judging::summary::count_forgiven;
+use crate::lasting_outage::LastingOutage;
 use crate::protocol::Protocol;
 use crate::shrink::times::{set_storm_end, storm_end};
 
@@ -75,6 +77,9 @@ pub(crate) use walker::Walker;
 
 /// The events that cost as much as the preparation of a run. So a batch of idle nodes ends, too.
 const START_EVENTS: u64 = 50;
+
+/// The events of a batch for each one of the runs in which a walk loses a node for good.
+const EVENTS_PER_OUTAGE_EVENT: u64 = 6;
 
 /// The share of the load in which faults may happen. Delayed messages arrive in the rest.
 const FAULT_SHARE: f64 = 0.75;
@@ -156,6 +161,7 @@ pub struct Screening {
     has_read_wall_clock: bool,
     /// Whether a node has kept its power after a failed sync. Only a whole run has the power loss after that.
     awaits_power_loss: bool,
+    damage_count: u64,
     /// The `sometimes` conditions, and whether each of them has held.
     reached: Vec<(&'static str, bool)>,
 }
@@ -246,8 +252,12 @@ impl ChosenWalk {
         ChosenWalk { scenario, walk_count, fault_count, reach, forgiven, failing: None, summary: None }
     }
 
-    /// Returns one that has an order. It has a summary if it has failed.
-    pub(crate) fn of_order(scenario: Scenario, summary: Option<Summary>, counts: BatchCounts) -> ChosenWalk {
+    /// Returns one that cannot be shortened as a walk. It has a summary if it has failed.
+    pub(crate) fn with_summary(
+        scenario: Scenario,
+        summary: Option<Summary>,
+        counts: BatchCounts,
+    ) -> ChosenWalk {
         ChosenWalk { summary, ..ChosenWalk::new(scenario, counts, Forgiven::default()) }
     }
 }
@@ -262,6 +272,9 @@ pub struct WalkReach {
     /// The numbers of their faults, by group. `None` stands for those of single messages.
     pub faults: BTreeMap<Option<FaultGroup>, u64>,
     pub request_count: u64,
+    /// The numbers of damaged places in files, and of nodes that were gone forever.
+    pub damage_count: u64,
+    pub gone_node_count: u64,
 }
 
 /// The totals of a batch of walks so far.
@@ -270,6 +283,8 @@ pub(crate) struct BatchCounts {
     pub(crate) walks: u64,
     /// These include the start of each walk, and the events of whole runs.
     pub(crate) events: u64,
+    /// Those among them in runs that have lost a node for good.
+    outage_events: u64,
     /// These include late messages.
     faults: u64,
     reach: WalkReach,
@@ -282,6 +297,7 @@ impl BatchCounts {
         let faults = hits.map(|fault| (Some(FaultGroup::with_length(fault)), 1));
         let faults = faults.chain([(None, walk.deviations.len() as u64)]);
         self.add_run(faults, walk.count_faults() as u64, walk.requests.len(), &screening.reached);
+        self.reach.damage_count += screening.damage_count;
         self.events += START_EVENTS + screening.event_count;
     }
 
@@ -422,6 +438,13 @@ impl Walks {
                 }
             };
 
+            if verdict == Verdict::Pass
+                && let Some((scenario, summary)) = self.lose_last_node(protocol, &walk, &mut counts)
+            {
+                spare_work();
+                return Some(ChosenWalk::with_summary(scenario, Some(summary), counts));
+            }
+
             walks.learn_habits(&walk, &screening);
             // The pass of a walk without requests and faults must not stand for its batch.
             best.consider(walk, &screening, if is_idle { Verdict::Unknown } else { verdict }, forgiven);
@@ -429,6 +452,27 @@ impl Walks {
 
         let scenario = best.walk.to_scenario(protocol, &self.scenario);
         Some(ChosenWalk::new(scenario, counts, best.forgiven_in_others))
+    }
+
+    /// Repeats a walk without the return of the node that it took away last, if the scenario tolerates that
+    /// and the batch can afford a whole run. Returns that run if it fails.
+    fn lose_last_node(
+        &self,
+        protocol: &dyn Protocol,
+        walk: &Walk,
+        counts: &mut BatchCounts,
+    ) -> Option<(Scenario, Summary)> {
+        let is_due = counts.events > EVENTS_PER_OUTAGE_EVENT * counts.outage_events;
+        if self.scenario.tolerates().unwrap_or(0) == 0 || walk.is_stretched || !is_due {
+            return None;
+        }
+
+        let scenario = LastingOutage::prolong_last(protocol, walk.to_scenario(protocol, &self.scenario))?;
+        let summary = protocol.run_for(&scenario, &[]);
+        counts.events += summary.counters.events;
+        counts.outage_events += summary.counters.events;
+        counts.reach.gone_node_count += 1;
+        (summary.verdict == Verdict::Fail).then_some((scenario, summary))
     }
 
     /// Notes what a walk has shown about the nodes, so that later walks have faults which suit them.

@@ -17,6 +17,8 @@ pub(crate) struct CallCounts {
     /// The requests to nodes, and how many of them have got a definite rejection.
     pub(crate) requests: u64,
     pub(crate) rejections: u64,
+    /// The uses of what only the new version of an upgrade has.
+    pub(crate) new_features: u64,
 }
 
 impl CallCounts {
@@ -26,6 +28,7 @@ impl CallCounts {
             receipts: operation(self.receipts, other.receipts),
             requests: operation(self.requests, other.requests),
             rejections: operation(self.rejections, other.rejections),
+            new_features: operation(self.new_features, other.new_features),
         }
     }
 }

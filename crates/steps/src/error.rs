@@ -24,6 +24,16 @@ pub struct Error {
     pub(crate) place: &'static Location<'static>,
     pub(crate) is_unknown: bool,
     pub(crate) refusal: Option<Refusal>,
+    pub(crate) version_gap: Option<VersionGap>,
+}
+
+/// How an error follows from an upgrade that has not finished.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum VersionGap {
+    /// Its step needs the new version, and some host had the old one.
+    Step,
+    /// A `main` stops on purpose.
+    Halt,
 }
 
 /// What an error says has had no effect.
@@ -45,6 +55,11 @@ impl Error {
         }
     }
 
+    /// Returns whether the step cannot be expected to succeed before the upgrade has finished.
+    pub(crate) fn is_premature(&self) -> bool {
+        self.version_gap == Some(VersionGap::Step)
+    }
+
     /// Returns this error of a closure for the step around it, which may have had other effects.
     pub(crate) fn leave_closure(self) -> Error {
         Error { refusal: self.refusal.filter(|refusal| *refusal != Refusal::Closure), ..self }
@@ -55,7 +70,7 @@ impl Error {
 
 /// Returns an error that has only a text, and fails the test.
 pub fn to_error(text: String, place: &'static Location<'static>) -> Error {
-    Error { text, details: Details::None, place, is_unknown: false, refusal: None }
+    Error { text, details: Details::None, place, is_unknown: false, refusal: None, version_gap: None }
 }
 
 /// Returns the same error as an unknown outcome.
@@ -66,6 +81,11 @@ pub fn to_unknown(error: Error) -> Error {
 /// Returns whether an error is an unknown outcome.
 pub fn is_unknown(error: &Error) -> bool {
     error.is_unknown
+}
+
+/// Returns whether an error comes from [`or_halt`](OrUnknown::or_halt).
+pub fn is_halt(error: &Error) -> bool {
+    error.version_gap == Some(VersionGap::Halt)
 }
 
 /// Returns the text of an error, without its place.
@@ -113,6 +133,14 @@ pub trait OrUnknown<T>: Sealed {
     /// If `self` is one.
     #[track_caller]
     fn or_refused(self) -> Result<T>;
+
+    /// Marks the error with which the `main` of a host stops on purpose, because its version is too old for
+    /// an input. Once at least half of the hosts are upgraded, it then starts again as the new version.
+    ///
+    /// # Errors
+    /// If `self` is one. In any other case it counts as it would without this call.
+    #[track_caller]
+    fn or_halt(self) -> Result<T>;
 }
 
 impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
@@ -126,6 +154,13 @@ impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
 
     fn or_refused(self) -> Result<T> {
         self.or_unknown().map_err(|error| Error { refusal: Some(Refusal::Closure), ..error })
+    }
+
+    fn or_halt(self) -> Result<T> {
+        match self {
+            Ok(value) => Ok(value),
+            Err(error) => Err(Error { version_gap: Some(VersionGap::Halt), ..error.into() }),
+        }
     }
 }
 

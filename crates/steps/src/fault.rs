@@ -33,14 +33,23 @@ pub enum Fault {
     FailingDisk,
     /// A write to a file is cut short, and the next one fails with `StorageFull`.
     FullDisk,
-    /// The machine loses power, and starts again with an empty disk. In one run, only one host does so.
+    /// The machine loses power, and starts again with an empty disk. In one run, only one host does so, or as
+    /// many nodes as the test `tolerates`.
     Wipe,
+    /// A crash also flips a bit of a synced file, or zeroes a block. It spares the last synced write of a
+    /// file, which no program can tell from a torn one. A run has one such place on a host, and no more hosts
+    /// than with `Wipe`, whose number it shares. The host may stop then, and gets the right bytes back.
+    Damage,
+    /// The same for a synced write that the disk has lost, so that the file has its earlier bytes there.
+    LostWrite,
+    /// The process handles an input only every 5 to 320 ms, and its other inputs wait.
+    Busy,
 }
 
-impl FaultSet<8> for Fault {
-    const ALL: [Fault; 8] = {
+impl FaultSet<11> for Fault {
+    const ALL: [Fault; 11] = {
         use Fault::*;
-        [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe]
+        [Pause, Kill, Crash, ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe, Damage, LostWrite, Busy]
     };
 
     fn to_kind(self) -> Option<NemesisKind> {
@@ -53,8 +62,22 @@ impl FaultSet<8> for Fault {
             Fault::FailingDisk => NemesisKind::Disk,
             Fault::FullDisk => NemesisKind::FullDisk,
             Fault::Wipe => NemesisKind::Wipe,
+            Fault::Busy => NemesisKind::Busy,
+            Fault::Damage | Fault::LostWrite => return None,
         })
     }
+}
+
+/// The faults that change synced files.
+pub const DAMAGE_FAULTS: [Fault; 2] = [Fault::Damage, Fault::LostWrite];
+
+/// Returns these faults, and those that they come with.
+pub(crate) fn with_implied(faults: impl IntoIterator<Item = Fault>) -> Vec<Fault> {
+    let mut faults = Vec::from_iter(faults);
+    if faults.iter().any(|fault| DAMAGE_FAULTS.contains(fault)) {
+        faults.push(Fault::Crash);
+    }
+    faults
 }
 
 /// A fault of the network, which `Sim::without_faults` rules out.

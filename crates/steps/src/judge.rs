@@ -1,10 +1,12 @@
-//! The verdict on one run: no closure has failed, the registers are linearizable, unknown outcomes have a
-//! cause, the channels keep their promises, every host has ended its run, and some step has succeeded.
+//! The verdict on one run: no closure has failed, registers and models are linearizable, unknown outcomes
+//! have a cause, the channels keep their promises, every host has ended its run, and some step has succeeded.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use rumormill_engine::workload::Verdict;
 use rumormill_engine::workload::citation::note_progress;
+use rumormill_engine::workload::fault_period::find_first_disturbance;
 use rumormill_engine::workload::forgiven::{Forgivable, forgive};
 use rumormill_engine::workload::{Citation, Judged, Outcome, Phase, Problem, RunContext};
 use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
@@ -17,15 +19,20 @@ use crate::error::Details;
 use crate::plan::{DEFAULT_RECOVERY_TIME, END_OF_RUN};
 use crate::session::Session;
 
+mod calls;
 pub mod causes;
 mod crowds;
 pub mod delivery;
+pub(crate) mod models;
+pub mod overload;
 mod registers;
 mod unknowns;
 pub mod workload;
 
 use crowds::to_crowd_seconds;
 use delivery::{count_awaited_arrivals, judge_delivery};
+use models::judge_models;
+use overload::find_collapse;
 use registers::judge_registers;
 use unknowns::{Faults, list_unknowns};
 use workload::{Event, Events, Failure, FailureKind, History, Response, Settings, find_success};
@@ -43,7 +50,7 @@ const USUAL_STEP_SECONDS: u64 = 60;
 /// Each later rule is checked only if nothing has failed so far, because it may be broken as a consequence.
 fn judge(settings: &Settings, history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
     let session = &*settings.session;
-    let registers = judge_registers(history, events, context);
+    let registers = judge_linearizability(history, events, context);
     let mut problems = Vec::from_iter(find_failure(session, history, events, context));
     if registers.strict == Verdict::Fail && !has_abandoned_run() {
         note_register_failure(session, history, &registers.problems[0]);
@@ -51,6 +58,11 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
     }
     if problems.is_empty() {
         problems.extend(judge_unknowns(session, settings, history, events, context));
+    }
+    if problems.is_empty() {
+        problems.extend(
+            find_slow_step(history, context).or_else(|| find_collapse(session.outline(), events, context)),
+        );
     }
 
     if !session.outline().channels.is_empty() {
@@ -72,6 +84,26 @@ fn judge(settings: &Settings, history: &History, events: &Events, context: &RunC
     }
 }
 
+/// Returns the verdict on the registers and the models: the first failure, or else what is undecided.
+pub(crate) fn judge_linearizability(
+    history: &History,
+    events: &Events,
+    context: &RunContext<'_>,
+) -> Judged<()> {
+    let mut verdicts = judge_models(history, events, context);
+    verdicts.insert(0, judge_registers(history, events, context));
+    let worst = verdicts.into_iter().min_by_key(|it| (it.strict != Verdict::Fail, it.problems.is_empty()));
+    worst.expect("the registers have a verdict")
+}
+
+/// Returns the problem of a step that has exceeded its latency before anything has disturbed the run.
+fn find_slow_step(history: &History, context: &RunContext<'_>) -> Option<Problem> {
+    let overruns = history.iter().filter_map(|entry| Some((entry, find_success(entry)?.overrun.as_deref()?)));
+    let (entry, failure) = overruns.min_by_key(|(entry, _)| entry.completed)?;
+    let is_calm = entry.completed.at < find_first_disturbance(context);
+    is_calm.then(|| context.cite(to_problem(entry.node, failure), || Citation::of(entry.invoked)))
+}
+
 /// Returns the verdict on a run that has broken no rule. It passes if the judge of registers has left no key
 /// `undecided`, and some step has succeeded or the test has none. Otherwise it proves nothing.
 fn conclude_without_failure(
@@ -83,7 +115,8 @@ fn conclude_without_failure(
     let has_success = history
         .iter()
         .any(|entry| entry.request.step != END_OF_RUN && find_success(entry).is_some())
-        || events.iter().any(|(.., event)| matches!(event, Event::Succeeds(success) if success.is_overdue));
+        || events.iter().any(|(.., event)| matches!(event, Event::Succeeds(success) if success.is_overdue))
+        || events.iter().any(|(.., event)| matches!(event, Event::Load(load) if load.succeeded > 0));
     let is_proven = undecided.is_empty() && (has_success || !session.outline().has_steps());
     let strict = if is_proven { Verdict::Pass } else { Verdict::Unknown };
     Judged { strict, ..Judged::new(undecided) }
@@ -275,6 +308,7 @@ pub(crate) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
         }
         FailureKind::NoEnd => "The run does not end, because a `main` keeps failing".to_owned(),
         FailureKind::Divergence => format!("the nodes do not converge ({place}): {error}"),
+        FailureKind::Slow => format!("{subject} ({place}) {error}"),
         FailureKind::Script => format!("the script failed at {place}: {error}"),
         FailureKind::ScriptHang => {
             format!("the script ({place}) {error}. If it needs more time, call `set_time_limit`")
@@ -293,10 +327,27 @@ fn to_identity(failure: &Failure) -> String {
         Error | CalmError | Exit => format!("{kind:?} at {place}, {words}"),
         // One defect gives both timeouts and refusals. So these are no further failure of a test.
         Uncaused | Late | WrongClock | NoRecovery | BrokenClient => format!("{kind:?} {words} at {place}"),
-        NoState | Hang | Script | ScriptHang | NoEnd | Divergence | Deadlock => {
+        NoState | Hang | Slow | Script | ScriptHang | NoEnd | Divergence | Deadlock => {
             format!("{kind:?} at {place}")
         }
     }
+}
+
+/// Returns a few words for the problems with this kind, if it comes from [`to_identity`]. They leave out the
+/// error, which may have a secret.
+pub(crate) fn to_title(kind: &str) -> Option<String> {
+    let (reason, place) = kind.split_once(" at ")?;
+    let file = Path::new(place.split(':').next()?).file_stem()?.to_str()?;
+    let line = place.split(':').nth(1)?;
+    let words = match reason.split(' ').next()? {
+        "Hang" | "NoState" | "ScriptHang" => "hang",
+        "Slow" => "slow step",
+        "Deadlock" => "deadlock",
+        "Divergence" => "no convergence",
+        "NoRecovery" | "BrokenClient" | "Late" => "no recovery",
+        _ => "error",
+    };
+    Some(format!("{words} at {file} {line}"))
 }
 
 /// Returns the first different words of a text that have no digit. So numbers, ids and the length of a list

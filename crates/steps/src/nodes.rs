@@ -7,10 +7,12 @@
 use std::fmt;
 use std::sync::Arc;
 
+use rumormill_engine::workload::Workload;
 use rumormill_harness::allowance::Budget;
 use rumormill_harness::variables::choose_test_seed;
 use rumormill_node::Node;
 
+use crate::Result;
 use crate::names::assert_plain;
 use crate::session::ChannelPromise;
 
@@ -23,12 +25,14 @@ mod packet;
 mod remedies;
 mod scenario_file;
 mod scenarios;
+mod script;
 mod session;
 mod sim;
 mod subject;
 
 pub use client::Client;
 pub use executor::sleep;
+pub use script::{Script, Spawned};
 pub use sim::{Clients, Nodes, Sim};
 
 /// The closure of a test.
@@ -37,7 +41,7 @@ type Describe<N> = Arc<dyn Fn(&mut Sim<N>) + Send + Sync>;
 /// A cluster of nodes with its clients, to be tested by a search for a run in which they fail.
 ///
 /// `docs/guides/node-tests.md` has whole examples.
-#[must_use = "call `assert_pass_within`"]
+#[must_use = "call `assert_pass_within` or `assert_script`"]
 pub struct Test<N: Node> {
     name: String,
     describe: Describe<N>,
@@ -60,7 +64,7 @@ impl<N: Node> Test<N> {
     }
 
     /// Makes the search try the same runs each time. By default it tries new ones, unless the variable
-    /// `PROPTEST_RNG_SEED` has a seed.
+    /// `PROPTEST_RNG_SEED` has a seed. A script has the seed 0 by default.
     pub fn seed(self, seed: u64) -> Test<N> {
         Test { seed: Some(seed), ..self }
     }
@@ -92,6 +96,24 @@ impl<N: Node> Test<N> {
             seed.unwrap_or_else(choose_test_seed),
             keeps_going,
         );
+    }
+
+    /// Makes one run, in which a [`Script`] causes the faults and tells the clients what to do.
+    ///
+    /// The script begins after the [warmup](Sim::warmup). Each message takes 10 ms. All invariants are
+    /// checked, and at the end so are the registers, the models, and the promises `AtMostOnce` and `InOrder`.
+    /// The test's faults, checks, bounds and scenario file are left out.
+    ///
+    /// # Panics
+    /// If the script panics or returns an error, or if something that is checked fails. The test then prints
+    /// the diagram of the run.
+    #[track_caller]
+    pub fn assert_script(self, script: impl FnOnce(&mut Script<N>) -> Result)
+    where
+        N::Workload: Workload,
+    {
+        let nodes = subject::TestedNodes::of_script(&self.name, self.describe);
+        Script::start(nodes, self.seed.unwrap_or(0)).assert_pass(script);
     }
 }
 

@@ -5,6 +5,8 @@ use std::ops::RangeInclusive;
 use std::panic::Location;
 use std::time::Duration;
 
+use rumormill_engine::scenario::Choice;
+use rumormill_engine::scenario::variation::{CHOICES, VARY, set_setting};
 use rumormill_engine::sim::fault::NemesisKind;
 use rumormill_node::NodeId;
 use rumormill_node::ratio::Rate;
@@ -26,6 +28,8 @@ pub struct Outline {
     /// The longest time after which any role cancels a step. It is zero if none does.
     pub step_timeout: Duration,
     pub has_script: bool,
+    pub has_upgrade: bool,
+    pub choices: BTreeMap<&'static str, Vec<String>>,
 }
 
 #[derive(PartialEq)]
@@ -35,6 +39,7 @@ pub struct RoleOutline {
     pub steps: BTreeMap<&'static str, &'static Location<'static>>,
     pub has_checks: bool,
     pub is_concurrent: bool,
+    pub steady_rate: Option<u32>,
     pub faults: BTreeSet<Fault>,
     pub ruled_out_faults: BTreeSet<Fault>,
     pub clock_rates: RangeInclusive<Rate>,
@@ -58,7 +63,8 @@ impl Outline {
                 kind: role.kind,
                 steps,
                 has_checks: !role.checks.is_empty(),
-                is_concurrent: role.clone_state.is_some(),
+                is_concurrent: role.is_concurrent,
+                steady_rate: role.steady_rate,
                 faults: role.faults.clone(),
                 ruled_out_faults: role.ruled_out_faults.clone(),
                 clock_rates: role.clock_rates.clone(),
@@ -81,6 +87,16 @@ impl Outline {
             recovery_time: plan.find_recovery_time(),
             step_timeout: plan.roles.iter().filter_map(|role| role.timeout).max().unwrap_or_default(),
             has_script: plan.has_script,
+            has_upgrade: plan.has_upgrade,
+            choices: plan.choices.clone(),
+        }
+    }
+
+    /// Writes the settings that vary into those of a protocol, so that each seed draws their values.
+    pub fn write_choices(&self, protocol: &mut Choice) {
+        if !self.choices.is_empty() {
+            let lists = self.choices.iter().map(|(name, texts)| (name, BTreeMap::from([(VARY, texts)])));
+            set_setting(protocol, CHOICES, BTreeMap::from_iter(lists));
         }
     }
 

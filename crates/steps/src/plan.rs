@@ -1,8 +1,10 @@
 //! The hosts of one run with their closures, as a test describes them. This module runs nothing.
 //! The type of their state is erased here, so that the simulation is compiled once.
 
-use std::any::Any;
+use std::any::{Any, type_name};
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 use std::ops::RangeInclusive;
 use std::panic::Location;
 use std::pin::Pin;
@@ -14,6 +16,7 @@ use rumormill_node::node::wire::round_trip::RESERVED_TYPES;
 use rumormill_node::ratio::Rate;
 use rumormill_search::judging::lost_requests;
 
+use crate::fault::with_implied;
 use crate::names::{assert_plain, intern};
 use crate::session::ChannelPromise;
 use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
@@ -23,6 +26,9 @@ pub const END_OF_RUN: &str = "end-of-run";
 
 /// The name of the checks.
 pub const EVENTUALLY: &str = "eventually";
+
+/// The name of the calls of a script, and that of the host on which one runs.
+pub const SCRIPT: &str = "script";
 
 /// Time after the faults for which steps may still fail. TCP retransmits far sooner.
 pub const DEFAULT_RECOVERY_TIME: Duration =
@@ -52,7 +58,16 @@ pub struct Plan {
     pub channels: BTreeMap<&'static str, BTreeSet<Promise>>,
     /// Whether a script takes the place of steps.
     pub has_script: bool,
+    /// Whether some hosts have two versions.
+    pub has_upgrade: bool,
+    /// The settings that vary, each with the `Debug` texts of its values.
+    pub choices: BTreeMap<&'static str, Vec<String>>,
+    /// The texts of the values that this run has. Any other setting has its first value.
+    pub chosen: Chosen,
 }
+
+/// The `Debug` text of the value of each setting that varies.
+pub type Chosen = BTreeMap<String, String>;
 
 #[derive(Clone, Copy, PartialEq)]
 pub struct HostPlan {
@@ -72,7 +87,32 @@ impl Plan {
             warmup: DEFAULT_WARMUP,
             channels: BTreeMap::new(),
             has_script: false,
+            has_upgrade: false,
+            choices: BTreeMap::new(),
+            chosen: Chosen::new(),
         }
+    }
+
+    /// Returns the value that a setting has in this run.
+    ///
+    /// # Panics
+    /// If the name is taken or is not one word, or unless there are values and their texts differ.
+    #[track_caller]
+    pub fn choose<T: Debug>(&mut self, name: &str, values: impl IntoIterator<Item = T>) -> T {
+        assert_plain(name, "a setting");
+        let mut values = Vec::from_iter(values);
+        let texts: Vec<_> = values.iter().map(|value| format!("{value:?}")).collect();
+        assert!(!values.is_empty(), "the setting `{name}` has no value; list at least one");
+        let are_distinct = BTreeSet::from_iter(&texts).len() == texts.len();
+        assert!(
+            are_distinct,
+            "two values of the setting `{name}` print alike, so a saved run could not name one"
+        );
+
+        let position = texts.iter().position(|text| Some(text) == self.chosen.get(name));
+        let earlier = self.choices.insert(intern(name), texts);
+        assert!(earlier.is_none(), "two settings have the name `{name}`; rename one");
+        values.swap_remove(position.unwrap_or(0))
     }
 
     /// Adds a host of the role that is added next.
@@ -139,8 +179,12 @@ pub struct RolePlan {
     pub clock_rates: RangeInclusive<Rate>,
     pub timeout: Option<Duration>,
     pub reconnects: bool,
-    /// `Some` if steps may overlap.
+    /// Whether steps may overlap in every run, and not only in those with a steady load.
+    pub is_concurrent: bool,
+    /// `Some` if they may overlap in any.
     pub clone_state: Option<fn(&dyn Any) -> State>,
+    /// The steps per second of all its hosts together, in the runs with a steady load.
+    pub steady_rate: Option<u32>,
 }
 
 impl RolePlan {
@@ -164,7 +208,9 @@ impl RolePlan {
             clock_rates: to_rate(0.5)..=to_rate(2.0),
             timeout: None,
             reconnects: false,
+            is_concurrent: false,
             clone_state: None,
+            steady_rate: None,
         }
     }
 
@@ -194,6 +240,35 @@ impl RolePlan {
         self.steps.iter().find(|step| step.name == name)
     }
 
+    /// Bounds the time of the step that was added last.
+    ///
+    /// # Panics
+    /// If there is none.
+    #[track_caller]
+    pub fn limit_latency(&mut self, time: Duration) {
+        let step = self.steps.last_mut().expect("`max_latency` bounds the step before it; call `step` first");
+        step.max_latency = Some(time);
+    }
+
+    /// Gives its hosts a steady load. `S` is the type of their state.
+    ///
+    /// # Panics
+    /// Unless the rate is from 1 to 1,000, and these are clients.
+    #[track_caller]
+    pub fn add_steady_load<S: Clone + 'static>(&mut self, steps_per_second: u32) {
+        assert!(self.kind == RoleKind::Clients, "only the hosts of `Sim::clients` can have a `steady_load`");
+        assert!(
+            (1..=1_000).contains(&steps_per_second),
+            "a steady load has from 1 to 1,000 steps per second; for a higher one, make the nodes slower instead"
+        );
+        self.clone_state = Some(clone_state::<S>);
+        self.steady_rate = Some(steps_per_second);
+    }
+
+    pub fn allow(&mut self, faults: impl IntoIterator<Item = Fault>) {
+        self.faults.extend(with_implied(faults));
+    }
+
     pub fn rule_out(&mut self, faults: impl IntoIterator<Item = Fault>) {
         for fault in faults {
             self.faults.remove(&fault);
@@ -218,7 +293,8 @@ impl RolePlan {
 
     /// Lets the steps of a host overlap. `S` is the type of its state.
     pub fn allow_overlap<S: Clone + 'static>(&mut self) {
-        self.clone_state = Some(|state| Box::new(state.downcast_ref::<S>().expect(SAME_TYPE).clone()));
+        self.is_concurrent = true;
+        self.clone_state = Some(clone_state::<S>);
     }
 }
 
@@ -240,6 +316,8 @@ pub struct Action {
     pub name: &'static str,
     pub place: &'static Location<'static>,
     pub body: Body,
+    /// The time that it may take while no fault has happened.
+    pub(crate) max_latency: Option<Duration>,
 }
 
 impl Action {
@@ -250,6 +328,34 @@ impl Action {
             let body = Rc::clone(&body);
             Box::pin(async move { body(state.downcast_mut().expect(SAME_TYPE), step).await })
         });
-        Action { name: intern(name), place: Location::caller(), body }
+        Action { name: intern(name), place: Location::caller(), body, max_latency: None }
     }
+
+    /// Returns the call of a script on a host. It can run once, and leaves the closure's result in `value`.
+    #[track_caller]
+    pub fn of_script<S: 'static, T: 'static>(
+        closure: impl AsyncFnOnce(&mut S) -> Result<T> + 'static,
+        value: Rc<Cell<Option<T>>>,
+        host: &str,
+    ) -> Action {
+        let place = Location::caller();
+        let host = intern(host);
+        let parts = Cell::new(Some((closure, value)));
+        let body: Body = Box::new(move |state, _| {
+            let (closure, value) = parts.take().expect("a call runs once");
+            Box::pin(async move {
+                let Some(state) = state.downcast_mut() else {
+                    let name = type_name::<S>();
+                    panic!("the closure at {place} takes `{name}`, but {host} has returned another type")
+                };
+                value.set(Some(closure(state).await?));
+                Ok(())
+            })
+        });
+        Action { name: SCRIPT, place, body, max_latency: None }
+    }
+}
+
+fn clone_state<S: Clone + 'static>(state: &dyn Any) -> State {
+    Box::new(state.downcast_ref::<S>().expect(SAME_TYPE).clone())
 }

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::panic::Location;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
-use crate::Promise;
+use rumormill_node::node::upgrade::rollout::UpgradeTally;
+
 use crate::judge::workload::Failure;
 use crate::outline::Outline;
+use crate::plan::RoleKind;
+use crate::{Fault, Promise};
 
 pub mod lack;
 pub mod link;
@@ -23,6 +26,16 @@ pub trait Session: Send + Sync {
     /// Returns what its runs have observed so far.
     fn findings(&self) -> &Findings;
 
+    /// Returns whether some node, or some host that is no client, may have this fault.
+    fn allows_for_servers(&self, fault: Fault) -> bool {
+        self.outline().roles.iter().any(|role| role.kind != RoleKind::Clients && role.faults.contains(&fault))
+    }
+
+    /// Returns whether some role has a call of `without_faults` with this fault.
+    fn rules_out(&self, fault: Fault) -> bool {
+        self.outline().roles.iter().any(|role| role.ruled_out_faults.contains(&fault))
+    }
+
     /// Notes a step that has read a register, in a run whose registers are not linearizable.
     fn note_reader(&self, _step: &'static str, _place: &'static Location<'static>) {}
 }
@@ -36,6 +49,7 @@ pub struct Findings {
     /// The error of a closure for which the judge has last failed a run.
     pub last_failure: Mutex<Option<Failure>>,
     pub deliveries: Mutex<Deliveries>,
+    pub upgrades: Arc<UpgradeTally>,
 }
 
 /// A promise with the name of its channel.

@@ -6,10 +6,12 @@ use std::fmt::Display;
 use std::rc::Rc;
 
 use rumormill_engine::workload::HistoryIndex;
+use rumormill_engine::workload::model::Model;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_search::judging::claims::Attempts;
 
-use crate::call_counts::watch_calls;
+use crate::call_counts::{count_call, watch_calls};
+use crate::judge::models::ModelCall;
 use crate::judge::workload::{Event, Execution, Reading, TimedCall};
 use crate::{Error, Result};
 
@@ -24,6 +26,9 @@ const IDS_PER_RANGE: u64 = 1_024;
 
 /// The distance between the values that one step writes to one key. It exceeds the ids of a run.
 const VALUE_STRIDE: u64 = 1_000_000;
+
+/// The name under which the uses of [`Step::call`] are counted.
+pub(crate) const MODEL_METHOD: &str = "call";
 
 /// What a step needs of its host to tell the judge of a call.
 pub(crate) trait Recorder {
@@ -134,6 +139,47 @@ impl Step {
     /// Returns the register with this key, for one call.
     pub fn register(&self, key: impl Display) -> Register<'_> {
         Register { step: self, key: key.to_string() }
+    }
+
+    /// Runs a closure that sends a request to the system, and returns its response. The test fails unless all
+    /// calls on the [`Model`] `M` are linearizable: each takes effect at one instant within its closure, and
+    /// has the response that the model gives then.
+    ///
+    /// # Errors
+    /// Those of the closure. The request may then take effect at any later time, unless the error is a
+    /// refusal, as for a [`Register`].
+    pub async fn call<M: Model>(
+        &self,
+        request: M::Request,
+        send: impl AsyncFnOnce(M::Request) -> Result<M::Response>,
+    ) -> Result<M::Response> {
+        let recorder = &self.recorder;
+        recorder.count_attempts(MODEL_METHOD, Attempts::BEGUN);
+        let call = ModelCall::begin::<M>(&request, self.id, recorder.take_position());
+        recorder.emit(Event::Calls(call.clone()));
+
+        let (result, calls) = watch_calls(send(request), |_| {}).await;
+        let ended = recorder.take_position();
+        match &result {
+            Ok(response) => {
+                recorder.count_attempts(MODEL_METHOD, Attempts::SUCCEEDED);
+                recorder.emit(Event::Gets(call.end::<M>(Some(response), ended)));
+            }
+            Err(error) if error.rules_out_effect(calls) => {
+                recorder.emit(Event::Gets(call.end::<M>(None, ended)))
+            }
+            Err(_) => {}
+        }
+        result.map_err(Error::leave_closure)
+    }
+
+    /// Says that this step uses a feature of the new version of an upgrade. It may then fail until all hosts
+    /// are upgraded, and must succeed after that. Until then, the hosts need not converge or pass their
+    /// checks.
+    ///
+    /// A request to a node that the old version cannot read, or that gets `NotSupported`, implies this call.
+    pub fn needs_new_version(&self) {
+        count_call(|counts| counts.new_features += 1);
     }
 
     pub(crate) fn has_used_registers(&self) -> bool {

@@ -87,9 +87,8 @@ fn the_node_of_the_readme_fails_is_replayed_is_fixed_and_serves() {
     let failure = run("cargo test\n");
     assert!(failure.starts_with("FAIL  "), "{failure}");
 
-    // A replay has the verdict, but no diagram.
-    let replay = run(&find_block_with(README, "RUMORMILL_REPLAY"));
-    assert_eq!(Some(replay.trim_end()), failure.lines().next());
+    let replay = run("RUMORMILL_REPLAY=$(ls node-failures/set/*.json | head -n 1) cargo test\n");
+    assert_eq!(replay.trim_end(), failure.trim_end());
 
     let fixed_node = node.replace("// ctx.", "ctx.");
     session.write("examples/main.rs", &(fixed_node + &find_block_with(README, "fn main")));

@@ -42,11 +42,17 @@ fn the_terminal_begins_with_the_heading_of_the_page_and_fits_80_columns() {
         ],
     ) {
         let output = run(&workspace, &format!("{command} --html page.html"));
-        let heading = words(&format!("<{}", between(&workspace.read("page.html"), "<h1", "</h1>")));
-        assert!(
-            heading.ends_with('.') && words(&output.stdout).starts_with(&heading),
-            "{heading}: {output:?}"
-        );
+        let page = workspace.read("page.html");
+        let heading = words(&format!("<{}", between(&page, "<h1", "</h1>")));
+        let terminal = words(&output.stdout);
+
+        // A page that recommends a setting names it first, and then gives the answer of the terminal.
+        let is_same = if heading.contains(" that passes") {
+            words(between(&page, "</h1>", "</p>")).starts_with(terminal.split(". ").next().unwrap())
+        } else {
+            terminal.starts_with(&heading)
+        };
+        assert!(heading.ends_with('.') && is_same, "{heading}: {output:?}");
 
         let fits = |line: &str| line.chars().count() <= 80 || line.starts_with("replay");
         assert!(output.stdout.lines().all(fits), "{output:?}");

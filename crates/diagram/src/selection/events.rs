@@ -13,7 +13,8 @@ use rumormill_engine::sim::fault::Fault;
 use super::Focus;
 use super::timeline::tally::{RowKind, Tally};
 use super::timeline::{Entry, Event, Fate, Note, Outcome, Timeline};
-use super::wording::changes::summarize_changes;
+use super::wording::changes::{list_keys, summarize_changes};
+use super::wording::event_kind::{has_digit, words};
 use super::wording::labels::Labeller;
 
 pub(crate) mod connections;
@@ -351,11 +352,13 @@ impl<'a> Events<'a> {
     }
 
     /// Returns the changes of the handler at `position` in one text. Those that come closest to the followed
-    /// writes are named first, and then the rarest.
+    /// writes are named first, then those of a field that the verdict names, and then the rarest.
     pub(super) fn describe_changes(&self, position: Position) -> String {
+        let named: IndexSet<&str> = words(&self.focus.sentence).collect();
         summarize_changes(&self.entries[position].changes, |change| {
             let closeness = self.followed.measure_closeness(change);
-            (!change.is_of_view, Reverse(closeness), self.change_counts[&change.kind])
+            let is_named = list_keys(&change.path).any(|key| !has_digit(key) && named.contains(key));
+            (!change.is_of_view, Reverse(closeness), !is_named, self.change_counts[&change.kind])
         })
     }
 }

@@ -513,6 +513,7 @@ impl<'a> RowWriter<'a> {
         let transactions = &self.events.focus.transactions;
         match transactions.iter().position(|operation| *operation == request.operation) {
             Some(index) => format!("T{}: ", index + 1),
+            None if let Some(name) = self.events.focus.senders.get(&request.operation) => format!("{name}: "),
             None if !self.names_clients => String::new(),
             None if self.events.focus.has_client_nodes => format!("{}: ", request.node),
             None => format!("{}: ", request.client),

@@ -5,6 +5,7 @@
 //! lines are kept up to a limit.
 
 use rumormill_engine::base::hash::{IndexMap, IndexSet, hash_of};
+use rumormill_engine::base::id::labels::NamedIds;
 use rumormill_engine::base::id::{ClientId, NodeId};
 use rumormill_engine::base::text::truncate_chars;
 use rumormill_engine::base::time::{Span, Time};
@@ -742,6 +743,7 @@ fn shorten_change(change: &str) -> String {
 
 impl Observer for Timeline {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        let _names = NamedIds::begin();
         if now > self.end() && !self.looks_back(event) {
             return;
         }
@@ -861,6 +863,7 @@ impl Observer for Timeline {
     /// Records the outputs and the changes of the handler that has just run at `node`, for the open input.
     /// If the input has no entry, the timeline forgets what it knows about the handlers of the node.
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        let _names = NamedIds::begin();
         let position = self.take_input(node);
         let handlers = self.handlers.get_or_insert_default();
         let Some(position) = position else {

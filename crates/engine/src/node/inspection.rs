@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use rumormill_node::node::ambient::AmbientScope;
 use rumormill_node::node::roles::layout::is_disk_of_roles;
+use rumormill_node::node::upgrade::is_disk_of_upgrade;
 use serde_json::Value as Json;
 
 use super::wire::Payload;
@@ -92,6 +93,11 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
         }))
         .unwrap_or(None)?;
 
+        if is_disk_of_upgrade::<N::Durable>() {
+            // The one key is the version that has stored the state.
+            json =
+                json.as_object_mut().and_then(|stored| stored.values_mut().next()).map_or_default(Json::take);
+        }
         if is_disk_of_roles::<N::Durable>() {
             unwrap_role_states(&mut json);
         }

@@ -171,7 +171,7 @@ fn is_dead(change: &LinkOverride) -> bool {
 }
 
 /// Returns the members that a lasting fault takes from the cluster.
-fn list_taken_nodes(fault: &Fault, members: &Members) -> Vec<NodeId> {
+pub fn list_taken_nodes(fault: &Fault, members: &Members) -> Vec<NodeId> {
     let named = match &fault.fault {
         FaultKind::Link(change) => return list_behind_override(change, members),
         FaultKind::Skew(skew) => Some(&skew.nodes),

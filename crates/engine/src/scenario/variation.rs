@@ -18,20 +18,23 @@ use crate::base::rng::Key;
 use crate::base::time::Time;
 
 /// The key of an object that stands for one of a list of values.
-const VARY: &str = "@vary";
+pub const VARY: &str = "@vary";
 /// The key that fixes the value of such an object.
-const DRAWN: &str = "@drawn";
+pub const DRAWN: &str = "@drawn";
 /// The key for the probabilities of rare paths.
 pub const RARE_PATHS: &str = "@rare_paths";
 /// The JSON of that key if the seed draws them.
 const RANDOM: &str = "\"random\"";
+
+/// The key under which a test keeps the settings that its closure chooses.
+pub const CHOICES: &str = "choices";
 
 /// Maximum number of combinations of listed values. Each is checked when the scenario is read.
 const MAX_COMBINATIONS: usize = 20_000;
 
 /// A setting with listed values, which are JSON texts.
 pub struct VariedSetting {
-    path: String,
+    pub path: String,
     pub values: Vec<String>,
     pub drawn: String,
 }
@@ -40,7 +43,9 @@ impl VariedSetting {
     /// Returns words such as "batch=8".
     pub fn describe(&self) -> String {
         let value = self.drawn.trim_matches('"');
-        if self.path.is_empty() { value.to_owned() } else { format!("{}={value}", self.path) }
+        let name =
+            self.path.strip_prefix(CHOICES).and_then(|rest| rest.strip_prefix('.')).unwrap_or(&self.path);
+        if name.is_empty() { value.to_owned() } else { format!("{name}={value}") }
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use rumormill_node::node::adapters::shuffles_senders;
 use rumormill_node::node::invariants::history::StateLoss;
-use rumormill_node::node::roles::layout::{RoleLayout, find_host_faults};
+use rumormill_node::node::roles::layout::{HostFaults, RoleLayout, find_host_faults};
 
 use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::{DataLoss, Disks};
@@ -60,6 +60,8 @@ pub(super) struct FaultSchedule {
     pub(super) of_tcp: Vec<usize>,
     pub(super) untouched: UntouchedFaults,
     pub(super) wipes: Vec<(NodeId, Time)>,
+    /// The nodes that have lost their disks or had damage, each once.
+    harmed: Vec<NodeId>,
     pub(super) crashes: Vec<(NodeId, Time)>,
     /// The subset of `crashes` that were kills.
     pub(super) kills: Vec<(NodeId, Time)>,
@@ -99,6 +101,18 @@ impl FaultSchedule {
         insert_transition(&mut self.transitions, FaultTransition { at, kind, fault });
     }
 
+    /// Returns whether a node with these faults may lose its disk or have damage. The answer for a node never
+    /// changes from yes to no once it was harmed, nor from no to yes.
+    pub(super) fn may_harm(&self, id: NodeId, allowed: &HostFaults) -> bool {
+        self.harmed.contains(&id) || self.harmed.len() < allowed.max_harmed_count as usize
+    }
+
+    pub(super) fn note_harm(&mut self, id: NodeId) {
+        if !self.harmed.contains(&id) {
+            self.harmed.push(id);
+        }
+    }
+
     /// Returns what the crash with this index loses, if a deviation has chosen that.
     fn find_chosen_loss(&self, index: usize) -> Option<DataLoss> {
         self.from_deviations.iter().find(|(fault, _)| *fault == index).map(|(_, loss)| *loss)
@@ -111,6 +125,7 @@ impl FaultSchedule {
 pub(super) fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
     find_host_faults(roles, node).is_none_or(|allowed| match fault {
         FaultKind::Pause(_) => allowed.pause,
+        FaultKind::Busy(_) => allowed.busy,
         FaultKind::Kill(_) => allowed.kill,
         FaultKind::Crash(_) => allowed.crash.is_some(),
         FaultKind::Wipe(_) => allowed.wipe,
@@ -364,12 +379,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
         }
     }
 
-    /// Returns whether a fault hits a node that has a role. Of hosts, only the first that a run wipes loses
-    /// its disk. So the answer is the same at the end of the fault as at its beginning.
+    /// Returns whether a fault hits a node that has a role. The answer is the same at the end of the fault as
+    /// at its beginning.
     fn hits(&self, fault: &FaultKind, roles: &RoleLayout, id: NodeId) -> bool {
-        let is_further_wipe = matches!(fault, FaultKind::Wipe(_))
-            && self.faults.wipes.first().is_some_and(|(first, _)| *first != id);
-        let is_spared = is_further_wipe && find_host_faults(roles, id).is_some_and(|host| !host.further_wipe);
+        let is_spared = matches!(fault, FaultKind::Wipe(_))
+            && find_host_faults(roles, id).is_some_and(|allowed| !self.faults.may_harm(id, &allowed));
         may_hit(fault, roles, id) && !is_spared
     }
 
@@ -422,6 +436,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
         if loss == DataLoss::WholeDisk {
             self.counters.wipes += 1;
             self.faults.wipes.push((id, time));
+            self.faults.note_harm(id);
             self.record_rare(TraceEvent::Wipe(id), &());
         } else if goes_down {
             self.faults.crashes.push((id, time));

@@ -7,6 +7,7 @@ use rumormill_harness::handler_status::InputKind;
 use rumormill_node::base::date::Date;
 use rumormill_node::node::ambient::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use rumormill_node::node::durability::read_back;
+use rumormill_node::node::upgrade::rollout::find_rollout;
 
 use super::clock::Clocks;
 use super::disk::Disk;
@@ -132,11 +133,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
         let (env, ambient) = self.env.begin_handler(id, host.incarnation, source, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::of(&input), self.now, self.counters.events);
         let mut exit = None;
-        if const { Self::HAS_FILES } {
+        let mut earlier_state = None;
+        if const { Self::CAN_EXIT } {
+            // A handler that halts may leave the state half changed.
+            if const { !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0 }
+                && find_rollout::<N>(&self.config).is_some_and(|rollout| rollout.may_halt(id))
+            {
+                earlier_state = Some(host.running_node().to_durable());
+            }
             let handler = || node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
-            exit = catch_unwind(AssertUnwindSafe(handler))
-                .err()
-                .map(|panic| excuse(self.hosts.files(id), panic));
+            exit = catch_unwind(AssertUnwindSafe(handler)).err().map(|panic| {
+                let rollout = find_rollout::<N>(&self.config);
+                excuse(id, self.hosts.files(id), rollout, panic)
+            });
         } else {
             node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
         }
@@ -144,10 +153,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
         drop(ambient);
         running.end();
 
-        if const { Self::HAS_FILES }
+        if const { Self::CAN_EXIT }
             && let Some(reason) = exit
         {
-            return self.exit_node(id, &reason, outbox);
+            return self.exit_node(id, &reason, outbox, earlier_state);
         }
         self.report_state(id, &outbox);
         self.apply_effects_rare(id, outbox);
@@ -229,6 +238,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
             self.collector.rise(self.now, id);
         }
 
+        if const { Self::HAS_FILES } {
+            self.expect_damage(id);
+        }
+
         self.begin_input(id, Source::Start);
         let files = if const { Self::HAS_FILES } { self.enter_files(id) } else { None };
         let host = &mut self.hosts[id.index()];
@@ -250,8 +263,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
         };
         let mut exit = None;
         if const { Self::HAS_FILES } {
-            exit =
-                catch_unwind(AssertUnwindSafe(start)).err().map(|panic| excuse(self.hosts.files(id), panic));
+            exit = catch_unwind(AssertUnwindSafe(start))
+                .err()
+                .map(|panic| excuse(id, self.hosts.files(id), None, panic));
         } else {
             start();
         }
@@ -265,7 +279,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
         if const { Self::HAS_FILES }
             && let Some(reason) = exit
         {
-            return self.exit_node(id, &reason, outbox);
+            return self.exit_node(id, &reason, outbox, None);
         }
 
         self.report_state(id, &outbox);

@@ -280,7 +280,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> Sim<'_, N, W, P> {
     pub(super) fn deliver_fast_path(&mut self, slot: u32, dst: NodeId) {
         let is_direct =
             self.network.is_direct() && self.fault_injector.is_none() && self.exchange_check.is_none();
-        if const { !Self::HAS_FILES } && is_direct && self.hosts[dst.index()].is_ready() {
+        if const { !Self::CAN_EXIT } && is_direct && self.hosts[dst.index()].is_ready() {
             let (envelope, message) = self.in_flight.get(slot);
             let envelope = *envelope;
             let event = TraceEvent::Deliver(envelope, message);

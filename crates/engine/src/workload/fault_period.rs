@@ -82,6 +82,12 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
         false
     }
 
+    /// Returns what the clients of the run call a compare-and-set.
+    #[doc(hidden)]
+    fn name_cas(&self) -> &'static str {
+        "a cas"
+    }
+
     /// Returns where a judge's citations go, or `None` if the caller needs no evidence.
     #[doc(hidden)]
     fn citations(&self) -> Option<&CitationLog> {

@@ -40,8 +40,30 @@ pub const SHUFFLED_SENDERS: &str = "shuffled senders";
 /// The rare path on which a node keeps its power when the fault ends that has failed its sync.
 pub const LATE_POWER_LOSS: &str = "late power loss";
 
+/// The rare path on which a restart is neither an upgrade nor a rollback.
+pub const SAME_VERSION: &str = "restart with the same version";
+
+/// The rare paths on which a power loss also damages a synced file.
+pub const FLIPPED_BIT: &str = "flipped bit";
+pub const ZEROED_BLOCK: &str = "zeroed block";
+pub const LOST_WRITE: &str = "lost write";
+pub const DAMAGE_PATHS: [&str; 3] = [FLIPPED_BIT, LOST_WRITE, ZEROED_BLOCK];
+
+/// The paths that half of all questions take, because neither answer is rarer than the other.
+pub const EVEN_PATHS: [&str; 2] = [SAME_VERSION, SHUFFLED_SENDERS];
+
 /// The rare paths that the simulator asks for, and not a node.
-pub const OWN_PATHS: [&str; 5] = [SHUFFLED_SENDERS, SLOW_CLIENTS, SLOW_TASKS, SMALL_BUFFERS, SPLIT_SEGMENTS];
+pub const OWN_PATHS: [&str; 9] = [
+    FLIPPED_BIT,
+    LOST_WRITE,
+    ZEROED_BLOCK,
+    SAME_VERSION,
+    SHUFFLED_SENDERS,
+    SLOW_CLIENTS,
+    SLOW_TASKS,
+    SMALL_BUFFERS,
+    SPLIT_SEGMENTS,
+];
 
 /// Returns whether a node that wakes now takes the path [`SHUFFLED_SENDERS`]. `word` is a random one.
 pub fn shuffles_senders(paths: &RarePathSwitch, now: Time, word: u64) -> bool {

@@ -18,12 +18,13 @@ pub use absent::{FileDisk, Root, Scope, count_calls, enter, has_disk_waiters, wa
 #[cfg(feature = "fs")]
 pub use super::fs::{
     calls::{Call, CallNote, CallTiming},
+    damage::DamageKind,
     disk::FileDisk,
     faults::{DiskFaults, FailingSyncs, LackOfSpace, postpones_power_loss},
     hosting::{
-        EndedFiles, RunningSync, count_calls, count_links, evict_pages, forbid_stop, has_disk_waiters,
-        has_synced, is_over_limit, may_stop, note_after_calls, report_failed_read, report_short_write, stall,
-        to_inode, wait_for_calls, wake_tasks,
+        EndedFiles, RunningSync, count_calls, count_links, evict_pages, forbid_stop, has_damage,
+        has_disk_waiters, has_synced, is_over_limit, may_stop, mend_damage, note_after_calls,
+        report_failed_read, report_short_write, stall, to_inode, wait_for_calls, wake_tasks,
     },
     root::{Root, Scope, enter},
 };

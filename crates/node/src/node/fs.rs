@@ -32,6 +32,7 @@ use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::Path;
 
 pub(crate) mod calls;
+pub(crate) mod damage;
 pub(crate) mod disk;
 pub(crate) mod faults;
 mod file;

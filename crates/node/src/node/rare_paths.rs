@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::adapters::SHUFFLED_SENDERS;
+use super::adapters::EVEN_PATHS;
 use super::{Node, Outbox};
 use crate::base::hash::stable_hash;
 use crate::base::ratio::Chance;
@@ -18,8 +18,8 @@ use crate::base::time::Time;
 /// of another. None is 1, so that a node that retries makes progress.
 const DRAWN_CHANCES: [f64; 6] = [0.0, 0.0, 0.0, 0.03, 0.25, MAX_LASTING_CHANCE];
 
-/// The probability of [`SHUFFLED_SENDERS`] in each run. Neither order of the senders is rarer than the other.
-const SHUFFLE_CHANCE: f64 = 0.5;
+/// The probability of the [`EVEN_PATHS`] in each run.
+const EVEN_CHANCE: f64 = 0.5;
 
 /// Maximum probability of a path that has been taken [`MAX_FORCED_USES`] times. So every retry ends, whether
 /// it is a loop in a handler or an exchange of messages.
@@ -96,12 +96,7 @@ impl RarePathSwitch {
     /// Returns whether the current handler takes the rare path `name`, and counts the use if so.
     /// The path is listed for `list_uses` even if the answer is no. `identify` returns a random word that is
     /// the same throughout the handler.
-    pub(super) fn decide(
-        &self,
-        name: &'static str,
-        host_time: Time,
-        identify: &mut dyn FnMut() -> u64,
-    ) -> bool {
+    pub fn decide(&self, name: &'static str, host_time: Time, identify: &mut dyn FnMut() -> u64) -> bool {
         let mut state = self.lock();
         let is_over = host_time > state.until;
         let path = state.find_or_add(name);
@@ -141,7 +136,7 @@ impl SwitchState {
 
         let name_hash = stable_hash(name);
         let chance = match &self.chances {
-            RarePathChances::Drawn if name == SHUFFLED_SENDERS => Chance::new(SHUFFLE_CHANCE),
+            RarePathChances::Drawn if EVEN_PATHS.contains(&name) => Chance::new(EVEN_CHANCE),
             RarePathChances::Drawn => {
                 let mut stream = Key::new(self.seed, "paths").with(name_hash).stream();
                 Chance::new(stream.pick_one(&DRAWN_CHANCES))

@@ -1,105 +1,129 @@
-//! Two versions of a node in one cluster. The version of a node follows from the number of its restarts, so
-//! the search and the shrinker see an upgrade as a crash, and need no fault of their own for it.
+//! Two versions of a node in one cluster. `rollout` decides which version a node has, and `encoding` how data
+//! passes between them.
 
 use std::any::{Any, TypeId};
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::marker::PhantomData;
+use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::hosted::{Embedding, Hosted, Surroundings};
 use super::invariants::projection::Projection;
 use super::roles::Either::{self, First, Rest};
+use super::roles::layout::{ListRoles, RoleLayout};
 use super::service::Answer;
-use super::stored_state::{read_state, write_state};
+use super::streams::{KernelFinder, as_segment, find_kernel, to_kernel_finder, to_message};
 use super::wire::marks::MarkedBody;
-use super::wire::{DecodeError, decode, encoded, type_of};
+use super::wire::type_of;
 use super::{
     Ambient, Call, Context, Data, Durability, Effect, ErrorCode, Files, Invariants, Node, Rejection,
     RequestOf, View,
 };
-use crate::base::id::{Members, NodeId};
+use crate::base::hash::stable_hash;
+use crate::base::id::NodeId;
 
-/// The name of the `sometimes` condition without which a test of an upgrade proves nothing.
-pub const RUNS_NEW_VERSION: &str = "a node runs the new version";
+mod encoding;
+pub mod rollout;
+
+use encoding::cast_or;
+pub use encoding::{Encoding, Json};
+use rollout::{FindRollout, Rollbacks, Rollout, Version};
 
 /// The mark of a message of the old version.
 const OLD_MARK: &str = "@old";
 
-/// The version that a node or a host runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Version {
-    Old,
-    New,
-}
-
-/// How the version changes at restarts.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Rollout {
-    /// The first restart is an upgrade.
-    #[default]
-    Once,
-    /// Each restart changes the version.
-    WithRollbacks,
-}
-
-impl Rollout {
-    /// Returns the version after so many restarts.
-    pub fn find_version(self, restart_count: u32) -> Version {
-        let is_old = match self {
-            Rollout::Once => restart_count == 0,
-            Rollout::WithRollbacks => restart_count.is_multiple_of(2),
-        };
-        if is_old { Version::Old } else { Version::New }
-    }
-}
-
-impl fmt::Display for Version {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Version::Old => "the old version",
-            Version::New => "the new version",
-        })
-    }
-}
-
-/// The settings of an [`Upgrade`]: those of both versions, and whether nodes are rolled back.
+/// The settings of an [`Upgrade`]: those of both versions, and what the upgrade allows.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Versions<Old, New> {
     old: Old,
     new: New,
-    #[serde(default)]
-    rollout: Rollout,
+    #[serde(default, rename = "rollout")]
+    rollbacks: Rollbacks,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    drops_unreadable_messages: bool,
+    #[serde(skip)]
+    rollback_limit: Option<RollbackLimit>,
+    #[serde(skip)]
+    state: Rollout,
+}
+
+/// The condition on a node of the new version with which rollbacks end. It counts as no part of the settings.
+#[derive(Clone)]
+struct RollbackLimit {
+    node_type: TypeId,
+    holds: Arc<NodeCondition>,
+}
+
+type NodeCondition = dyn Fn(&dyn Any) -> bool + Send + Sync;
+
+impl Hash for RollbackLimit {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl fmt::Debug for RollbackLimit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RollbackLimit")
+    }
 }
 
 impl<Old, New> Versions<Old, New> {
     /// Returns the settings for an upgrade without rollbacks.
     pub fn new(old: Old, new: New) -> Self {
-        Versions { old, new, rollout: Rollout::Once }
+        Versions {
+            old,
+            new,
+            rollbacks: Rollbacks::Never,
+            drops_unreadable_messages: false,
+            rollback_limit: None,
+            state: Rollout::default(),
+        }
     }
 
-    /// Lets each restart of a node change its version, so that the old one also starts from the stored state
-    /// of the new one.
+    /// Lets a restart also bring the old version back, which then starts from the stored state of the new
+    /// one.
     #[must_use]
     pub fn with_rollbacks(self) -> Self {
-        Versions { rollout: Rollout::WithRollbacks, ..self }
+        Versions { rollbacks: Rollbacks::Allowed, ..self }
+    }
+
+    /// Allows rollbacks until this has held for any node of the new version, as when it has turned on a new
+    /// feature: `.with_rollbacks_until(|node: &v2::Log| node.has_new_format)`. `N` is that version, or one of
+    /// its roles.
+    #[must_use]
+    pub fn with_rollbacks_until<N: Node>(self, holds: impl Fn(&N) -> bool + Send + Sync + 'static) -> Self {
+        let holds = Arc::new(move |node: &dyn Any| node.downcast_ref().is_some_and(&holds));
+        let limit = RollbackLimit { node_type: TypeId::of::<N>(), holds };
+        Versions { rollback_limit: Some(limit), ..self.with_rollbacks() }
+    }
+
+    /// Lets a node drop a message that it cannot read, as a served node does. By default that fails the run.
+    #[must_use]
+    pub fn drop_unreadable_messages(self) -> Self {
+        Versions { drops_unreadable_messages: true, ..self }
     }
 }
 
-/// A node in a rolling upgrade. It begins as an `Old`, and restarts as a `New`. Its settings are
-/// [`Versions`].
+/// A node in a rolling upgrade. Its settings are [`Versions`].
 ///
-/// Messages, responses and the durable state pass from one version to the other as JSON. One that cannot be
-/// read fails the run. So does a stored field that a version lacks, because a served node refuses to start
-/// from it. Clients send the requests of `New`. If `Old` cannot read one, it rejects it with `NotSupported`.
+/// Each node begins as an `Old`. The search decides at each restart whether it is the upgrade. A run is first
+/// judged with the versions that it then has. The remaining nodes are upgraded one by one after that, and the
+/// run is judged again.
 ///
-/// The `monotonic` and `agreed` invariants of a version always apply to its nodes. Its other conditions may
-/// be about all nodes, so they are checked only while the whole cluster has that version.
+/// Messages, requests, responses and the durable state pass from one version to the other in the encoding
+/// `E`. A message, a response or a state that cannot be read fails the run. Clients send the requests of
+/// `New`, and `Old` rejects one that it cannot read with `NotSupported`. A step with such a request
+/// need not succeed until all nodes are upgraded, and until then nodes need not converge after it.
 ///
-/// Neither version can be [`Roles`](super::Roles) or an async node. [`Durability::FilesOnSync`] counts as
-/// `OnSync`.
-pub struct Upgrade<Old: Node, New: Node>(Either<Hosted<Old>, Hosted<New>>);
+/// The `monotonic` and `agreed` invariants with one name share their history across the versions, if their
+/// values have the same types. While versions mix, an `always` condition sees the nodes of its own version,
+/// and is left out if it asks for the disk of another node. `eventually` conditions are checked only while
+/// all nodes have their version.
+///
+/// Both versions may be [`Roles`](super::Roles), with the same names and counts, or async nodes.
+/// [`Durability::FilesOnSync`] counts as `OnSync`.
+pub struct Upgrade<Old: Node, New: Node, E = Json>(Either<Hosted<Old>, Hosted<New>>, PhantomData<fn() -> E>);
 
 /// A durable state in the form of the version that has stored it.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
@@ -109,6 +133,11 @@ pub enum Stored<Old, New> {
     Nothing,
     Old(Old),
     New(New),
+}
+
+/// Returns whether a type is the durable state of an [`Upgrade`].
+pub fn is_disk_of_upgrade<D>() -> bool {
+    std::any::type_name::<D>().starts_with("rumormill_node::node::upgrade::Stored<")
 }
 
 /// A message in the form of the version that has sent it. It is printed, hashed and serialized as its
@@ -149,28 +178,21 @@ impl<'de, Old: Data, New: Data> Deserialize<'de> for Sent<Old, New> {
     }
 }
 
-/// Returns a value as a `T` if that is its type, and otherwise what `convert` makes of it.
-fn cast_or<S: 'static, T: 'static, E>(value: S, convert: impl FnOnce(&S) -> Result<T, E>) -> Result<T, E> {
-    // `Any` only lends a value, so it is moved out of an `Option`.
-    let mut slot = Some(value);
-    match (&mut slot as &mut dyn Any).downcast_mut::<Option<T>>().and_then(Option::take) {
-        Some(same) => Ok(same),
-        None => convert(&slot.expect("a value of another type stays in its slot")),
-    }
-}
-
 /// Returns a payload as a version reads it from the wire. The error is a sentence.
-fn transmit<T: Data>(payload: impl Data, reader: Version) -> Result<T, String> {
+fn transmit<E: Encoding, T: Data>(
+    payload: impl Data,
+    reader: Version,
+    rollout: &Rollout,
+) -> Result<T, String> {
     cast_or(payload, |payload| {
-        let body = encoded(payload).map_err(|error| DecodeError::Malformed(error.to_string()));
-        let result = body.and_then(|body| decode(type_of(payload).unwrap_or_default(), &body));
-        result.map_err(|error| format!("{reader} cannot read `{payload:?}`: {error}"))
+        let read: T =
+            E::convert(payload).map_err(|error| format!("{reader} cannot read `{payload:?}`: {error}"))?;
+        // This hash covers the positions of variants and fields, and not their names.
+        if TypeId::of::<E>() == TypeId::of::<Json>() && stable_hash(payload) != stable_hash(&read) {
+            rollout.note_moved_positions(type_of(payload).unwrap_or("a message"));
+        }
+        Ok(read)
     })
-}
-
-/// Does the same for a payload that must be readable.
-fn receive<T: Data>(payload: impl Data, reader: Version) -> T {
-    transmit(payload, reader).unwrap_or_else(|text| panic!("{text}"))
 }
 
 fn convert_through_json<T: Data>(event: &impl Data) -> serde_json::Result<T> {
@@ -178,25 +200,26 @@ fn convert_through_json<T: Data>(event: &impl Data) -> serde_json::Result<T> {
 }
 
 /// Returns the durable state with which a version starts.
-fn restore<D: Data + Default>(stored: Stored<impl Data, impl Data>, reader: Version) -> D {
-    fn convert<S: Data, D: Data + Default>(state: S, reader: Version) -> D {
-        cast_or(state, |state| read_state(&write_state(state)?.json))
-            .unwrap_or_else(|error| panic!("{reader} cannot read the stored state of the other one: {error}"))
-    }
-
-    match stored {
-        Stored::Nothing => D::default(),
-        Stored::Old(state) => convert(state, reader),
-        Stored::New(state) => convert(state, reader),
-    }
+fn restore<E: Encoding, D: Data + Default>(stored: Stored<impl Data, impl Data>, reader: Version) -> D {
+    let result = match stored {
+        Stored::Nothing => Ok(D::default()),
+        Stored::Old(state) => cast_or(state, |state| E::convert_state(state)),
+        Stored::New(state) => cast_or(state, |state| E::convert_state(state)),
+    };
+    result.unwrap_or_else(|error| panic!("{reader} cannot read the stored state of the other one: {error}"))
 }
 
-impl<Old: Node, New: Node> Upgrade<Old, New> {
+type ConfigOf<Old, New> = Versions<<Old as Node>::Config, <New as Node>::Config>;
+
+impl<Old: Node, New: Node, E: Encoding> Upgrade<Old, New, E> {
     const OLD: Embedding<Old, Self> = Embedding {
         message: |message| Sent(First(message)),
         timer: First,
         durable: Stored::Old,
-        reply: |call, response| Effect::Reply(call, receive(response, Version::New)),
+        reply: |call, response| match transmit::<E, _>(response, Version::New, &Rollout::default()) {
+            Ok(response) => Effect::Reply(call, response),
+            Err(text) => panic!("{text}"),
+        },
         reject: Effect::Reject,
         event: |event| cast_or(event, convert_through_json).ok(),
     };
@@ -238,22 +261,83 @@ impl<Old: Node, New: Node> Upgrade<Old, New> {
         }
     }
 
-    /// Returns the members, if each node that is up and each disk of one that is down has the type of `R`.
-    fn find_uniform_members<R: Node>(view: View<'_, Self>) -> Option<&Members> {
-        let is_uniform = view.nodes().all(|(_, node)| node.as_node::<R>().is_some())
-            && view.down_nodes().all(|(_, stored)| Self::as_disk::<R>(stored).is_some());
-        is_uniform.then(|| view.members())
+    /// Returns whether a node, or its disk while it is down, has another type than `R`.
+    fn has_other_type<R: Node>(view: View<'_, Self>, node: NodeId) -> bool {
+        view.node(node).is_some_and(|node| node.as_node::<R>().is_none())
+            || view.down_node(node).is_some_and(|stored| Self::as_disk::<R>(stored).is_none())
     }
 
-    fn add_invariants_of<R: Node>(invariants: Invariants<Self>) -> Invariants<Self> {
+    fn to_invariants_of<R: Node>() -> Invariants<Self> {
         let projection: &'static Projection<R, Self> = &const {
             Projection {
                 as_node: Self::as_node::<R>,
                 as_disk: Self::as_disk::<R>,
-                find_members: Self::find_uniform_members::<R>,
+                find_members: |view| view.members(),
+                is_foreign: Some(Self::has_other_type::<R>),
             }
         };
-        projection.add_invariants(invariants)
+        projection.project(R::invariants())
+    }
+
+    fn list_roles(config: &ConfigOf<Old, New>) -> RoleLayout {
+        let old = RoleLayout::of::<Old>(&config.old).map(|layout| {
+            layout.nest_disks(|stored| match stored.downcast_ref::<<Self as Node>::Durable>()? {
+                Stored::Old(state) => Some(state),
+                Stored::Nothing | Stored::New(_) => None,
+            })
+        });
+        let new = RoleLayout::of::<New>(&config.new).map(|layout| {
+            layout.nest_disks(|stored| match stored.downcast_ref::<<Self as Node>::Durable>()? {
+                Stored::New(state) => Some(state),
+                Stored::Nothing | Stored::Old(_) => None,
+            })
+        });
+        new.into_iter().chain(old).reduce(RoleLayout::with_other_version).expect("some version has roles")
+    }
+
+    /// Returns a message as the version `R` reads it, or `None` if that drops it.
+    ///
+    /// # Panics
+    /// If it cannot be read, and the settings do not allow that.
+    fn receive<R: Node>(
+        Sent(mut message): <Self as Node>::Message,
+        reader: Version,
+        ctx: &Context<'_, Self>,
+    ) -> Option<R::Message> {
+        // The bytes of a stream need no conversion.
+        if const { R::FIND_STREAM_KERNEL.is_some() } {
+            let segment = match &mut message {
+                First(old) => as_segment::<Old>(old),
+                Rest(new) => as_segment::<New>(new),
+            };
+            if let Some(segment) = segment {
+                return Some(to_message::<R>(segment.clone()));
+            }
+        }
+
+        let config = ctx.config();
+        let result = match message {
+            First(old) => transmit::<E, _>(old, reader, &config.state),
+            Rest(new) => transmit::<E, _>(new, reader, &config.state),
+        };
+        match result {
+            Ok(message) => Some(message),
+            Err(text) if config.drops_unreadable_messages => {
+                config.state.note_new_feature();
+                ctx.note(format_args!("drops a message: {text}"));
+                None
+            }
+            Err(text) => panic!("{text}. If a node may drop such a message, call `drop_unreadable_messages`"),
+        }
+    }
+
+    /// Ends the rollbacks if the node has passed their limit.
+    fn check_rollback_limit(&self, config: &ConfigOf<Old, New>) {
+        if let (Some(RollbackLimit { holds, .. }), Rest(new)) = (&config.rollback_limit, &self.0)
+            && (holds(&new.node) || holds(new.node.as_any_role()))
+        {
+            config.state.end_rollbacks();
+        }
     }
 
     /// Calls the handler of the node's version.
@@ -268,10 +352,11 @@ impl<Old: Node, New: Node> Upgrade<Old, New> {
             First(hosted) => hosted.call(Surroundings::with_config(&config.old, ctx), ctx, &Self::OLD, old),
             Rest(hosted) => hosted.call(Surroundings::with_config(&config.new, ctx), ctx, &Self::NEW, new),
         }
+        self.check_rollback_limit(config);
     }
 }
 
-impl<Old: Node, New: Node> Node for Upgrade<Old, New> {
+impl<Old: Node, New: Node, E: Encoding> Node for Upgrade<Old, New, E> {
     const ABOUT: &'static str = New::ABOUT;
     const DURABILITY: Durability = if Old::DURABILITY.needs_sync() || New::DURABILITY.needs_sync() {
         Durability::OnSync
@@ -280,82 +365,90 @@ impl<Old: Node, New: Node> Node for Upgrade<Old, New> {
     };
     const FILES: Files = New::FILES.or(Old::FILES);
     const AMBIENT: Ambient = New::AMBIENT.or(Old::AMBIENT);
+    const LIST_ROLES: Option<ListRoles<Self::Config>> =
+        if Old::LIST_ROLES.is_some() || New::LIST_ROLES.is_some() { Some(Self::list_roles) } else { None };
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
+        if Old::FIND_STREAM_KERNEL.is_some() || New::FIND_STREAM_KERNEL.is_some() {
+            Some(to_kernel_finder::<Self>(
+                |node| match &node.0 {
+                    First(old) => Some(find_kernel(&old.node)?.map_timer(First)),
+                    Rest(new) => Some(find_kernel(&new.node)?.map_timer(Rest)),
+                },
+                |Sent(message)| match message {
+                    First(old) => as_segment::<Old>(old),
+                    Rest(new) => as_segment::<New>(new),
+                },
+                |segment| match New::FIND_STREAM_KERNEL {
+                    Some(_) => Sent(Rest(to_message::<New>(segment))),
+                    None => Sent(First(to_message::<Old>(segment))),
+                },
+            ))
+        } else {
+            None
+        };
+    const FIND_ROLLOUT: Option<FindRollout<Self::Config>> = Some(|config| Some(&config.state));
 
     type Workload = New::Workload;
-    type Config = Versions<Old::Config, New::Config>;
+    type Config = ConfigOf<Old, New>;
     type Message = Sent<Old::Message, New::Message>;
     type Timer = Either<Old::Timer, New::Timer>;
     type Durable = Stored<Old::Durable, New::Durable>;
 
     fn start(config: &Self::Config, stored: Self::Durable, ctx: &mut Context<'_, Self>) -> Self {
-        const {
-            let has_roles = Old::LIST_ROLES.is_some() || New::LIST_ROLES.is_some();
-            let has_streams = Old::FIND_STREAM_KERNEL.is_some() || New::FIND_STREAM_KERNEL.is_some();
-            assert!(!has_roles && !has_streams, "`Upgrade` supports neither `Roles` nor async nodes");
-        }
-
-        let restart_count = ctx.env.rng.incarnation;
-        let version = config.rollout.find_version(restart_count);
-        if restart_count > 0 {
-            ctx.note(format_args!("starts as {version}"));
-        }
-
-        Upgrade(match version {
+        let version = config.state.start(ctx, config.rollbacks);
+        let hosted = match version {
             Version::Old => First(Hosted::start(
-                restore(stored, version),
+                restore::<E, _>(stored, version),
                 Surroundings::with_config(&ctx.config().old, ctx),
                 ctx,
                 &Self::OLD,
                 |durable, ctx| Old::start(ctx.config(), durable, ctx),
             )),
             Version::New => Rest(Hosted::start(
-                restore(stored, version),
+                restore::<E, _>(stored, version),
                 Surroundings::with_config(&ctx.config().new, ctx),
                 ctx,
                 &Self::NEW,
                 |durable, ctx| New::start(ctx.config(), durable, ctx),
             )),
-        })
+        };
+
+        if let Some(RollbackLimit { node_type, .. }) = config.rollback_limit {
+            let is_role =
+                || RoleLayout::of::<New>(&config.new).is_some_and(|roles| roles.has_role(node_type));
+            assert!(
+                node_type == TypeId::of::<New>() || is_role(),
+                "the closure of `with_rollbacks_until` must take the new version, or one of its roles"
+            );
+        }
+
+        let node = Upgrade(hosted, PhantomData);
+        node.check_rollback_limit(config);
+        node
     }
 
     fn on_request(&mut self, request: RequestOf<New>, call: Call, ctx: &mut Context<'_, Self>) {
-        let config = ctx.config();
-        match &mut self.0 {
-            First(old) => match transmit(request, Version::Old) {
-                Ok(request) => {
-                    old.call(Surroundings::with_config(&config.old, ctx), ctx, &Self::OLD, |node, ctx| {
-                        node.on_request(request, call, ctx)
-                    })
-                }
-                Err(text) => ctx.reject(call, ErrorCode::NotSupported, text),
-            },
-            Rest(new) => {
-                new.call(Surroundings::with_config(&config.new, ctx), ctx, &Self::NEW, |node, ctx| {
-                    node.on_request(request, call, ctx)
-                })
-            }
+        if matches!(self.0, Rest(_)) {
+            return self.call(ctx, |_, _| {}, |new, ctx| new.on_request(request, call, ctx));
+        }
+
+        match transmit::<E, _>(request, Version::Old, &ctx.config().state) {
+            Ok(request) => self.call(ctx, |old, ctx| old.on_request(request, call, ctx), |_, _| {}),
+            Err(text) => ctx.reject(call, ErrorCode::NotSupported, text),
         }
     }
 
-    fn on_message(&mut self, from: NodeId, Sent(message): Self::Message, ctx: &mut Context<'_, Self>) {
-        fn read<T: Data>(message: Either<impl Data, impl Data>, reader: Version) -> T {
-            match message {
-                First(old) => receive(old, reader),
-                Rest(new) => receive(new, reader),
+    fn on_message(&mut self, from: NodeId, message: Self::Message, ctx: &mut Context<'_, Self>) {
+        match self.0 {
+            First(_) => {
+                if let Some(message) = Self::receive::<Old>(message, Version::Old, ctx) {
+                    self.call(ctx, |old, ctx| old.on_message(from, message, ctx), |_, _| {});
+                }
             }
-        }
-
-        let config = ctx.config();
-        match &mut self.0 {
-            First(old) => {
-                old.call(Surroundings::with_config(&config.old, ctx), ctx, &Self::OLD, |node, ctx| {
-                    node.on_message(from, read(message, Version::Old), ctx)
-                })
-            }
-            Rest(new) => {
-                new.call(Surroundings::with_config(&config.new, ctx), ctx, &Self::NEW, |node, ctx| {
-                    node.on_message(from, read(message, Version::New), ctx)
-                })
+            Rest(_) => {
+                if let Some(message) = Self::receive::<New>(message, Version::New, ctx) {
+                    self.call(ctx, |_, _| {}, |new, ctx| new.on_message(from, message, ctx));
+                }
             }
         }
     }
@@ -407,11 +500,16 @@ impl<Old: Node, New: Node> Node for Upgrade<Old, New> {
     }
 
     fn invariants() -> Invariants<Self> {
-        let mut invariants = Self::add_invariants_of::<New>(Invariants::new());
-        if TypeId::of::<Old>() != TypeId::of::<New>() {
-            invariants = Self::add_invariants_of::<Old>(invariants);
+        let of_new = Self::to_invariants_of::<New>();
+        if TypeId::of::<Old>() == TypeId::of::<New>() {
+            return of_new;
         }
-        invariants.sometimes(RUNS_NEW_VERSION, |view| view.nodes().any(|(_, node)| matches!(node.0, Rest(_))))
+        of_new.with_other_version(Self::to_invariants_of::<Old>())
+    }
+
+    fn is_new_request(request: &RequestOf<New>) -> bool {
+        TypeId::of::<RequestOf<Old>>() != TypeId::of::<RequestOf<New>>()
+            && E::convert::<RequestOf<Old>>(request).is_err()
     }
 
     fn is_tick(timer: &Self::Timer) -> bool {

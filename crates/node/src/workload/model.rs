@@ -13,7 +13,7 @@ use crate::node::{Data, Interface};
 /// request.
 pub trait Model: Clone + fmt::Debug + Default + Eq + Hash + 'static {
     /// Name of the workload in scenario files and on the command line.
-    const NAME: &'static str;
+    const NAME: &'static str = "model";
 
     /// A request of a client: an enum whose variants have named fields or none.
     type Request: Data;
@@ -25,8 +25,13 @@ pub trait Model: Clone + fmt::Debug + Default + Eq + Hash + 'static {
     /// tries many orders.
     fn apply(&mut self, request: &Self::Request) -> Self::Response;
 
-    /// Draws a random request.
-    fn draw(rng: &mut Stream) -> Self::Request;
+    /// Draws a random request. Only the workload [`Linearizable`] needs this, and the steps of a test do not.
+    ///
+    /// # Panics
+    /// By default.
+    fn draw(_rng: &mut Stream) -> Self::Request {
+        panic!("the workload `Linearizable` draws the requests of its model; implement `Model::draw`")
+    }
 
     /// Returns whether a request never changes the state. That makes the search smaller, and lets clients
     /// read again after the faults.

@@ -6,6 +6,7 @@ use std::cmp::Ordering;
 
 use rumormill_engine::base::bounds::{round_span_down, round_span_up};
 use rumormill_engine::base::hash::IndexSet;
+use rumormill_engine::base::id::abbreviate_nodes;
 use rumormill_engine::base::rounded::format_span;
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::base::value::Value;
@@ -120,7 +121,17 @@ impl Limit {
             Limit::Quiet(more) | Limit::Changing(more) | Limit::Events(more) => (more, ""),
             Limit::Load(_) => return self.describe_with_keys(scenario),
         };
-        format!("The {subject} had {} without faults{remark}", format_span(scenario.settle + more))
+        let time = format_span(scenario.settle + more);
+        let gone: Vec<_> = scenario.list_gone_nodes().into_keys().collect();
+        if gone.is_empty() {
+            return format!("The {subject} had {time} without faults{remark}");
+        }
+
+        let verb = if gone.len() == 1 { "is" } else { "are" };
+        format!(
+            "The other {subject} had {time}{remark}, while {} {verb} gone forever",
+            abbreviate_nodes(&gone)
+        )
     }
 
     fn describe_with_keys(self, scenario: &Scenario) -> String {

@@ -11,7 +11,7 @@ use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_node::node::ambient::AmbientKind;
 
 use super::Summary;
-use super::late_power_loss::LatePowerLoss;
+use super::late_restarts::LateRestarts;
 use super::order::{self, Repeater};
 use super::patience::wait::{Round, Wait, WaitError};
 use super::patience::{Limit, is_only_late};
@@ -93,11 +93,11 @@ pub(crate) trait SettledCluster {
     /// Reads and writes once more.
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery;
 
-    fn find_late_power_loss(&self) -> Option<LatePowerLoss>;
+    fn find_late_restarts(&self) -> Option<LateRestarts>;
 
-    /// Makes all requests so far a part of the load, cuts the power, lets the nodes settle, and repeats the
-    /// final request. Returns the time of that request.
-    fn lose_power(&mut self, loss: &LatePowerLoss) -> Result<Time, WaitError>;
+    /// Makes all requests so far a part of the load, makes the restarts, lets the nodes settle, and repeats
+    /// the final request. Returns the time of that request.
+    fn restart_late(&mut self, restarts: &LateRestarts) -> Result<Time, WaitError>;
 
     /// Returns what repeats the run with other ends, if the nodes are replicas.
     fn to_repeater(&self) -> Option<Box<dyn Repeater + '_>>;
@@ -222,18 +222,18 @@ fn check_after_end(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Rec
     recovery
 }
 
-/// Checks that the cluster serves again, both before and after a late power loss.
-/// The check before the loss also makes the write that builds on a dropped page.
+/// Checks that the cluster serves again, both before and after the late restarts.
+/// The check before them also makes the write that builds on a dropped page.
 fn check_recovery(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Recovery {
-    let Some(loss) = cluster.find_late_power_loss() else { return check_service(cluster, scenario) };
-    if !loss.has_check_with_duplicates {
+    let Some(restarts) = cluster.find_late_restarts() else { return check_service(cluster, scenario) };
+    if !restarts.has_check_with_duplicates {
         let before = check_service(cluster, scenario);
         if before.prevents_pass() {
             return before;
         }
     }
 
-    let after = Wait { cluster, scenario, figures: None }.judge_power_loss(&loss);
+    let after = Wait { cluster, scenario, figures: None }.judge_late_restarts(&restarts);
     if after.has_failed() { after } else { check_service(cluster, scenario) }
 }
 

@@ -5,7 +5,7 @@ use rumormill_engine::base::text::{format_count, printable};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::nearest;
 use rumormill_engine::scenario::traits::{RarePathOwner, Wording};
-use rumormill_node::node::adapters::SHUFFLED_SENDERS;
+use rumormill_node::node::adapters::{DAMAGE_PATHS, EVEN_PATHS};
 use rumormill_node::node::rare_paths::{RarePathSwitch, RarePathUse};
 
 use super::Summary;
@@ -15,11 +15,17 @@ pub fn rare_path_uses(summary: &Summary) -> &[RarePathUse] {
     &summary.rare_paths
 }
 
+/// Returns the number of places in files that a run with these paths has damaged.
+pub fn count_damage(uses: &[RarePathUse]) -> u64 {
+    uses.iter().filter(|path| DAMAGE_PATHS.contains(&path.name)).map(|path| path.taken_count).sum()
+}
+
 impl Summary {
     pub(crate) fn set_rare_paths(&mut self, switch: Option<&RarePathSwitch>) {
         self.rare_paths = switch.map_or_default(RarePathSwitch::list_uses);
-        // This path belongs to any pause, so its absence says nothing about the code of the nodes.
-        self.rare_paths.retain(|path| path.name != SHUFFLED_SENDERS || path.taken_count > 0);
+        // These paths belong to any pause or restart, so their absence says nothing about the code of the
+        // nodes.
+        self.rare_paths.retain(|path| !EVEN_PATHS.contains(&path.name) || path.taken_count > 0);
     }
 }
 

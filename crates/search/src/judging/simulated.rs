@@ -22,10 +22,9 @@ use rumormill_engine::workload::forgiven::Forgivable;
 use rumormill_engine::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
 use rumormill_harness::panics::catch_node_panic;
 use rumormill_node::node::ambient::AmbientKind;
-use rumormill_node::node::file_support::has_files;
 
 use super::Summary;
-use super::late_power_loss::LatePowerLoss;
+use super::late_restarts::{LateRestarts, can_restart_late};
 use super::lost_requests::find_lost_request;
 use super::order::{Repeater, SimulatedRepeater};
 use super::patience::load::LoadExtender;
@@ -385,22 +384,26 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         cluster.finish(recovery)
     }
 
-    fn find_late_power_loss(&self) -> Option<LatePowerLoss> {
-        if const { has_files::<N>() } { LatePowerLoss::find::<N>(self.load, &self.sim) } else { None }
+    fn find_late_restarts(&self) -> Option<LateRestarts> {
+        if const { !can_restart_late::<N>() } {
+            return None;
+        }
+        LateRestarts::find::<N>(self.scenario, self.builder.roles.as_deref(), self.load, &self.sim)
     }
 
-    fn lose_power(&mut self, loss: &LatePowerLoss) -> Result<Time, WaitError> {
-        if const { !has_files::<N>() } {
-            unreachable!("only a node with files has a late power loss");
+    fn restart_late(&mut self, restarts: &LateRestarts) -> Result<Time, WaitError> {
+        if const { !can_restart_late::<N>() } {
+            unreachable!("only a node with files or versions has late restarts");
         }
 
         let mut cluster = EndedSim::new(&mut self.sim, None);
-        let mut is_running = cluster.interrupt_power(&loss.victims, self.scenario.settle).is_some();
+        let LateRestarts { power_losses, upgrades, .. } = restarts;
+        let mut is_running = cluster.restart_late(power_losses, upgrades, self.scenario.settle).is_some();
         let settled = cluster.now();
 
-        // The final reads before the loss say nothing about the state after it.
+        // The final reads before the restarts say nothing about the state after them.
         if is_running && let Some(read) = N::Workload::final_request() {
-            let targets = to_targets(&loss.readers, settled);
+            let targets = to_targets(&restarts.readers, settled);
             let effect = read_or_write::<N::Workload>(&read);
             is_running = cluster.repeat_final_request(&read, effect, &targets).is_some();
         }

@@ -42,6 +42,20 @@ const CALM_REQUESTS: f64 = 1_200.0;
 const CASES_PER_CALM_RUN: u64 = 20;
 const CALM_POSITION: u64 = 8;
 
+/// The requests of a long run for each node, and in all. Logs are often compacted after a thousand entries.
+const LONG_REQUESTS_PER_NODE: f64 = 1_400.0;
+const MAX_LONG_REQUESTS: f64 = 8_000.0;
+
+/// Its requests per second, which a few clients can make one after the other.
+const LONG_RATE: f64 = 40.0;
+
+/// The number of cases that share such a run, and the position of that case among them.
+const CASES_PER_LONG_RUN: u64 = 50;
+const LONG_POSITION: u64 = 12;
+
+/// The number of usual intervals at its end that have faults.
+const LONG_FAULTY_INTERVALS: f64 = 10.0;
+
 /// The interval of the faults of one kind, as a share of the usual one.
 const INTERVAL_SHARE: f64 = 0.4;
 
@@ -129,6 +143,28 @@ impl Plan<'_> {
             .into_iter()
             .chain(LastingOutage::list_for_each_node(self.protocol, &usual))
             .collect()
+    }
+
+    /// Returns the run with thousands of requests that belongs to the case of a seed, if it has one. Its
+    /// faults come at its end, when the nodes have the most to lose.
+    pub fn draw_long_run(&self, seed: u64) -> Option<Scenario> {
+        let Scenarios { usual, open, idle_cost, .. } = &self.scenarios;
+        let is_open = open.time_limit && open.rate && usual.operations.is_none();
+        if seed % CASES_PER_LONG_RUN != LONG_POSITION || !is_open || *idle_cost == IdleCost::High {
+            return None;
+        }
+
+        let node_count = usual.nodes as usize - self.scenarios.clients.len();
+        let request_count = MAX_LONG_REQUESTS.min(LONG_REQUESTS_PER_NODE * node_count.max(1) as f64);
+        let mut time_limit = Span::from_secs((request_count / LONG_RATE) as u64);
+
+        let mut scenario = with_seed(&self.scenarios.focused.stormy, seed);
+        if let Some(nemesis) = &mut scenario.nemesis {
+            nemesis.delay = time_limit.max(nemesis.delay);
+            time_limit = nemesis.delay + scale(nemesis.interval, LONG_FAULTY_INTERVALS).min(time_limit);
+        }
+        self.scenarios.apply_load(Load { time_limit, rate: LONG_RATE }, &mut scenario);
+        Some(scenario)
     }
 
     /// Returns a short run without faults, unless the user has ruled those out.

@@ -32,6 +32,7 @@ use rumormill_node::node::wall_clock::take_wall_clock_read;
 use super::{FollowerCounts, Screening, Walk, Walker};
 use crate::execution::build::to_run_context;
 use crate::judging::pipeline::{self, Need, Run, SettledCluster};
+use crate::judging::rare_paths::count_damage;
 use crate::judging::simulated::SimulatedCluster;
 use crate::judging::summary::{
     has_result, list_nodes_without_clients, screen_history, without_early_reads, without_final_answers,
@@ -207,6 +208,8 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
         let sim = &run.stepped.cluster.sim;
         let awaits_power_loss = const { has_files::<N>() } && !sim.list_postponed_power_losses().is_empty();
+        let paths = sim.rare_paths().filter(|_| const { has_files::<N>() });
+        let damage_count = paths.map_or(0, |paths| count_damage(&paths.list_uses()));
         run.forgiven.add(Forgivable::Exit, sim.count_exits());
 
         let reached = run.stepped.cluster.list_reached();
@@ -218,6 +221,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             followers: run.followers,
             has_read_wall_clock: run.stepped.has_read_wall_clock(),
             awaits_power_loss,
+            damage_count,
             reached,
         }
     }

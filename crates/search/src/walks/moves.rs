@@ -131,6 +131,7 @@ impl Move {
             NemesisKind::SlowSync => vec![Move::SlowSync],
             NemesisKind::FullDisk => vec![Move::FillDisk],
             NemesisKind::Skew
+            | NemesisKind::Busy
             | NemesisKind::ClockStep
             | NemesisKind::Disk
             | NemesisKind::Reset

@@ -6,15 +6,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_engine::workload::citation::cite_sources;
+use rumormill_engine::workload::citation::CitationLog;
+use rumormill_engine::workload::fault_period::{FaultLog, FaultPeriod};
 use rumormill_engine::workload::lin_kv::{LinKv, Request, Response};
-use rumormill_engine::workload::{Entry, HistoryIndex, Reason};
-use rumormill_engine::workload::{EntryOf, Judged, Outcome, Phase, RunContext, Workload as _};
-use rumormill_node::id::ClientId;
+use rumormill_engine::workload::{EntryOf, Judged, Outcome, Reason, RunContext};
 use rumormill_node::node::ErrorCode;
-use rumormill_node::node::Rejection;
+use rumormill_node::time::Time;
 use rumormill_node::{NodeId, Value};
 
+use super::calls::{judge_calls, to_entry, to_rejection};
 use super::workload::{Event, Events, Execution, History, Reading, Success, TimedCall, find_success};
 
 pub(super) fn judge_registers(history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
@@ -24,22 +24,30 @@ pub(super) fn judge_registers(history: &History, events: &Events, context: &RunC
         return Judged::new(Vec::new());
     }
 
-    calls.sort_by_key(|(_, call)| call.invoked);
-    let (ids, calls): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
+    let context = RunContext { fault_log: &WithUpdates(context.fault_log), ..*context };
+    judge_calls::<LinKv>(calls, history, &context)
+}
 
-    let find_source = |began| {
-        let position = calls.partition_point(|call| call.invoked < began);
-        let Entry { node, completed, .. } = calls[position];
-        let request = history.iter().find(|entry| entry.request.id == ids[position] && entry.node == node);
-        let request = request.filter(|entry| entry.completed.at >= completed.at);
-        request.map(|entry| entry.invoked).ok_or((completed.at, node))
-    };
+/// The faults of a run whose steps update registers, as far as the judge of `lin-kv` asks for them.
+#[derive(Debug)]
+struct WithUpdates<'a>(&'a dyn FaultLog);
 
-    let Judged { strict, problems, .. } = LinKv::judge(&calls, &(), context);
-    for problem in &problems {
-        cite_sources(context, problem, &find_source);
+impl FaultLog for WithUpdates<'_> {
+    fn periods(&self) -> Vec<FaultPeriod> {
+        self.0.periods()
     }
-    Judged { strict, ..Judged::new(problems) }
+
+    fn forgives_loss(&self, at: Time) -> bool {
+        self.0.forgives_loss(at)
+    }
+
+    fn name_cas(&self) -> &'static str {
+        "an update"
+    }
+
+    fn citations(&self) -> Option<&CitationLog> {
+        self.0.citations()
+    }
 }
 
 /// Returns the steps that have used registers and succeeded, by their ids.
@@ -53,6 +61,7 @@ fn list_successes<'a>(
         Event::Writes { .. } | Event::Fails(_) | Event::GivesUp(_) | Event::Deadlock(_) => None,
         Event::Sends(_) | Event::Acknowledged(_) | Event::Receives(_) => None,
         Event::Begins(_) | Event::Completes(_) | Event::Refused(_) => None,
+        Event::Calls(_) | Event::Gets(_) | Event::Load(_) => None,
     });
 
     let mut successes = BTreeMap::new();
@@ -141,19 +150,6 @@ fn to_read_outcome(reading: Reading) -> Outcome<Response> {
         Reading::Value(value) => Outcome::Ok(Response::ReadOk { value: to_value(&value) }),
         Reading::Nothing => to_rejection(ErrorCode::KeyDoesNotExist),
     }
-}
-
-fn to_rejection(code: ErrorCode) -> Outcome<Response> {
-    Outcome::Fail(Reason::Rejected(Rejection { code, text: String::new() }))
-}
-
-fn to_entry(
-    node: NodeId,
-    (invoked, completed): (HistoryIndex, HistoryIndex),
-    request: Request,
-    outcome: Outcome<Response>,
-) -> EntryOf<LinKv> {
-    Entry { client: ClientId(node.0), node, request, phase: Phase::Storm, invoked, completed, outcome }
 }
 
 fn to_value(data: &impl serde::Serialize) -> Value {

@@ -23,6 +23,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::causes::SeenCauses;
 use super::crowds::{aim_crowd, insert_crowd};
 use super::delivery::Message;
+use super::models::ModelCall;
+use super::overload::LoadSample;
 use crate::error::{Details, Error, Refusal};
 use crate::names::intern;
 use crate::outline::Outline;
@@ -135,6 +137,14 @@ pub enum Event {
     Refused(TimedCall),
     /// A host has a deadlock at the end of the run. That alone does not fail it.
     Deadlock(StuckThreads),
+    /// A call on a model begins.
+    #[serde(rename = "starts")]
+    Calls(ModelCall),
+    /// It has ended with a response, or without an effect.
+    #[serde(rename = "ends")]
+    Gets(ModelCall),
+    /// A second of a steady load has passed.
+    Load(LoadSample),
 }
 
 /// Threads of one host that wait for locks, apparently forever.
@@ -201,6 +211,9 @@ pub struct Success {
     /// Whether it is a step of the load that has outlasted [`REQUEST_TIMEOUT`].
     #[serde(skip)]
     pub is_overdue: bool,
+    /// `Some` if it has taken longer than its bound, and its host has seen no cause.
+    #[serde(skip)]
+    pub overrun: Option<Box<Failure>>,
 }
 
 /// What a step has read from a register. It is no `Option`, because diagrams leave out a `null`.
@@ -291,6 +304,8 @@ pub enum FailureKind {
     /// The steps or checks of a host wait for its `main`.
     NoState,
     Hang,
+    /// A step has exceeded its latency.
+    Slow,
     /// A closure does not succeed, and its culprit has a deadlock.
     Deadlock,
     NoRecovery,
@@ -327,7 +342,8 @@ impl Failure {
             BrokenClient => Some(Remedy::Reconnect),
             Late => Some(Remedy::RecoversWithin),
             Uncaused => Some(Remedy::Retry),
-            WrongClock | NoState | NoRecovery | Script | ScriptHang | NoEnd | Divergence | Deadlock => None,
+            WrongClock | NoState | Slow | NoRecovery | Script | ScriptHang | NoEnd | Divergence
+            | Deadlock => None,
         }
     }
 

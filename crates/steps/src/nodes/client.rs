@@ -61,6 +61,8 @@ pub(super) struct Mailbox<N: Node> {
     /// The result of `list_servers`, until `remaining` changes. Each of the last steps asks for it.
     listed_servers: RefCell<Option<Rc<[NodeId]>>>,
     call_count: Cell<u32>,
+    /// The requests to which no answer has come, even if their steps no longer wait.
+    pub(super) unanswered_count: Cell<u64>,
     pub(super) outgoing: RefCell<Vec<Outgoing<N>>>,
     /// The calls for which a step waits, each with its answer once that has arrived.
     open_calls: RefCell<BTreeMap<CallId, Option<Answer<N>>>>,
@@ -76,6 +78,7 @@ impl<N: Node> Default for Mailbox<N> {
             remaining: RefCell::default(),
             listed_servers: RefCell::default(),
             call_count: Cell::new(0),
+            unanswered_count: Cell::new(0),
             outgoing: RefCell::default(),
             open_calls: RefCell::default(),
         }
@@ -85,6 +88,7 @@ impl<N: Node> Default for Mailbox<N> {
 impl<N: Node> Mailbox<N> {
     /// Keeps an answer for its call. Returns false if no step waits for it.
     pub(super) fn accept(&self, id: CallId, answer: Answer<N>) -> bool {
+        self.unanswered_count.update(|count| count.saturating_sub(1));
         let mut open_calls = self.open_calls.borrow_mut();
         let Some(slot) = open_calls.get_mut(&id) else { return false };
         slot.get_or_insert(answer);
@@ -93,7 +97,12 @@ impl<N: Node> Mailbox<N> {
 
     /// Counts a request that is about to be sent, and returns the number of its type.
     fn count_request(&self, request: &RequestOf<N>) -> u64 {
-        count_call(|counts| counts.requests += 1);
+        count_call(|counts| {
+            counts.requests += 1;
+            counts.new_features += u64::from(N::is_new_request(request));
+        });
+        self.unanswered_count.update(|count| count + 1);
+
         let number = number_variant(request);
         let mut attempts = self.attempts.borrow_mut();
         let to_entry = || (intern(&payload_type(request)), Attempts::default());
@@ -105,7 +114,10 @@ impl<N: Node> Mailbox<N> {
     fn count_answer(&self, number: u64, answer: &Answer<N>) {
         let code = answer.as_ref().err().map(|rejection| rejection.code);
         if code.is_some_and(ErrorCode::is_definite) {
-            count_call(|counts| counts.rejections += 1);
+            count_call(|counts| {
+                counts.rejections += 1;
+                counts.new_features += u64::from(code == Some(ErrorCode::NotSupported));
+            });
         }
 
         // Unlike a workload, a step may send an invalid request on purpose.

@@ -1,31 +1,30 @@
 //! A test of nodes as the driver sees it. It has no type of node, so it is compiled once.
 
 use rumormill_engine::scenario::Scenario;
+use rumormill_engine::scenario::expect::Expect;
 use rumormill_harness::allowance::{Allowance, Budget};
 use rumormill_harness::output::print_note;
 use rumormill_harness::overflow_checks;
 use rumormill_harness::replay_request::ReplayRequest;
 use rumormill_harness::thread_pool::run_on_worker;
-use rumormill_node::node::upgrade::RUNS_NEW_VERSION;
 use rumormill_node::rng::Key;
 use rumormill_search::reduction::FailingRun;
 
 use super::remedies::describe_remedies;
-use super::scenarios::{apply_claims, draft, to_counting, to_plan, write_copy_counts};
+use super::scenarios::{
+    apply_claims, draft, to_calm, to_counting, to_plan, with_message_bound, write_copy_counts,
+};
 use super::sim::NETWORK_FAULTS;
 use super::subject::OpenTest;
 use crate::Fault;
 use crate::fault::FaultSet as _;
+use crate::judge::overload::draw_overload;
 use crate::session::{ChannelPromise, Session};
 use crate::testing::cluster::or_panic;
 use crate::testing::driver::{Conclusion, Lack, Pass, TestError, TestKind, check, describe_runs};
 use crate::testing::durable::assert_durable;
 use crate::testing::search::{Search, run_quietly};
 use crate::testing::test_failure::format_row;
-
-/// Minimum number of runs after which a test of an upgrade proves nothing if no node has run the new version.
-/// A shorter search may have missed a restart by chance, so its pass only notes that.
-const MIN_RUNS_FOR_UPGRADE: u64 = 100;
 
 /// Calls the closure of a test anew, and leaves out these promises.
 type Reopen<'a> = &'a (dyn Fn(&[ChannelPromise]) -> OpenTest + Sync);
@@ -69,7 +68,10 @@ impl NodeTest<'_> {
             write_copy_counts(session, &mut scenario);
         }
 
+        let calm = Scenario { expect: Expect::default(), ..to_calm(session, &scenario) };
         let mut search = Search::new(&**protocol, scenario, open);
+        search.bounded.extend(with_message_bound(session, &calm).iter().flat_map(list_variants));
+        search.add_further_runs(move |seed| draw_overload(&**session, || calm.clone(), seed));
         search.determinism_check = Some(*ambient);
         search.add_ordered_runs();
         if search.given.traits.has_steps {
@@ -85,26 +87,23 @@ impl NodeTest<'_> {
             return;
         }
 
-        let scenario = to_counting(session, given);
-        run_quietly(|| _ = protocol.run_for(&scenario, &[]));
+        // A setting may decide the number of copies, so each of its values gets a run.
+        for scenario in &list_variants(&to_counting(session, given)) {
+            run_quietly(|| _ = protocol.run_for(scenario, &[]));
+        }
+
         let seen = session.seen_copies.iter().map(|seen| seen.as_ref()?.get());
         session.copy_counts.get_or_init(|| seen.map(|counts| counts.map_or(0, |it| *it.start())).collect());
     }
 
     /// Returns what the test claims, although no run has exercised it.
-    fn find_unexercised(&self, search: &Search<'_>) -> Option<&'static str> {
+    fn find_unexercised(&self) -> Option<&'static str> {
         let session = &self.open.session;
         let mut seen = session.seen_copies.iter().flatten().map(|seen| seen.get());
         if session.node_count() > 1 && seen.any(|counts| counts.is_none_or(|counts| *counts.end() < 2)) {
             return Some(
                 "no two nodes have listed the same key in `converges_by_key`. If each key has only one node, \
                  remove that call",
-            );
-        }
-        if search.count_runs() >= MIN_RUNS_FOR_UPGRADE && search.has_missed(RUNS_NEW_VERSION) {
-            return Some(
-                "no node has run the new version, because none was restarted. Allow `Fault::Kill` or \
-                 `Fault::Crash`, in the scenario's nemesis if it has one",
             );
         }
         None
@@ -118,12 +117,11 @@ impl NodeTest<'_> {
         if !session.file.has_key("nemesis") {
             let applies = |fault: &Fault| match fault {
                 Fault::FailingDisk => session.syncs,
-                Fault::FullDisk => protocol.has_files(),
+                Fault::FullDisk | Fault::Damage | Fault::LostWrite => protocol.has_files(),
                 _ => true,
             };
-            let spared = Fault::ALL
-                .into_iter()
-                .filter(|fault| applies(fault) && !outline.roles[0].faults.contains(fault));
+            let spared =
+                Fault::ALL.into_iter().filter(|fault| applies(fault) && !session.allows_for_nodes(*fault));
             untried.extend(spared.map(|fault| format!("Fault::{fault:?}")));
 
             let spared = NETWORK_FAULTS.iter().filter(|(fault, _)| !outline.faults.contains(fault));
@@ -145,6 +143,10 @@ impl TestKind for NodeTest<'_> {
 
     fn choose_cycle(&self) -> Option<u32> {
         Some(Key::new(self.seed, "nodes").stream().next_word() as u32)
+    }
+
+    fn find_seed(&self) -> Option<u64> {
+        Some(self.seed)
     }
 
     fn keeps_going(&self) -> bool {
@@ -170,13 +172,19 @@ impl TestKind for NodeTest<'_> {
     }
 
     fn conclude(&self, search: &Search<'_>, _: Allowance) -> Result<Conclusion, TestError> {
-        if let Some(claim) = self.find_unexercised(search) {
+        if let Some(claim) = self.find_unexercised() {
             return Err(TestError::Lack(Lack::Claim(claim.to_owned())));
         }
 
         let tried = format!("with the seed {} passed {}", self.seed, describe_runs(self.session(), search));
         let untried = Some(self.list_untried().join(", ")).filter(|text| !text.is_empty());
-        Ok(Conclusion::Pass(Pass { tried, untried, ..Pass::default() }))
+        let warnings = self.open.session.unshared_invariants.iter().map(|name| {
+            format!(
+                "the invariant {name:?} sees only the nodes of one version at a time. To compare the versions, make \
+                 it `agreed` or `monotonic` with the same types in both, or give it to `sim.always`"
+            )
+        });
+        Ok(Conclusion::Pass(Pass { tried, untried, warnings: warnings.collect(), ..Pass::default() }))
     }
 
     fn go_on<R>(
@@ -192,4 +200,15 @@ impl TestKind for NodeTest<'_> {
         let test = NodeTest { open: (self.reopen)(waived), ..*self };
         work(&test, &test.to_search())
     }
+}
+
+/// Returns a scenario, and a copy for each other value of each setting that varies.
+fn list_variants(scenario: &Scenario) -> Vec<Scenario> {
+    let mut scenarios = vec![scenario.clone()];
+    for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
+        for value in setting.values.iter().filter(|value| **value != setting.drawn) {
+            scenarios.push_mut(scenario.clone()).protocol.fix_varied(index, value);
+        }
+    }
+    scenarios
 }

@@ -3,12 +3,12 @@
 //! A step may ask any node, so its outcomes do not show how long a failover takes. As for hosts, the seeds
 //! have several paces instead. A built-in workload lets the engine measure the nodes.
 
-use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Document, Item, Raw, ScenarioError};
 use rumormill_engine::scenario::expect::Expect;
 use rumormill_engine::scenario::file::ScenarioFile;
 use rumormill_engine::scenario::traits::NODE_TEST_PROTOCOL;
 use rumormill_engine::scenario::variation::set_setting;
+use rumormill_engine::scenario::{Choice, Scenario};
 use rumormill_engine::sim::active_faults::is_ruled_out;
 use rumormill_engine::sim::fault::{Nemesis, NemesisKind};
 use rumormill_engine::sim::network::{Latency, NetworkConfig};
@@ -28,6 +28,7 @@ use super::session::{NodeSession, RunSettings};
 use crate::Fault;
 use crate::fault::FaultSet as _;
 use crate::judge::workload::{REQUEST_TIMEOUT, Steps};
+use crate::testing::test_failure::MESSAGES_PER_STEP;
 
 /// The times between two faults in milliseconds, each as often as it should be drawn. The first is the usual
 /// one.
@@ -81,12 +82,14 @@ pub(super) fn draft(
 fn with_required_keys(session: &NodeSession) -> Document {
     let NodeSession { name, outline, file, .. } = session;
     let settings = RunSettings { network_faults: outline.name_network_faults(), ..RunSettings::default() };
+    let mut protocol = Choice { name: NODE_TEST_PROTOCOL.to_owned(), config: Raw::of_config(&settings) };
+    outline.write_choices(&mut protocol);
     let to_choice = |name: &str, settings: &str| format!(r#"{{ "{name}": {settings} }}"#);
 
     let mut values = vec![
         ("name", Raw::of_config(name).0),
         ("nodes", session.node_count().to_string()),
-        ("protocol", to_choice(NODE_TEST_PROTOCOL, &Raw::of_config(&settings).0)),
+        ("protocol", to_choice(&protocol.name, &protocol.config.0)),
     ];
     match session.workload {
         Some(_) if file.has_key("workload") => {}
@@ -127,7 +130,9 @@ fn fill_defaults(session: &NodeSession, scenario: &mut Scenario, open: OpenSetti
 fn choose_nemesis(session: &NodeSession, open: OpenSettings) -> Option<Nemesis> {
     use NemesisKind::{CrashAll, CrashInSync, KillAll, KillInSync, LongOutage, Reactive, SlowSync, Swarm};
     let NodeSession { outline, syncs, .. } = session;
-    let allows = |fault| outline.roles.iter().any(|role| role.faults.contains(&fault));
+    let allows = |fault| {
+        session.allows_for_nodes(fault) || outline.roles[1..].iter().any(|role| role.faults.contains(&fault))
+    };
 
     // A long outage prolongs a run, which a fixed length rules out.
     let mut kinds = outline.list_network_kinds();
@@ -219,7 +224,7 @@ pub(super) fn to_plan(session: &NodeSession, given: &Scenario, open: OpenSetting
 }
 
 /// Returns a scenario without faults.
-fn to_calm(session: &NodeSession, given: &Scenario) -> Scenario {
+pub(super) fn to_calm(session: &NodeSession, given: &Scenario) -> Scenario {
     let mut calm = given.without_faults();
 
     // The network of a file counts as unreliable, so it would also excuse every unknown outcome.
@@ -228,6 +233,14 @@ fn to_calm(session: &NodeSession, given: &Scenario) -> Scenario {
         set_setting(&mut calm.protocol, "is_calm", true);
     }
     calm
+}
+
+/// Returns a run without faults that has the bound of `max_messages_per_step`, if the test has that.
+pub(super) fn with_message_bound(session: &NodeSession, calm: &Scenario) -> Option<Scenario> {
+    let count = session.max_messages_per_step?;
+    let mut scenario = calm.clone();
+    scenario.expect.bounds.insert(MESSAGES_PER_STEP.to_owned(), format!("<={count}").parse());
+    Some(scenario)
 }
 
 /// Returns the run that shows how many nodes hold each key.

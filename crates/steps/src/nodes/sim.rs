@@ -1,5 +1,7 @@
 //! The nodes, the clients and the network of one run, as a test describes them. This module runs nothing.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::marker::PhantomData;
 use std::rc::Rc;
@@ -7,7 +9,8 @@ use std::time::Duration;
 
 use rumormill_engine::scenario::names::is_usable_name;
 use rumormill_engine::workload::{FaultClass, Workload};
-use rumormill_node::node::Files;
+use rumormill_node::node::invariants::checks::join_invariants;
+use rumormill_node::node::{Files, Holds, Interface as _, Invariants, Role, View};
 use rumormill_node::{Node, NodeId};
 
 use super::Describe;
@@ -15,8 +18,9 @@ use super::client::{Client, Mailbox};
 use super::convergence::Convergence;
 use super::scenario_file::Calls;
 use super::subject::{ToSubject, with_clients, with_workload};
+use crate::fault::with_implied;
 use crate::names::assert_plain;
-use crate::plan::{Plan, RoleKind, RolePlan};
+use crate::plan::{Chosen, Plan, RoleKind, RolePlan};
 use crate::session::ChannelPromise;
 use crate::{Channel, Fault, NetworkFault, Promise, Result, Step};
 
@@ -41,6 +45,10 @@ pub struct Sim<N: Node> {
     pub(super) plan: Plan,
     config: Option<N::Config>,
     pub(super) convergences: Vec<Convergence<N>>,
+    /// Those of the test, until a run takes them.
+    pub(super) invariants: RefCell<Option<Invariants<N>>>,
+    pub(super) role_faults: RoleFaults,
+    pub(super) max_messages_per_step: Option<u32>,
     pub(super) mailbox: Rc<Mailbox<N>>,
     pub(super) tolerates: Option<u32>,
     pub(super) scenario: Option<String>,
@@ -51,6 +59,9 @@ pub struct Sim<N: Node> {
     pub(super) to_subject: Option<ToSubject<N>>,
 }
 
+/// For each named role, the faults that it allows or rules out, whatever the other nodes do.
+pub(super) type RoleFaults = BTreeMap<&'static str, BTreeMap<Fault, bool>>;
+
 /// What a test needs of a workload, without its type.
 #[derive(Clone, Copy)]
 pub(super) struct BuiltInWorkload {
@@ -60,11 +71,18 @@ pub(super) struct BuiltInWorkload {
 
 impl<N: Node> Sim<N> {
     /// Calls the closure of a test, and adds the faults that apply.
-    pub(super) fn new(describe: &Describe<N>, waived: &[ChannelPromise]) -> Sim<N> {
+    pub(super) fn new(describe: &Describe<N>, waived: &[ChannelPromise], chosen: Chosen) -> Sim<N> {
         let mut sim = Sim {
-            plan: Plan::new(NETWORK_FAULTS.map(|(fault, _)| fault).into()),
+            plan: Plan {
+                chosen,
+                has_upgrade: N::FIND_ROLLOUT.is_some(),
+                ..Plan::new(NETWORK_FAULTS.map(|(fault, _)| fault).into())
+            },
             config: None,
             convergences: Vec::new(),
+            invariants: RefCell::new(None),
+            role_faults: RoleFaults::new(),
+            max_messages_per_step: None,
             mailbox: Rc::default(),
             tolerates: None,
             scenario: None,
@@ -109,6 +127,11 @@ impl<N: Node> Sim<N> {
         self.config.as_ref().expect("a test has nodes")
     }
 
+    /// Returns the invariants of the nodes and those of the test. Only the first call has the latter.
+    pub(super) fn take_invariants(&self) -> Invariants<N> {
+        join_invariants(N::invariants(), self.invariants.take().unwrap_or_default())
+    }
+
     /// Returns the settings of the nodes, and the checks that they converge.
     pub(super) fn into_nodes(self) -> (N::Config, Vec<Convergence<N>>) {
         (self.config.expect("a test has nodes"), self.convergences)
@@ -147,7 +170,46 @@ impl<N: Node> Sim<N> {
             self.plan.add_host("node", index);
         }
         self.plan.add_role(RolePlan::new("node", RoleKind::Hosts, async |_| Ok(()))).faults.clear();
-        Nodes(self)
+        Nodes { sim: self, role: None }
+    }
+
+    /// Returns one of these values for a setting. The search tries each, and shrinking prefers the first. A
+    /// saved failure keeps its value, and the report says whether the failure needs it. A script has the
+    /// first.
+    ///
+    /// The values may change the settings of the nodes and what steps do, but not which nodes and steps
+    /// exist.
+    ///
+    /// # Panics
+    /// If the name is taken or is not one word, or unless there are values and their `Debug` texts differ.
+    #[track_caller]
+    pub fn choose<T: Debug>(&mut self, name: &str, values: impl IntoIterator<Item = T>) -> T {
+        self.plan.choose(name, values)
+    }
+
+    /// Adds a condition that must hold after every event, like [`Invariants::always`]. To see what clients
+    /// have been told, it can share an `Rc` with their steps.
+    pub fn always<H: Holds>(
+        &mut self,
+        name: &'static str,
+        holds: impl FnMut(View<'_, N>) -> H + 'static,
+    ) -> &mut Sim<N> {
+        self.invariants(Invariants::new().always(name, holds))
+    }
+
+    /// Adds invariants of any kind to those of [`Node::invariants`].
+    pub fn invariants(&mut self, invariants: Invariants<N>) -> &mut Sim<N> {
+        let earlier = self.invariants.take().unwrap_or_default();
+        self.invariants.replace(Some(join_invariants(earlier, invariants)));
+        self
+    }
+
+    /// Bounds the messages of a run without faults, divided by its steps or requests. That run has the usual
+    /// load, about 10 steps per second. Heartbeats count, and so do the requests and responses of
+    /// [`clients`](Sim::clients).
+    pub fn max_messages_per_step(&mut self, count: u32) -> &mut Sim<N> {
+        self.max_messages_per_step = Some(count);
+        self
     }
 
     /// Adds clients whose names end in 0, 1 and so on. Each calls `connect` after the
@@ -189,6 +251,7 @@ impl<N: Node> Sim<N> {
     where
         N::Workload: Workload,
     {
+        const { assert!(!N::Workload::IS_API, "an `Api` has no clients and no judge; call `sim.clients`") };
         self.workload = Some(BuiltInWorkload { name: N::Workload::NAME, survives: N::Workload::SURVIVES });
         self.to_subject = Some(with_workload);
         self
@@ -230,7 +293,11 @@ impl<N: Node> Sim<N> {
 }
 
 /// The nodes of a test.
-pub struct Nodes<'a, N: Node>(&'a mut Sim<N>);
+pub struct Nodes<'a, N: Node> {
+    sim: &'a mut Sim<N>,
+    /// The role to which further faults apply, if not all nodes.
+    role: Option<&'static str>,
+}
 
 impl<N: Node> Nodes<'_, N> {
     /// Demands that all nodes come to have the same value after the faults.
@@ -251,7 +318,7 @@ impl<N: Node> Nodes<'_, N> {
         V: PartialEq + Debug + 'static,
         I: IntoIterator<Item = (K, V)>,
     {
-        self.0.convergences.push(Convergence::new(list_values));
+        self.sim.convergences.push(Convergence::new(list_values));
         self
     }
 
@@ -260,19 +327,32 @@ impl<N: Node> Nodes<'_, N> {
     /// By default a few runs take one node away. The others may then stop, which gets a warning, but must not
     /// answer wrongly. With 0, no run does.
     pub fn tolerates(self, count: u32) -> Self {
-        self.0.tolerates = Some(count);
+        self.sim.tolerates = Some(count);
         self
+    }
+
+    /// Lets the following calls of `with_faults` and `without_faults` apply only to the nodes of this
+    /// [`Role`]: `.role::<Broker>().with_faults([Fault::Wipe])`. Other calls still apply to all nodes.
+    pub fn role<R: Role>(self) -> Self {
+        self.sim.role_faults.entry(R::NAME).or_default();
+        Nodes { role: Some(R::NAME), ..self }
     }
 
     /// Allows further faults of the nodes, such as [`Fault::Wipe`].
     pub fn with_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
-        self.0.plan.roles[0].faults.extend(faults);
+        match self.role.and_then(|name| self.sim.role_faults.get_mut(name)) {
+            Some(own) => own.extend(with_implied(faults).into_iter().map(|fault| (fault, true))),
+            None => self.sim.plan.roles[0].allow(faults),
+        }
         self
     }
 
     /// Rules out faults of the nodes.
     pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
-        self.0.plan.roles[0].rule_out(faults);
+        match self.role.and_then(|name| self.sim.role_faults.get_mut(name)) {
+            Some(own) => own.extend(faults.into_iter().map(|fault| (fault, false))),
+            None => self.sim.plan.roles[0].rule_out(faults),
+        }
         self
     }
 
@@ -283,8 +363,8 @@ impl<N: Node> Nodes<'_, N> {
     /// With a [`workload`](Sim::workload), this time is a deadline for its last requests and for convergence.
     /// Without this call, these get about two minutes.
     pub fn recovers_within(self, time: Duration) -> Self {
-        self.0.plan.roles[0].set_recovery_time(time);
-        self.0.recovery_limit = Some(self.0.plan.roles[0].recovery_time);
+        self.sim.plan.roles[0].set_recovery_time(time);
+        self.sim.recovery_limit = Some(self.sim.plan.roles[0].recovery_time);
         self
     }
 
@@ -295,7 +375,7 @@ impl<N: Node> Nodes<'_, N> {
     /// Unless the fraction is from 0.000001 to 0.5.
     #[track_caller]
     pub fn max_clock_drift(self, fraction: f64) -> Self {
-        self.0.plan.roles[0].limit_clock_drift(fraction);
+        self.sim.plan.roles[0].limit_clock_drift(fraction);
         self
     }
 }
@@ -318,6 +398,32 @@ impl<S: 'static> Clients<'_, S> {
     #[track_caller]
     pub fn step(self, name: &str, step: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Self {
         self.plan.add_step(name, step);
+        self
+    }
+
+    /// Bounds the time of the step before this call. It applies once the nodes have had their time to start,
+    /// and until the first fault of a run. The network then takes 1 to 20 ms for a message, and a sync 5 ms.
+    ///
+    /// # Panics
+    /// If these clients have no step yet.
+    #[track_caller]
+    pub fn max_latency(self, time: Duration) -> Self {
+        self.plan.limit_latency(time);
+        self
+    }
+
+    /// Adds runs in which these clients together begin so many steps per second, however many are open. One
+    /// fault interrupts that load. After the time to recover, half of the steps must succeed again, or the
+    /// queue must shrink. Each of its steps gets a clone of the state.
+    ///
+    /// # Panics
+    /// Unless the rate is from 1 to 1,000.
+    #[track_caller]
+    pub fn steady_load(self, steps_per_second: u32) -> Self
+    where
+        S: Clone,
+    {
+        self.plan.add_steady_load::<S>(steps_per_second);
         self
     }
 

@@ -14,6 +14,7 @@ use rumormill_engine::workload::Workload;
 use rumormill_node::Node;
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::node::upgrade::rollout::find_rollout;
 use rumormill_node::node::{Interface as _, Invariants, View};
 use rumormill_search::Protocol;
 use rumormill_search::execution::build::NodeSubject;
@@ -25,6 +26,7 @@ use super::session::{NodeSession, RunSettings};
 use super::sim::Sim;
 use crate::judge::workload::Settings;
 use crate::outline::Outline;
+use crate::plan::Chosen;
 use crate::session::ChannelPromise;
 use crate::session::link::{Link, RunSlot};
 use crate::session::remedy::Remedy;
@@ -45,7 +47,7 @@ pub(super) type ToSubject<N> = fn(TestedNodes<N>) -> Box<dyn Protocol>;
 /// If the test is not valid, or checks nothing.
 #[track_caller]
 pub(super) fn open<N: Node>(name: &str, describe: &Describe<N>, waived: &[ChannelPromise]) -> OpenTest {
-    let sim = Sim::new(describe, waived);
+    let sim = Sim::new(describe, waived, Chosen::new());
     // Nodes with their own requests have no other simulator, so naming this one costs nothing.
     let to_subject =
         if const { N::Workload::IS_API } { Some(with_clients as ToSubject<N>) } else { sim.to_subject };
@@ -76,13 +78,26 @@ pub(super) struct TestedNodes<N: Node> {
 }
 
 impl<N: Node> TestedNodes<N> {
+    /// Calls the closure of a test for the first time, for a script.
+    #[track_caller]
+    pub(super) fn of_script(name: &str, describe: Describe<N>) -> TestedNodes<N> {
+        let mut sim = Sim::new(&describe, &[], Chosen::new());
+        sim.plan.has_script = true;
+        TestedNodes { session: Arc::new(NodeSession::new(name, sim)), describe, waived: Vec::new() }
+    }
+
     /// Calls the closure for a run with these settings.
     pub(super) fn to_sim(&self, settings: &RunSettings) -> Sim<N> {
         let session = &self.session;
-        let mut sim = Sim::new(&self.describe, &self.waived);
+        let mut sim = Sim::new(&self.describe, &self.waived, settings.choices.clone());
         sim.plan.warmup = session.outline.warmup;
+        sim.plan.has_script = session.outline.has_script;
         let is_same = Outline::of(&sim.plan) == session.outline;
         assert!(is_same, "the closure of `Test::new` must add the same nodes, clients and steps in each run");
+
+        if let Some(rollout) = find_rollout::<N>(sim.config()) {
+            rollout.report_to(&session.findings.upgrades);
+        }
 
         for (index, (check, seen)) in sim.convergences.iter_mut().zip(&session.seen_copies).enumerate() {
             let copy_count = settings.copy_counts.get(index).copied().unwrap_or(0);
@@ -98,7 +113,7 @@ impl<N: Node> TestedNodes<N> {
     }
 }
 
-fn read_settings(settings: &Item) -> Result<Raw, ScenarioError> {
+pub(super) fn read_settings(settings: &Item) -> Result<Raw, ScenarioError> {
     settings.read::<RunSettings>().map(|settings| Raw::of_config(&settings))
 }
 
@@ -118,18 +133,20 @@ impl<N: Node<Workload: Workload>> NodeSource<N> for WithWorkload<N> {
         Some(self.0.session.layout.clone())
     }
 
-    fn to_config(&self, _: &Scenario) -> N::Config {
-        self.0.to_sim(&RunSettings::default()).into_nodes().0
+    fn to_config(&self, scenario: &Scenario) -> N::Config {
+        self.0.to_sim(&scenario.protocol_config()).into_nodes().0
     }
 
     /// The settings and the checks come from one call of the closure, because they may share state.
     fn begin_run(&self, scenario: &Scenario, setup: &mut Setup<N>) -> Invariants<N> {
-        let (config, checks) = self.0.to_sim(&scenario.protocol_config()).into_nodes();
+        let sim = self.0.to_sim(&scenario.protocol_config());
+        let invariants = sim.take_invariants();
+        let (config, checks) = sim.into_nodes();
         setup.config = config;
         if checks.is_empty() {
-            return N::invariants();
+            return invariants;
         }
-        N::invariants().eventually("the nodes converge", move |view| check_convergence(&checks, view))
+        invariants.eventually("the nodes converge", move |view| check_convergence(&checks, view))
     }
 }
 
@@ -175,6 +192,11 @@ impl<N: Node> NodeSource<Machine<N>> for WithClients<N> {
         {
             Arc::make_mut(settings).is_uncounted = true;
         }
-        Machine::invariants()
+        if !self.0.session.has_invariants {
+            return Machine::invariants();
+        }
+
+        // The invariants of the test share state with its steps, so both come from one call of its closure.
+        Machine::to_invariants(Machine::<N>::find_run(&setup.config, &setup.members).sim.take_invariants())
     }
 }

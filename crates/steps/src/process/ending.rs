@@ -167,6 +167,8 @@ async fn repeat_until_ok<P: Process>(process: &Rc<P>, action: &Action) {
         let began = progress.now.get();
         let error = match perform(process, action, attempt).await {
             Ok(success) => break announce_success(&**process, &success),
+            // It is repeated when the remaining hosts have been upgraded.
+            Err(error) if error.is_premature() => break,
             Err(error) => error,
         };
 

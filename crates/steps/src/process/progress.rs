@@ -9,6 +9,7 @@ use rumormill_node::time::Time;
 
 use super::admission::StepCosts;
 use super::consumers::Consumers;
+use super::steady_load::LoadMeter;
 use crate::Promise;
 use crate::channel::{Record, Stage};
 use crate::judge::causes::Causes;
@@ -44,6 +45,9 @@ pub struct Progress {
     pub is_calm: bool,
     /// Whether hundreds of steps may be open on a host.
     pub is_crowded: bool,
+    /// Whether the clients that have a steady load keep it up.
+    pub has_steady_load: bool,
+    pub(super) load_meter: LoadMeter,
     /// The messages that must arrive before the last steps.
     pub awaited: RefCell<Awaited>,
     /// All messages that must arrive, including those of the last steps and of hosts that have gone down.
@@ -60,8 +64,8 @@ pub struct Progress {
     /// The failures of a `main` that may belong to a crash loop.
     pub early_exit_count: Cell<u64>,
     pub is_ending: Cell<bool>,
-    /// Whether a host has lost power since the last final request.
-    pub has_late_power_loss: Cell<bool>,
+    /// Whether a host has been restarted since the last final request.
+    pub has_late_restart: Cell<bool>,
     /// Whether a closure has certainly failed the run. No task runs after that.
     pub has_failed: Cell<bool>,
     pub(crate) duties: Vec<Cell<Duty>>,
@@ -80,10 +84,10 @@ impl Progress {
     }
 
     /// Begins the [end](super::ending) of the run, unless it has begun.
-    /// After a late power loss, the hosts that had finished begin again, to show what it has destroyed.
+    /// After a late restart, the hosts that had finished begin again, to show what it has changed.
     pub fn begin_ending(&self) {
         self.is_ending.set(true);
-        if self.has_late_power_loss.take() {
+        if self.has_late_restart.take() {
             for (duty, whole) in self.duties.iter().zip(&self.whole_duties) {
                 if duty.get() == Duty::Nothing {
                     duty.set(*whole);
@@ -136,7 +140,7 @@ impl Progress {
     }
 
     /// Returns an id for a step that the scenario does not list.
-    pub(super) fn take_new_id(&self) -> u64 {
+    pub(crate) fn take_new_id(&self) -> u64 {
         let mut used = self.used_ids.borrow_mut();
         let id = used.last().map_or(1, |last| last + 1);
         used.insert(id);

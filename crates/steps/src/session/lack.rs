@@ -9,6 +9,7 @@ use rumormill_search::judging::claims::{Attempts, describe_unserved_type};
 
 use super::Session;
 use super::step_counts::RareStep;
+use crate::step::MODEL_METHOD;
 
 /// What all runs of a test together lack.
 pub enum StepLack {
@@ -61,6 +62,9 @@ impl fmt::Display for StepLack {
                 "no read of a register has found a value. Let one step call `begin_write`, and another \
                  `record_read` with the same key",
             ),
+            StepLack::RegisterCalls(MODEL_METHOD) => {
+                f.write_str("no `step.call` has returned a response, so its model has judged nothing")
+            }
             StepLack::RegisterCalls(method) => write!(
                 f,
                 "no call of `{method}` on a register has succeeded. If the system lacks it, remove that call"
@@ -94,7 +98,7 @@ impl fmt::Display for NoVerdict {
         f.write_str(match self {
             NoVerdict::NoSuccess => "no step has succeeded. Make the steps shorter, or allow fewer faults",
             NoVerdict::UndecidedRegisters => {
-                "the judge of registers has given up. Use fewer clients, or more keys"
+                "the judge of linearizability has given up. Use fewer clients, or more keys"
             }
         })
     }

@@ -28,8 +28,6 @@ pub struct StepCounts {
     pub(crate) requests: BTreeMap<&'static str, Attempts>,
     /// How often a `main` has failed, and was started again.
     pub restart_count: u64,
-    /// How often a host has started as the new version of an upgrade.
-    pub upgrade_count: u64,
     /// The largest number of steps that have overlapped on one host.
     max_open_count: usize,
 }
@@ -75,7 +73,6 @@ impl StepCounts {
         self.read_count += run.read_count;
         self.hit_count += run.hit_count;
         self.restart_count += run.restart_count;
-        self.upgrade_count += run.upgrade_count;
         self.note_open_steps(run.max_open_count);
 
         for (method, attempts) in &run.register_calls {
@@ -111,7 +108,6 @@ impl StepCounts {
     /// Forgets the runs so far, except for their calls on registers and their open steps.
     pub fn forget_steps(&mut self) {
         self.restart_count = 0;
-        self.upgrade_count = 0;
         self.steps.clear();
     }
 
@@ -124,9 +120,6 @@ impl StepCounts {
         if self.max_open_count > 0 {
             text +=
                 &format!("; a host had at most {}", format_count(self.max_open_count as u64, "open step"));
-        }
-        if self.upgrade_count > 0 {
-            text += &format!("; a new version started {}", format_count(self.upgrade_count, "time"));
         }
         if self.restart_count > 0 {
             let times = format_count(self.restart_count, "time");

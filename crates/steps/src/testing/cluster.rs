@@ -27,6 +27,7 @@
 //! differently. [`Builder::once`] turns this off.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::fmt;
 
 use rumormill_engine::base::id::{ClientId, NodeId};
@@ -103,8 +104,14 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     /// What is to become of single messages. `None` until the test picks one.
     fates: Option<Fates>,
     triggers: Vec<Trigger<N>>,
+    /// What runs the clients of a script. It is missing while it runs.
+    clients: Option<RunClients<N>>,
+    /// When those must run next, even if no event is due.
+    clients_due: Option<Time>,
     /// Whether the judge failed, as opposed to an assertion of the test.
     run_failed: Cell<bool>,
+    /// The names of a script's clients, by the indices of their requests. No file can repeat such a run.
+    script_senders: Option<BTreeMap<usize, String>>,
     log: LogQueue,
     /// Keeps the names of the roles in use.
     _names: Option<rumormill_node::base::id::labels::NodeLabels>,
@@ -112,6 +119,9 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     /// The nodes that cannot crash, because they have no method for their durable state.
     missing_durable: Vec<MissingDurable>,
 }
+
+/// A function that runs clients until they wait, and returns when their earliest sleep ends.
+pub(crate) type RunClients<N> = Box<dyn Fn(&mut Cluster<N>) -> Option<Time>>;
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;
 type Action<N> = Box<dyn FnOnce(&mut Cluster<N>)>;
@@ -212,11 +222,34 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Processes the next event, whenever it is due. Returns `false` if none is left.
     #[track_caller]
     pub fn step(&mut self) -> bool {
-        let has_event = self.sim.process_next(FOREVER);
-        if has_event {
+        self.step_until(FOREVER)
+    }
+
+    /// Processes the next event, or wakes the clients, if that is due no later than `end`.
+    #[track_caller]
+    fn step_until(&mut self, end: Time) -> bool {
+        let clients_due = self.clients_due.filter(|due| *due <= end);
+        if self.sim.process_next(clients_due.unwrap_or(end)) {
             self.after_event();
+            return true;
         }
-        has_event
+
+        let Some(due) = clients_due else { return false };
+        self.now = self.now.max(due);
+        self.run_clients();
+        true
+    }
+
+    /// Lets the clients of a script go on, unless they are running. Invariants may look at what they know.
+    #[track_caller]
+    pub(crate) fn run_clients(&mut self) {
+        let Some(run) = self.clients.take() else { return };
+        self.clients_due = None;
+        self.clients_due = run(self);
+        self.clients = Some(run);
+
+        self.sim.check_after_event();
+        self.assert_invariants();
     }
 
     /// Runs until a condition holds, and returns the time at which it does.
@@ -258,11 +291,10 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     fn run_while(&mut self, end: Time, keep_going: impl Fn(&Cluster<N>) -> bool) {
         while keep_going(self) {
-            if !self.sim.process_next(end) {
+            if !self.step_until(end) {
                 self.now = self.now.max(end);
                 return;
             }
-            self.after_event();
         }
     }
 
@@ -274,6 +306,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.now = self.now.max(self.sim.now());
         self.sim.check_after_event();
         self.assert_invariants();
+        self.run_clients();
 
         if let Some(index) = self.triggers.iter().position(|trigger| (trigger.condition)(self)) {
             let Trigger { action, .. } = self.triggers.remove(index);
@@ -319,6 +352,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let index = self.schedule(Command::Request(operation));
         self.run_through(time);
         Sent(index)
+    }
+
+    /// Like [`send`](Cluster::send), for the client of a script that has this name.
+    pub(crate) fn send_from(&mut self, client: &str, node: u32, request: RequestOf<N>) -> Sent {
+        let sent = self.send(node, request);
+        self.script_senders.get_or_insert_default().insert(sent.0, client.to_owned());
+        sent
     }
 
     /// Returns the outcome of a request, or `None` if the client still waits.

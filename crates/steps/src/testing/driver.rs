@@ -23,21 +23,27 @@ use super::examination::{Examination, ReportedFailure, limit_by_budget};
 use super::replay::TestMode;
 use super::search::{Search, SearchEnd};
 use super::test_failure::{describe_unknown, format_row};
+use crate::fault::DAMAGE_FAULTS;
 use crate::session::lack::{NoVerdict, StepLack};
 use crate::session::{ChannelPromise, Session};
 
 mod fitting;
 mod outcome;
+mod progress;
 mod saved;
 
 pub(super) use outcome::describe_pass;
 pub use outcome::{Conclusion, Lack, Pass, TestError};
+pub use progress::PROGRESS_INTERVAL;
 
 /// Maximum number of failures that one test shrinks. Each may take many seconds.
 const MAX_FAILURES: usize = 4;
 
-const OWN_RUN: &str =
-    "in the scenario's own run, to which its bounds apply. Remove a bound that is out of date";
+/// Minimum number of runs after which a test proves nothing if none has had an upgrade, or damage, that it
+/// asks for. A shorter search may have missed that by chance.
+const MIN_RUNS_FOR_RESTARTS: u64 = 100;
+
+const OWN_RUN: &str = "in the one run to which the bounds apply. Remove a bound that is out of date";
 
 /// A test of a scenario, of nodes, or of hosts.
 pub trait TestKind: Sync {
@@ -50,6 +56,16 @@ pub trait TestKind: Sync {
 
     /// Returns the cycle of seeds with which its search begins, or `None` for a random one.
     fn choose_cycle(&self) -> Option<u32>;
+
+    /// Returns the seed with which the user can repeat its search.
+    fn find_seed(&self) -> Option<u64> {
+        None
+    }
+
+    /// Returns the rows that say what would make it faster. Each begins with a line break.
+    fn describe_slowness(&self) -> String {
+        String::new()
+    }
 
     /// Returns the words with which notes name the test while it shrinks this run.
     fn to_title(&self, failing: &Scenario) -> String;
@@ -141,7 +157,11 @@ pub fn check<T: TestKind>(test: &T, search: &Search<'_>, budget: Budget) -> Resu
     }
 
     let _folder_lock = saved::lock_folder(test, search);
-    run_on_worker(|| run_stages(test, search, test.restrict(Allowance::start(budget)))).map(Some)
+    let allowance = test.restrict(Allowance::start(budget));
+    progress::report_during(test, search, allowance.budget(), || {
+        run_on_worker(|| run_stages(test, search, allowance))
+    })
+    .map(Some)
 }
 
 fn run_stages<T: TestKind>(test: &T, search: &Search<'_>, allowance: Allowance) -> Result<String, T::Error> {
@@ -161,30 +181,35 @@ fn run_stages<T: TestKind>(test: &T, search: &Search<'_>, allowance: Allowance) 
     }
 
     match test.conclude(search, allowance)? {
-        Conclusion::Pass(pass) => Ok(describe_pass(search, &pass, retests)),
+        Conclusion::Pass(mut pass) => {
+            if let Some(session) = test.session().filter(|session| session.outline().has_upgrade) {
+                pass.upgrades = Some(session.findings().upgrades.describe());
+                pass.warnings.extend(session.findings().upgrades.warn_of_positions());
+            }
+            Ok(describe_pass(search, &pass, retests))
+        }
         Conclusion::Failure(failing) => Err(report_failures(test, search, &failing, allowance)),
     }
 }
 
-/// Makes the scenario's own run, if that has bounds.
+/// Makes the runs that have bounds.
 pub(super) fn check_bounds<T: TestKind>(
     test: &T,
     search: &Search<'_>,
     allowance: Allowance,
 ) -> Result<(), T::Error> {
-    let Some(scenario) = &search.bounded else { return Ok(()) };
     let _quiet = QuietThread::begin();
-
-    let summary = search.protocol.run_without_digest(scenario);
-    if summary.verdict == Verdict::Unknown {
-        return Err(TestError::UncheckedBounds(describe_unknown(search.protocol, scenario)).into());
+    for scenario in &search.bounded {
+        let summary = search.protocol.run_without_digest(scenario);
+        if summary.verdict == Verdict::Unknown {
+            return Err(TestError::UncheckedBounds(describe_unknown(search.protocol, scenario)).into());
+        }
+        if is_failure(scenario, &summary) {
+            let failure = examine(test, search, &FailingRun::new(scenario.clone(), summary), allowance)?;
+            return Err(TestError::Failures(vec![failure.report + &format_row("found", OWN_RUN)]).into());
+        }
     }
-    if !is_failure(scenario, &summary) {
-        return Ok(());
-    }
-
-    let failure = examine(test, search, &FailingRun::new(scenario.clone(), summary), allowance)?;
-    Err(TestError::Failures(vec![failure.report + &format_row("found", OWN_RUN)]).into())
+    Ok(())
 }
 
 /// Makes the ordered runs and the other first ones, and then searches for as long as the budget allows.
@@ -211,7 +236,32 @@ pub fn search_runs<T: TestKind>(
 /// Returns why the runs so far prove nothing, although none has failed.
 pub fn find_lack(test: &impl TestKind, search: &Search<'_>) -> Option<Lack> {
     let unexercised = lock(&search.cases).totals.claims.describe_unexercised();
+    let unexercised =
+        unexercised.or_else(|| find_missing_restart(test.session()?, search).map(str::to_owned));
     unexercised.map(Lack::Claim).or_else(|| StepLack::find(test.session()?).map(Lack::Steps))
+}
+
+/// Returns what the restarts of a test should have done, although none has.
+fn find_missing_restart(session: &dyn Session, search: &Search<'_>) -> Option<&'static str> {
+    let upgrades = &session.findings().upgrades;
+    let expects_upgrades = session.outline().has_upgrade && search.count_runs() >= MIN_RUNS_FOR_RESTARTS;
+    if expects_upgrades && !upgrades.has_upgrades() {
+        return Some(
+            "no node has run the new version, because none was restarted. Allow `Fault::Kill` or `Fault::Crash`, in \
+             the scenario's nemesis if it has one",
+        );
+    }
+    if expects_upgrades && !upgrades.has_finishes() {
+        return Some("no run has upgraded all nodes. Allow `Fault::Kill` or `Fault::Crash` for each role");
+    }
+
+    let cases = lock(&search.cases);
+    let allows_damage = DAMAGE_FAULTS.into_iter().any(|fault| session.allows_for_servers(fault));
+    let lacks_damage =
+        allows_damage && cases.count >= MIN_RUNS_FOR_RESTARTS && cases.totals.damage_count == 0;
+    lacks_damage.then_some(
+        "no file was damaged. That needs a crash, and a file that has been renamed or has had two synced writes",
+    )
 }
 
 /// Returns why too many runs are like this one, which has no verdict.
@@ -312,7 +362,8 @@ fn find_further_failure<T: TestKind>(
     let part = if test.keeps_going() { allowance.start_again() } else { allowance.start_further() };
     let early = test.make_first_runs(search, part).ok()?;
     let early = early.and_then(|run| isolate_further_failure(search.protocol, known, run));
-    early.or_else(|| search.search_further(known, part, test.keeps_going()))
+    let max_case_count = if test.keeps_going() { u64::MAX } else { first.count_further_cases() };
+    early.or_else(|| search.search_further(known, part, max_case_count))
 }
 
 /// Returns the promise that the latest run of a test has broken.

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use rumormill_engine::base::text::printable;
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
 use rumormill_engine::scenario::traits::{save_for_test, to_failure_folder};
+use rumormill_engine::scenario::variation::VariedSetting;
 use rumormill_engine::workload::Verdict;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::failure_file::write_at_once;
@@ -18,8 +19,11 @@ use rumormill_search::finding::Finding;
 use rumormill_search::known_failures::KnownFailure;
 use rumormill_search::protocol::Protocol;
 use rumormill_search::reduction::{FailingRun, Reduction, ReductionStage, StageLimit};
+use rumormill_search::shrink::End;
 
-use super::test_failure::{FailureMessage, describe_failure_while, explain, to_text};
+use super::test_failure::{
+    FailureMessage, describe_failure_while, explain, format_row, to_safe_title, to_text,
+};
 use super::unshrunk_file::{UnshrunkFile, remove_saved, to_note_path};
 
 const CUT_SHORT: &str = "shrinking was cut short, so not all of this run may be needed";
@@ -68,7 +72,8 @@ impl<'a> Examination<'a> {
         let file = UnshrunkFile::save(protocol, &failing.scenario, &failing.summary);
         let mut reduction = Reduction::confirm(protocol, &failing.scenario, failing.summary.verdict)?;
 
-        let problem = reduction.summary.problems.first().map_or_default(|it| printable(&it.text));
+        let problem = reduction.summary.problems.first().map_or("it misses a bound", |it| &it.text);
+        let problem = printable(problem);
         let unreported = keep_unreported(&failing.scenario.name, &problem, &file);
         if let Some(title) = title {
             let rows = file.rows.trim_end();
@@ -142,9 +147,12 @@ impl<'a> Examination<'a> {
             FirstFile::Unshrunk(_) => FoundRun::default(),
             FirstFile::Earlier(_, found) => found.clone(),
         };
-        let text = to_text(&Finding::new(*protocol, original, smallest, summary, &found).file);
+        let finding = Finding::new(*protocol, original, smallest, summary, &found);
+        let text = to_text(&finding.file).with_title(&to_safe_title(smallest, summary));
         let folder = to_failure_folder(smallest, protocol.node_type_name());
-        let mut report = explain(*protocol, smallest, summary) + &save_for_test(&text, &folder);
+        let mut report = explain(*protocol, smallest, summary)
+            + &describe_settings(&finding)
+            + &save_for_test(&text, &folder);
 
         let path = text.to_path(&folder);
         let position_row = self.save_position(&path);
@@ -178,6 +186,20 @@ impl<'a> Examination<'a> {
             Err(_) => format!("  note    {CUT_SHORT}\n"),
         }
     }
+}
+
+/// Returns the rows with the settings that a test has chosen for a failure, and with those that it needs.
+fn describe_settings(finding: &Finding<'_>) -> String {
+    let scenario = &finding.file.scenario;
+    let settings: Vec<_> =
+        scenario.protocol.list_varied(scenario.seed).iter().map(VariedSetting::describe).collect();
+    if settings.is_empty() {
+        return String::new();
+    }
+
+    let needs = finding.list_needs(End::FixedPoint, &|| true).words;
+    let needs_row = if needs.is_empty() { String::new() } else { format_row("needs", &needs.join(", ")) };
+    format_row("with", &settings.join(", ")) + &needs_row
 }
 
 /// Makes the report of a stuck handler name this failure and its file, until the result is dropped.

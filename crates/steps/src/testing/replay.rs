@@ -6,6 +6,8 @@
 use std::num::NonZeroU64;
 use std::path::Path;
 
+use rumormill_diagram::selection::Timeline;
+use rumormill_diagram::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use rumormill_engine::base::text::{format_count, printable};
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::Document;
@@ -26,7 +28,7 @@ use rumormill_search::protocol::{Protocol, read};
 use rumormill_search::retest::expect_pass;
 
 use super::cluster::or_panic;
-use super::test_failure::describe_verdict;
+use super::test_failure::{describe_verdict, to_focus};
 use super::whole_run::{WholeRun, find_run_folder, record_whole_run};
 
 /// What a test does after [`replay_or_skip`] has returned.
@@ -121,7 +123,7 @@ pub(super) fn read_and_replay(protocol: &dyn Protocol, request: &ReplayRequest) 
 }
 
 /// Makes the run of a request on the calling thread, and returns the message with which its test fails.
-/// The message has no diagram, because that takes further runs.
+/// It makes no further run, so its diagram does not compare the run with one that passes.
 pub(super) fn replay(protocol: &dyn Protocol, request: &ReplayRequest, mut scenario: Scenario) -> String {
     scenario.expect = expect_pass(&scenario.expect);
 
@@ -129,7 +131,9 @@ pub(super) fn replay(protocol: &dyn Protocol, request: &ReplayRequest, mut scena
     let _quiet = if wants_backtrace() { None } else { Some(QuietThread::begin()) };
     let _names = show_role_names(protocol, &scenario);
     let breakpoint = request.stop_before.map(|number| Breakpoint::new(number, stop_before_event));
-    let WholeRun { summary, event_count, rows } = record_whole_run(protocol, &scenario, breakpoint.as_ref());
+    let mut timeline = Timeline::default();
+    let WholeRun { summary, event_count, rows } =
+        record_whole_run(protocol, &scenario, breakpoint.as_ref(), Some(&mut timeline));
 
     let mut report = String::new();
     if let Some(number) = request.stop_before.filter(|number| number.get() > event_count) {
@@ -140,7 +144,8 @@ pub(super) fn replay(protocol: &dyn Protocol, request: &ReplayRequest, mut scena
     if summary.verdict == Verdict::Pass && !is_failure(&scenario, &summary) {
         report += "UNKNOWN  The saved run passes now, but other timing may still show its bug.";
     } else {
-        report += &describe_verdict(&scenario, &summary);
+        let diagram = draw_diagram(&timeline, &to_focus(&scenario, &summary), DiagramStyle::default());
+        report += &format!("{}\n\n{}", describe_verdict(&scenario, &summary), diagram.trim_end());
     }
     mask_text(&format!(
         "{report}\n\n{rows}  note    this test has made only the saved run. To test a fix, unset {REPLAY_VARIABLE}\n"

@@ -70,6 +70,9 @@ pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
     })
 }
 
+/// A function that returns the further run of the case with a seed, if it has one.
+type DrawRun<'a> = Box<dyn Fn(u64) -> Option<Scenario> + Send + Sync + 'a>;
+
 /// The cases of one test.
 pub struct Search<'a> {
     pub(crate) protocol: &'a dyn Protocol,
@@ -79,14 +82,14 @@ pub struct Search<'a> {
     /// The second number of nodes, if the scenario leaves that open.
     pub(super) larger_count: Option<u32>,
     /// The scenario as it was written, if it has bounds. They apply only to that run.
-    pub(super) bounded: Option<Scenario>,
+    pub(crate) bounded: Vec<Scenario>,
     /// Whether the search has given the updates of `convergence` more values than the scenario has.
     pub(super) has_many_keys: bool,
     /// What the advice after a difference depends on. `None` turns the check off.
     pub(crate) determinism_check: Option<AmbientKind>,
     /// The ordered runs with which it begins, if it has any.
     ordered: Option<OrderedSearch>,
-    draw_further_run: Box<dyn Fn(u64) -> Option<Scenario> + Send + Sync + 'a>,
+    further_runs: Vec<DrawRun<'a>>,
     plan: OnceLock<Plan<'a>>,
     pub(super) cases: Mutex<Cases>,
     overtime: Overtime,
@@ -96,7 +99,7 @@ impl<'a> Search<'a> {
     /// Prepares the search of a checked scenario. It makes no run.
     pub fn new(protocol: &'a dyn Protocol, mut given: Scenario, open: OpenSettings) -> Search<'a> {
         let has_bounds = !expect_pass(&given.expect).bounds.is_empty();
-        let bounded = has_bounds.then(|| given.clone());
+        let bounded = Vec::from_iter(has_bounds.then(|| given.clone()));
 
         let has_many_keys = omits_many_keys(protocol, &given);
         if has_many_keys {
@@ -111,7 +114,7 @@ impl<'a> Search<'a> {
             has_many_keys,
             determinism_check: None,
             ordered: None,
-            draw_further_run: Box::new(|_| None),
+            further_runs: Vec::new(),
             plan: OnceLock::new(),
             cases: Mutex::default(),
             overtime: Overtime::default(),
@@ -120,7 +123,7 @@ impl<'a> Search<'a> {
 
     /// Lets each case also make the run that `draw` returns for its seed, if any.
     pub fn add_further_runs(&mut self, draw: impl Fn(u64) -> Option<Scenario> + Send + Sync + 'a) {
-        self.draw_further_run = Box::new(draw);
+        self.further_runs.push(Box::new(draw));
     }
 
     /// Sets what the cases draw from, in place of measuring the nodes. Call it before they run.
@@ -186,11 +189,6 @@ impl<'a> Search<'a> {
     pub fn count_runs(&self) -> u64 {
         let cases = lock(&self.cases);
         cases.count + cases.walk_count
-    }
-
-    /// Returns whether the nodes have this `sometimes` condition, and it has held in no run.
-    pub(crate) fn has_missed(&self, condition: &str) -> bool {
-        lock(&self.cases).totals.has_missed(condition)
     }
 
     /// Returns the line that warns of a pass which has tried little, if that is due.
@@ -265,10 +263,15 @@ impl<'a> Search<'a> {
             return case;
         }
 
-        if let Some(run) = (self.draw_further_run)(seed) {
-            case.add_extra_run(self.run_single(run));
+        for run in self.further_runs.iter().filter_map(|draw| draw(seed)) {
+            if case.verdict != StormVerdict::Fails {
+                case.add_extra_run(self.run_single(run));
+            }
         }
-        for run in self.plan().list_focused_runs(seed) {
+
+        // A scenario file says itself how long its runs may be.
+        let long_run = self.given.traits.own_folder.and_then(|_| self.plan().draw_long_run(seed));
+        for run in self.plan().list_focused_runs(seed).into_iter().chain(long_run) {
             if case.verdict != StormVerdict::Fails
                 && let Some(further) = run_focused(run)
             {

@@ -289,7 +289,10 @@ mod tests {
 
         let note = describe(&storms);
         let lines: Vec<_> = note.lines().collect();
-        assert!(lines[0].ends_with("does not try skew (add to nemesis.kinds)"), "{note}");
+        assert!(
+            lines[0].contains("does not try skew (add to nemesis.kinds); its longest run had "),
+            "{note}"
+        );
         assert!(
             lines[1].starts_with("successful requests: broadcast ") && lines[1].contains(" % of "),
             "{note}"

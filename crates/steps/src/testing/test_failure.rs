@@ -4,6 +4,7 @@
 //! It needs nothing of the feature `cli`.
 //! A failing scenario is also saved, in the folder of its test within `failures/`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use rumormill_diagram::selection::{Focus, Timeline};
@@ -14,6 +15,7 @@ use rumormill_engine::node::Node;
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::file::{FoundRun, ScenarioFile};
 use rumormill_engine::scenario::test_source::to_regression_test;
+use rumormill_engine::scenario::traits::Wording;
 use rumormill_engine::workload::convergence::VIEW_LABEL;
 use rumormill_engine::workload::problem_kind::{Fingerprint, ProblemKind};
 use rumormill_engine::workload::problem_titles::to_file_title;
@@ -40,6 +42,9 @@ use crate::plan::END_OF_RUN;
 
 /// Maximum length of the text of a problem, in characters.
 const MAX_PROBLEM_CHARS: usize = 600;
+
+/// The figure that `max_messages_per_step` bounds.
+pub(crate) const MESSAGES_PER_STEP: &str = "msgs_per_op";
 
 /// Returns a row of a report.
 pub fn format_row(label: &str, text: &str) -> String {
@@ -119,6 +124,18 @@ pub(super) fn to_title(scenario: &Scenario, summary: &Summary) -> String {
     to_file_title(&summary.fingerprint(scenario).unwrap_or_default())
 }
 
+/// Like [`to_title`], without the words of a panic or an error. Those of a `Test` may contain a secret.
+pub(super) fn to_safe_title(scenario: &Scenario, summary: &Summary) -> String {
+    let Some(problem) = summary.problems.first() else {
+        return to_title(scenario, summary).replace(MESSAGES_PER_STEP, "messages");
+    };
+    match ProblemKind::of(problem) {
+        Some(ProblemKind::Invariant) => problem.kind.to_string(),
+        Some(_) => problem.title().to_owned(),
+        None => crate::judge::to_title(&problem.kind).unwrap_or_else(|| problem.title().to_owned()),
+    }
+}
+
 pub(super) fn to_text(file: &ScenarioFile) -> FailureFile {
     FailureFile::new(file.to_concise_document().root().pretty())
 }
@@ -144,9 +161,7 @@ pub fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) 
 /// Returns the verdict, the diagram, and the rows below it that need no file.
 fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     let _names = show_role_names(protocol, scenario);
-    let mut focus = Focus::new(summary.evidence(), &summary.problems);
-    focus.has_client_nodes = scenario.traits.has_steps && !scenario.traits.sends_packets;
-    focus.routine_request = focus.has_client_nodes.then_some(END_OF_RUN);
+    let focus = to_focus(scenario, summary);
     let cures = list_cures(protocol, scenario, summary).into_iter().map(|it| ("note", it)).collect();
     let (diagram, timeline) = draw(protocol, scenario, &focus);
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
@@ -158,6 +173,14 @@ fn explain_without_files(protocol: &dyn Protocol, scenario: &Scenario, summary: 
         text += &format_row(label, &row);
     }
     text
+}
+
+/// Returns the part of a run that its diagram shows.
+pub(super) fn to_focus(scenario: &Scenario, summary: &Summary) -> Focus {
+    let mut focus = Focus::new(summary.evidence(), &summary.problems);
+    focus.has_client_nodes = scenario.traits.has_steps;
+    focus.routine_request = (focus.has_client_nodes && !scenario.traits.sends_packets).then_some(END_OF_RUN);
+    focus
 }
 
 /// Returns the functions that have led to the panic of a run, unless its place is in the user's own code.
@@ -181,8 +204,16 @@ pub fn illustrate(reduction: &Reduction<'_>) -> Option<String> {
 }
 
 /// Returns the diagram of a run up to an instant.
-pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Time) -> String {
-    let (diagram, _) = draw(protocol, scenario, &Focus::new(Some(&Evidence::at(until, Vec::new())), &[]));
+/// `senders` has the names of the clients of a script, by the indices of their requests.
+pub(crate) fn draw_until(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    until: Time,
+    senders: BTreeMap<usize, String>,
+) -> String {
+    let mut focus = Focus::new(Some(&Evidence::at(until, Vec::new())), &[]);
+    focus.senders = senders;
+    let (diagram, _) = draw(protocol, scenario, &focus);
     diagram
 }
 
@@ -210,6 +241,14 @@ pub(crate) fn describe_verdict(scenario: &Scenario, summary: &Summary) -> String
         }
         (Verdict::Pass, Some(Fingerprint::Bound { figure })) => {
             let value = summary.metric(figure).unwrap_or(Metric::None);
+            if figure == MESSAGES_PER_STEP
+                && scenario.traits.wording == Wording::NodeCalls
+                && let Some(Ok(bound)) = scenario.expect.bounds.get(figure)
+            {
+                return format!(
+                    "FAIL  The run has {value} messages for each step, which misses its bound, {bound}."
+                );
+            }
             format!("FAIL  `{figure}` is {value}, which misses its bound in `expect`.")
         }
         (Verdict::Pass, _) => "The judge of the workload passes this run.".to_owned(),

@@ -9,8 +9,10 @@ use rumormill_engine::sim::fault::group::FaultGroup;
 use rumormill_search::judging::Summary;
 use rumormill_search::judging::claims::Claims;
 use rumormill_search::judging::fault_effects::{FaultEffect, fault_effects};
+use rumormill_search::judging::rare_paths::{count_damage, rare_path_uses};
 use rumormill_search::walks::WalkReach;
 
+use crate::judge::overload::has_steady_load;
 use crate::plan::END_OF_RUN;
 
 /// The words for one deviation of a message, and for several.
@@ -30,6 +32,11 @@ pub(crate) struct RunTotals {
     pub(super) request_count: u64,
     /// The number of nodes that were gone forever.
     pub(super) gone_node_count: u64,
+    /// The number of places in files that were damaged.
+    pub(super) damage_count: u64,
+    steady_load_count: u64,
+    /// The most requests in the load of one run.
+    pub(super) max_request_count: u64,
     pub(super) claims: Claims,
 }
 
@@ -50,8 +57,12 @@ impl RunTotals {
 
         let requests: BTreeMap<_, _> = summary.stats.list_successes().collect();
         let of_load = requests.iter().filter(|(name, _)| **name != END_OF_RUN);
+        let request_count = of_load.map(|(_, [_, count])| count).sum();
         let mut totals = RunTotals {
-            request_count: of_load.map(|(_, [_, count])| count).sum(),
+            request_count,
+            max_request_count: request_count,
+            damage_count: count_damage(rare_path_uses(summary)),
+            steady_load_count: has_steady_load(scenario).into(),
             requests,
             faults,
             conditions: BTreeMap::new(),
@@ -74,6 +85,9 @@ impl RunTotals {
         self.add_conditions(other.conditions.clone());
         self.request_count += other.request_count;
         self.gone_node_count += other.gone_node_count;
+        self.damage_count += other.damage_count;
+        self.steady_load_count += other.steady_load_count;
+        self.max_request_count = self.max_request_count.max(other.max_request_count);
         self.claims.add(&other.claims);
     }
 
@@ -85,6 +99,8 @@ impl RunTotals {
         }
         self.add_conditions(walks.conditions.into_iter().map(|name| (name, true)));
         self.request_count = self.request_count.max(walks.request_count);
+        self.damage_count = self.damage_count.max(walks.damage_count);
+        self.gone_node_count += walks.gone_node_count;
     }
 
     /// Adds conditions, each with whether it has held. They may come from runs that have no summary.
@@ -111,6 +127,12 @@ impl RunTotals {
             let [one, several] = group.map_or(MESSAGE_FAULT_NAMES, FaultGroup::names);
             faults.push(format!("{} {}", format_thousands(*count), if *count == 1 { one } else { several }));
         }
+        if self.damage_count > 0 {
+            faults.push(format_count(self.damage_count, "damaged file"));
+        }
+        if self.steady_load_count > 0 {
+            faults.push(format_count(self.steady_load_count, "run") + " with a steady load");
+        }
         if self.gone_node_count > 0 {
             faults.push(format_count(self.gone_node_count, "node") + " gone forever");
         }
@@ -123,11 +145,6 @@ impl RunTotals {
         let unseen = self.conditions.iter().filter(|(_, has_held)| !**has_held);
         let names: Vec<_> = unseen.map(|(name, _)| printable(name)).collect();
         if names.is_empty() { String::new() } else { format!("\nnever seen: {}", names.join(" · ")) }
-    }
-
-    /// Returns whether the nodes have this `sometimes` condition, and it has never held.
-    pub(super) fn has_missed(&self, condition: &str) -> bool {
-        self.conditions.get(condition) == Some(&false)
     }
 }
 

@@ -10,7 +10,7 @@ use rumormill_search::finding::to_found_run;
 use rumormill_search::judging::Summary;
 use rumormill_search::protocol::Protocol;
 
-use super::test_failure::{to_text, to_title};
+use super::test_failure::{to_safe_title, to_text, to_title};
 use super::whole_run::to_run_path;
 
 /// A saved failure that a smaller one will replace. Dropping it removes the file, except during a panic.
@@ -29,9 +29,8 @@ impl UnshrunkFile {
         let found = to_found_run(scenario, summary);
         let file = ScenarioFile { scenario: scenario.clone(), anchors: None, found };
 
-        // The title may quote a panic, and one of hosts may contain a secret.
         let is_retested = scenario.traits.own_folder.is_some();
-        let title = if is_retested { String::new() } else { to_title(scenario, summary) };
+        let title = if is_retested { to_safe_title(scenario, summary) } else { to_title(scenario, summary) };
         let folder = to_failure_folder(scenario, protocol.node_type_name());
         let text = to_text(&file).with_title(&format!("unshrunk {title}"));
         let path = Some(text.to_path(&folder)).filter(|path| !path.exists());

@@ -7,6 +7,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use rumormill_diagram::capture::{Capture, CaptureFile};
+use rumormill_diagram::selection::Timeline;
 use rumormill_diagram::transcript::{Transcript, Window};
 use rumormill_engine::base::hash::hash_of;
 use rumormill_engine::base::id::NodeId;
@@ -52,21 +53,23 @@ pub(super) struct WholeRun {
 /// Repeats a run, writes its files, and returns the rows of a report that name them.
 pub(super) fn write_whole_run(protocol: &dyn Protocol, scenario: &Scenario) -> String {
     let _quiet = QuietThread::begin();
-    record_whole_run(protocol, scenario, None).rows
+    record_whole_run(protocol, scenario, None, None).rows
 }
 
-/// Makes a run that stops at the breakpoint, and writes its files.
+/// Makes a run that stops at the breakpoint, and writes its files. A `timeline` sees it, too.
 pub(super) fn record_whole_run(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     breakpoint: Option<&Breakpoint>,
+    timeline: Option<&mut Timeline>,
 ) -> WholeRun {
     let _names = show_role_names(protocol, scenario);
 
     // The run has an observer for each of the three files.
     let text = Lines::default();
     let trace = Lines::default();
-    let mut transcript = Transcript::new(&text, Window::ALL).with_names(&scenario.names).in_full();
+    let transcript = Transcript::new(&text, Window::ALL).with_names(&scenario.names);
+    let mut transcript = transcript.with_steps(scenario.traits.has_steps).in_full();
     let mut tracer = new_tracer(&trace, scenario);
     let mut capture = Capture::new(&scenario.names, Window::ALL, MAX_FILE_BYTES);
 
@@ -82,6 +85,7 @@ pub(super) fn record_whole_run(
         &mut capture,
         &mut counter,
     ]);
+    observers.0.extend(timeline.map(|timeline| timeline as &mut dyn Observer));
     let mut options = RunOptions::new(None, Some(&mut observers));
     additions_of(&mut options).breakpoint = breakpoint;
     let summary = protocol.run_with(scenario, options);

@@ -240,7 +240,7 @@ fn weak_fencing_is_found_with_nine_of_ten_seeds() {
     capture_notes(|| {
         let is_found = |seed: &u64| {
             let test = new_test("weak-fencing", |sim| describe(sim, Bug::WeakFencing));
-            check(test.seed(*seed), 100).is_some_and(|message| message.contains("cas of key"))
+            check(test.seed(*seed), 100).is_some_and(|message| message.contains("an update of key"))
         };
         let found_count = (1..=10).filter(is_found).count();
         assert!(found_count >= 9, "{found_count}");

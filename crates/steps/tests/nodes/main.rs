@@ -1,7 +1,11 @@
 //! The tests of `rumormill::Test`, in one program. They use only the promised interface.
 
+mod bank;
+mod damage;
+mod features;
 mod further_bugs;
 mod lock;
+mod overload;
 mod rules;
 mod scenario_files;
 mod set;
@@ -21,8 +25,11 @@ fn new_test<N: Node>(name: &str, describe: impl Fn(&mut Sim<N>) + Send + Sync + 
 
 /// Runs a test, and returns its message if it fails.
 fn check<N: Node>(test: Test<N>, case_count: u32) -> Option<String> {
-    let result = catch_unwind(AssertUnwindSafe(|| test.assert_pass_within(Budget::Cases(case_count))));
-    let panic = result.err()?;
+    find_panic(|| test.assert_pass_within(Budget::Cases(case_count)))
+}
+
+fn find_panic(work: impl FnOnce()) -> Option<String> {
+    let panic = catch_unwind(AssertUnwindSafe(work)).err()?;
     panic.downcast_ref::<&str>().map(ToString::to_string).or_else(|| panic.downcast_ref().cloned())
 }
 

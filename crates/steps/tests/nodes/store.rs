@@ -117,7 +117,7 @@ fn a_lost_update_is_shrunk_to_one_node_and_two_clients() {
     capture_notes(|| {
         let test = new_test("lost-update", |sim| describe(sim, Bug::IgnoresExpectedValue));
         let message =
-            assert_fails(test, &["a cas of key", "Put key", "Stored", "`.seed(1)` makes the same runs"]);
+            assert_fails(test, &["an update of key", "Put key", "Stored", "`.seed(1)` makes the same runs"]);
 
         let header = message.lines().find(|line| line.trim_start().starts_with('n')).unwrap();
         let columns = header.split_whitespace().take_while(|word| *word != "●");

@@ -2,7 +2,7 @@
 
 use rumormill::node::Data;
 use rumormill::prelude::*;
-use rumormill::test::{Fault, Sim};
+use rumormill::test::{Encoding, Fault, Sim};
 use serde::{Deserialize, Serialize};
 use support::capture_notes;
 
@@ -165,6 +165,28 @@ fn a_rollback_needs_an_old_version_that_knows_the_new_field() {
                 client.call(Request::Raise { to: step.id() }).await.map(drop)
             });
         }));
+    });
+}
+
+#[test]
+fn versions_exchange_the_encoding_that_the_test_names() {
+    struct Unreadable;
+
+    impl Encoding for Unreadable {
+        fn convert<T: Data>(_: &impl Data) -> Result<T, Box<dyn std::error::Error>> {
+            Err("a stray byte".into())
+        }
+    }
+
+    capture_notes(|| {
+        type Rollout = Upgrade<Counter<First, First>, Counter<First, WithOptionalField>, Unreadable>;
+        let to_test = |name, versions: Versions<(), ()>| {
+            new_test(name, move |sim: &mut Sim<Rollout>| {
+                sim.nodes(2, versions.clone());
+            })
+        };
+        assert_fails(to_test("encoding", Versions::new((), ())), &["cannot read `Share", "a stray byte"]);
+        assert_passes(to_test("dropped", Versions::new((), ()).drop_unreadable_messages()));
     });
 }
 

@@ -4,7 +4,7 @@ use std::ffi::CString;
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use rumormill_node::node::upgrade::Rollout;
+use rumormill_node::node::upgrade::rollout::Rollbacks;
 use rumormill_steps::plan::{RoleKind, RolePlan, Start, to_start};
 
 use crate::{Fault, Result, Step};
@@ -20,7 +20,9 @@ pub(crate) struct ProgramPlan {
     pub(crate) local_ports: Vec<Vec<u16>>,
     /// The `main` of the new version.
     pub(crate) upgrade: Option<Start>,
-    pub(crate) rollout: Rollout,
+    pub(crate) rollbacks: Rollbacks,
+    /// The condition with which those end.
+    pub(crate) rollback_limit: Option<Box<dyn Fn() -> bool>>,
 }
 
 /// An environment variable, with one value for each host.
@@ -54,6 +56,32 @@ impl<S: 'static> Role<'_, S> {
     #[track_caller]
     pub fn step(self, name: &str, step: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Self {
         self.plan.add_step(name, step);
+        self
+    }
+
+    /// Bounds the time of the step before this call, until the first fault of a run. The network then takes
+    /// up to 6 ms for a packet.
+    ///
+    /// # Panics
+    /// If these hosts have no step yet.
+    #[track_caller]
+    pub fn max_latency(self, time: Duration) -> Self {
+        self.plan.limit_latency(time);
+        self
+    }
+
+    /// Adds runs in which these clients together begin so many steps per second, however many are open. One
+    /// fault interrupts that load. After the time to recover, half of the steps must succeed again, or ever
+    /// fewer must be open. Each of its steps gets a clone of the state.
+    ///
+    /// # Panics
+    /// Unless the rate is from 1 to 1,000, and these are [clients](crate::Sim::clients).
+    #[track_caller]
+    pub fn steady_load(self, steps_per_second: u32) -> Self
+    where
+        S: Clone,
+    {
+        self.plan.add_steady_load::<S>(steps_per_second);
         self
     }
 
@@ -95,7 +123,7 @@ impl<S: 'static> Role<'_, S> {
     /// Allows further faults of these hosts. By default they are paused, and if they sync a file, they also
     /// get [`Fault::Kill`] and [`Fault::Crash`].
     pub fn with_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
-        self.plan.faults.extend(faults);
+        self.plan.allow(faults);
         self
     }
 
@@ -145,8 +173,12 @@ impl<S: 'static> Role<'_, S> {
         self
     }
 
-    /// Tests a rolling upgrade: after a kill or a crash, a host runs this `main` instead, with the same
-    /// files. It gets the number of the host, or 0 for a single one. This also allows [`Fault::Kill`].
+    /// Tests a rolling upgrade, after which a host runs this `main` instead, with the same files. It gets the
+    /// number of the host, or 0 for a single one. This also allows [`Fault::Kill`].
+    ///
+    /// The search decides at each kill or crash whether it is the upgrade, and in a script each is. A run is
+    /// checked with the versions that it has at its end, and again when the remaining hosts have been
+    /// upgraded.
     ///
     /// # Panics
     /// If these are [clients](crate::Sim::clients).
@@ -157,16 +189,28 @@ impl<S: 'static> Role<'_, S> {
         self.with_faults([Fault::Kill])
     }
 
-    /// Lets each kill or crash change the version of a host, so that the old one also starts from the files
-    /// of the new one.
+    /// Lets a kill or a crash also bring the old version back, which then starts from the files of the new
+    /// one.
     ///
     /// # Panics
     /// Unless [`upgrade`](Role::upgrade) was called before.
     #[track_caller]
     pub fn with_rollbacks(self) -> Self {
         assert!(self.program.upgrade.is_some(), "call `upgrade` before `with_rollbacks`");
-        self.program.rollout = Rollout::WithRollbacks;
+        self.program.rollbacks = Rollbacks::Allowed;
         self
+    }
+
+    /// Allows rollbacks until this holds when a host restarts, as when the new version has turned on a
+    /// feature.
+    /// The condition can share an `Rc` with the hosts or the steps.
+    ///
+    /// # Panics
+    /// Unless [`upgrade`](Role::upgrade) was called before.
+    #[track_caller]
+    pub fn with_rollbacks_until(self, holds: impl Fn() -> bool + 'static) -> Self {
+        self.program.rollback_limit = Some(Box::new(holds));
+        self.with_rollbacks()
     }
 
     /// Drops a client after an unknown outcome, so that its next step calls `connect` again.

@@ -14,13 +14,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rumormill_steps::error::{to_error, to_unknown};
-use rumormill_steps::plan::Action;
+use rumormill_steps::plan::{Action, SCRIPT};
 use tokio::sync::{Notify, SetOnce};
 
 use crate::{Error, Fault, Promise, Result, Sim};
-
-/// The name of the host on which a script runs.
-pub(crate) const SCRIPT: &str = "script";
 
 /// Maximum virtual time of a script, unless it sets another. A `connect` gives up after 127 s.
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(180);
@@ -68,7 +65,21 @@ pub(crate) enum Command {
     Resume(u32),
     Call(Rc<HostCall>),
     Cancel(Rc<HostCall>),
+    Await(Rc<PacketWait>),
 }
+
+/// One use of [`Script::await_packet`].
+pub(crate) struct PacketWait {
+    /// Its position among the waits of the script, from 1 on.
+    pub(crate) id: u64,
+    pub(crate) from: u32,
+    pub(crate) to: u32,
+    pub(crate) matches: Box<DataCondition>,
+    /// The signal to the script.
+    pub(crate) end: SetOnce<()>,
+}
+
+type DataCondition = dyn Fn(&[u8]) -> bool;
 
 /// One use of [`Script::on`]. Only its own host may wake a task, so each signal is given by a handler of the
 /// host that waits for it.
@@ -100,6 +111,7 @@ pub(crate) struct ScriptState {
     pub(crate) hosts: Vec<&'static str>,
     pub(crate) commands: RefCell<VecDeque<Command>>,
     pub(crate) calls: RefCell<Vec<Rc<HostCall>>>,
+    pub(crate) waits: RefCell<Vec<Rc<PacketWait>>>,
     pub(crate) time_limit: Cell<Duration>,
     pub(crate) has_returned: Cell<bool>,
     pub(crate) has_timed_out: Cell<bool>,
@@ -134,6 +146,7 @@ impl ScriptState {
             hosts: sim.plan.hosts.iter().map(|host| host.name).collect(),
             commands: RefCell::default(),
             calls: RefCell::default(),
+            waits: RefCell::default(),
             time_limit: Cell::new(DEFAULT_TIME_LIMIT),
             has_returned: Cell::new(false),
             has_timed_out: Cell::new(false),
@@ -294,7 +307,7 @@ impl Script {
         let host = self.find_other_host(host);
         let name = self.0.hosts[host as usize];
         let value = Rc::new(Cell::new(None));
-        let action = to_action(closure, Rc::clone(&value), name, place);
+        let action = Action::of_script(closure, Rc::clone(&value), name);
 
         let script = self.clone();
         async move {
@@ -307,6 +320,31 @@ impl Script {
                 }
             }
         }
+    }
+
+    /// Waits until one host sends another a packet whose data meets a condition. It looks only at packets
+    /// with data that are sent after this call.
+    ///
+    /// The packet is in flight when the script goes on. So a [`hold`](Script::hold), a
+    /// [`partition`](Script::partition) or a [`kill`](Script::kill) that follows at once precedes its
+    /// arrival.
+    #[track_caller]
+    pub fn await_packet<F: Fn(&[u8]) -> bool + 'static>(
+        &self,
+        from: &str,
+        to: &str,
+        matches: F,
+    ) -> impl Future<Output = ()> + use<F> {
+        let wait = Rc::new(PacketWait {
+            id: self.0.waits.borrow().len() as u64 + 1,
+            from: self.find_host(from),
+            to: self.find_host(to),
+            matches: Box::new(matches),
+            end: SetOnce::new(),
+        });
+        self.0.waits.borrow_mut().push(Rc::clone(&wait));
+        self.push(Command::Await(Rc::clone(&wait)));
+        async move { *wait.end.wait().await }
     }
 
     /// Returns the value of this type that [`Sim::share`] has got.
@@ -383,31 +421,6 @@ impl Script {
 impl fmt::Debug for Script {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Script").field("hosts", &self.0.hosts).finish_non_exhaustive()
-    }
-}
-
-/// Returns a step that can run once, and then leaves the result of the closure in `value`.
-fn to_action<S: 'static, T: 'static>(
-    closure: impl AsyncFnOnce(&mut S) -> Result<T> + 'static,
-    value: Rc<Cell<Option<T>>>,
-    host: &'static str,
-    place: &'static Location<'static>,
-) -> Action {
-    let parts = Cell::new(Some((closure, value)));
-    Action {
-        name: SCRIPT,
-        place,
-        body: Box::new(move |state, _| {
-            let (closure, value) = parts.take().expect("a call runs once");
-            Box::pin(async move {
-                let Some(state) = state.downcast_mut() else {
-                    let name = type_name::<S>();
-                    panic!("the closure at {place} takes `{name}`, but {host} has returned another type")
-                };
-                value.set(Some(closure(state).await?));
-                Ok(())
-            })
-        }),
     }
 }
 

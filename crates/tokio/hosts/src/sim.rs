@@ -1,12 +1,16 @@
 //! The hosts and the network of one run, as a test describes them. This module runs nothing.
 
 use std::any::{Any, type_name};
+use std::cell::RefCell;
+use std::fmt::Debug;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_engine::scenario::names::is_usable_name;
 use rumormill_node::NodeId;
+use rumormill_node::node::Holds;
+use rumormill_node::node::invariants::checks::to_result;
 use rumormill_steps::fault::FaultSet as _;
 use rumormill_steps::names::assert_plain;
 use rumormill_steps::plan::{Plan, RoleKind, RolePlan};
@@ -27,7 +31,11 @@ pub struct Sim {
     /// The values for a script, each of another type.
     pub(crate) shared: Vec<Rc<dyn Any>>,
     pub(crate) script: Option<Rc<ScriptState>>,
+    pub(crate) invariants: Vec<(&'static str, RefCell<Box<Condition>>)>,
 }
+
+/// A function whose error says why an invariant does not hold.
+type Condition = dyn FnMut() -> Result<(), String>;
 
 impl Sim {
     pub(crate) fn new() -> Sim {
@@ -40,6 +48,7 @@ impl Sim {
             real_paths: Vec::new(),
             shared: Vec::new(),
             script: None,
+            invariants: Vec::new(),
         }
     }
 
@@ -118,6 +127,30 @@ impl Sim {
         let value = Rc::new(value);
         self.shared.push(value.clone());
         value
+    }
+
+    /// Returns one of these values for a setting. The search tries each, and shrinking prefers the first. A
+    /// saved failure keeps its value, and the report says whether the failure needs it. A script has the
+    /// first.
+    ///
+    /// The values may change what hosts and steps do, but not which of them exist.
+    ///
+    /// # Panics
+    /// If the name is taken or is not one word, or unless there are values and their `Debug` texts differ.
+    #[track_caller]
+    pub fn choose<T: Debug>(&mut self, name: &str, values: impl IntoIterator<Item = T>) -> T {
+        self.plan.choose(name, values)
+    }
+
+    /// Adds a condition that must hold after every event. It returns a `bool`, or a `Result` whose error says
+    /// what is wrong. It runs on no host, so it looks only at plain data that it shares with hosts and steps.
+    pub fn always<H: Holds>(
+        &mut self,
+        name: &'static str,
+        mut holds: impl FnMut() -> H + 'static,
+    ) -> &mut Sim {
+        self.invariants.push((name, RefCell::new(Box::new(move || to_result(holds())))));
+        self
     }
 
     /// Allows further faults of the network.

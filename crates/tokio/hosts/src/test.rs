@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use rumormill_engine::scenario::Date;
 use rumormill_steps::names::assert_plain;
+use rumormill_steps::plan::Chosen;
 use rumormill_steps::session::ChannelPromise;
 
 use crate::script::{ScriptPlan, ScriptState};
@@ -177,9 +178,12 @@ impl Test {
         }
     }
 
-    pub(crate) fn to_sim(&self) -> Sim {
+    /// Calls the closure for a run with these settings.
+    pub(crate) fn to_sim(&self, chosen: Chosen) -> Sim {
         let mut sim = Sim::new();
+        sim.plan.chosen = chosen;
         (self.describe)(&mut sim);
+        sim.plan.has_upgrade = sim.programs.iter().any(|program| program.upgrade.is_some());
         sim.plan.waive(&self.waived);
         if let Some(plan) = &self.script {
             ScriptState::install(plan, &mut sim);

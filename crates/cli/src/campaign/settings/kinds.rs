@@ -242,7 +242,7 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
         Stop | NewAddress | KillChild => nodes.servers().is_some_and(Deployment::has_servers_to_stop),
         PauseClients | OneClient => nodes.has_client_programs(),
         Action => nodes.servers().is_some_and(|deployment| !deployment.actions.is_empty()),
-        Pause | Suspend | Wipe | Churn | Swarm | Reactive => true,
+        Pause | Busy | Suspend | Wipe | Churn | Swarm | Reactive => true,
     }
 }
 

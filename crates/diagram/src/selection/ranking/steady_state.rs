@@ -3,6 +3,7 @@
 //! Something *keeps repeating* if it has happened a few times since the last fault, and its next time is not
 //! overdue when the run ends. Its numbers do not count, so elections with rising terms repeat, too.
 
+use std::cmp::Reverse;
 use std::hash::Hash;
 
 use rumormill_engine::base::hash::{IndexMap, IndexSet};
@@ -13,7 +14,11 @@ use crate::selection::Absence;
 use crate::selection::events::Events;
 use crate::selection::events::contrast::FEW;
 use crate::selection::events::indices::Position;
+use crate::selection::events::texts::{Number, find_numbers};
 use crate::selection::timeline::{Event, Note};
+
+/// Maximum number of the last steps of a flow among which one is chosen.
+const MAX_COMPARED_STEPS: usize = 128;
 
 /// A kind of message on one link, with its fate.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -77,7 +82,7 @@ impl<'a> SteadyState<'a> {
     /// message that it answers.
     pub(super) fn list_round(&self, nodes: &[NodeId]) -> Vec<Position> {
         let wanted = self.flows.iter().filter(|(flow, _)| nodes.iter().all(|node| flow.ends.contains(node)));
-        let mut last_steps: Vec<_> = wanted.map(|(flow, steps)| (*flow, steps[steps.len() - 1])).collect();
+        let mut last_steps: Vec<_> = wanted.map(|(flow, steps)| (*flow, self.choose_step(steps))).collect();
         last_steps.sort_by_key(|(_, step)| *step);
 
         let mut round: IndexMap<Flow, StepId> = IndexMap::default();
@@ -98,6 +103,25 @@ impl<'a> SteadyState<'a> {
         messages.into_iter().map(|(_, message)| message).collect()
     }
 
+    /// Returns the latest step of a flow, unless an earlier one has more of the verdict's numbers. So of the
+    /// messages for several keys, that for the key which fails is shown.
+    fn choose_step(&self, steps: &[StepId]) -> StepId {
+        let named = find_numbers(&self.events.focus.sentence);
+        let text_of = |step: &StepId| self.graph.steps[*step].input.map(|input| self.events.texts.at(input));
+        let recent = &steps[steps.len().saturating_sub(MAX_COMPARED_STEPS)..];
+
+        // A counter may have a number of the verdict by chance, so only a text that recurs counts. A verdict
+        // names the key before the values, so the earlier place of the first number decides a tie.
+        let measure = |step: &&StepId| {
+            let text = text_of(step)?;
+            let count = recent.iter().filter_map(text_of).filter(|other| other.hash == text.hash).count();
+            let first = text.numbers.first().filter(|_| count > 1)?;
+            let place = named.iter().position(|number| number.value == first.value)?;
+            Some((count_common(&text.numbers, &named), Reverse(place)))
+        };
+        *recent.iter().max_by_key(measure).expect("a flow has steps")
+    }
+
     /// Goes back from a step through the repeating messages that have caused it, until a flow comes again.
     fn list_chain(&self, last: StepId) -> Vec<(Flow, StepId)> {
         let mut seen = IndexSet::default();
@@ -114,6 +138,19 @@ impl<'a> SteadyState<'a> {
         }
         chain
     }
+}
+
+/// Returns the length of the longest sequence of numbers that both lists have in this order.
+fn count_common(numbers: &[Number], others: &[Number]) -> usize {
+    let mut lengths = vec![0; others.len() + 1];
+    for number in numbers {
+        let earlier = lengths.clone();
+        for (index, other) in others.iter().enumerate() {
+            let with_pair = earlier[index] + usize::from(number.value == other.value);
+            lengths[index + 1] = with_pair.max(earlier[index + 1]).max(lengths[index]);
+        }
+    }
+    lengths[others.len()]
 }
 
 fn to_flow(events: &Events<'_>, step: &HandlerStep) -> Option<Flow> {

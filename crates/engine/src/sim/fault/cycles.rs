@@ -60,7 +60,7 @@ impl NemesisKind {
             Stall => Cycle::Stalls,
             Partition | Crash | Wipe | Pause | Flaky | Slow | Skew | Kill | Suspend | Churn | Disk
             | Swarm | PauseClients | Action | Reactive | Reset | Split | Stop | ClockStep | OneClient
-            | LongOutage | FullDisk | Lookups | NewAddress | SilentDrop | KillChild => {
+            | LongOutage | FullDisk | Lookups | NewAddress | SilentDrop | KillChild | Busy => {
                 return None;
             }
         })

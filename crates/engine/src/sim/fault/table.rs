@@ -66,7 +66,7 @@ const fn strategy(kind: NemesisKind, name: &'static str, drawn: Drawn) -> KindRo
 
 /// Seeds shuffle the kinds in this order, so new ones go last among those that are drawn alike.
 #[rustfmt::skip]
-static ROWS: [KindRow; 34] = {
+static ROWS: [KindRow; 35] = {
     use Drawn::{ByDefault, ByName, WithAll};
     use FaultClass as Class;
     use FaultGroup as Group;
@@ -112,6 +112,7 @@ static ROWS: [KindRow; 34] = {
         row(Wipe, "wipe", ByName, Group::Wipe).class(Class::Wipe).restarts(),
         row(Suspend, "suspend", ByName, Group::Pause).class(Class::Suspend).with(&[Pause]).aimed(),
         row(Churn, "churn", ByName, Group::Crash).class(Class::Crash).restarts().with(&[Crash]),
+        row(Busy, "busy", ByName, Group::Pause).class(Class::Pause),
         strategy(Swarm, "swarm", ByName),
         strategy(Reactive, "reactive", ByName),
     ]
@@ -158,8 +159,8 @@ impl KindRow {
     }
 
     /// Returns the row of the kind that draws a fault.
-    /// A fault that no kind draws borrows a row: `Join` that of a kind that keeps nodes down, and `Busy` that
-    /// of a kind that pauses. Where several kinds draw a fault, one of them stands for all.
+    /// No kind draws a `Join`, so it borrows the row of one that keeps nodes down. Where several kinds draw a
+    /// fault, one of them stands for all.
     pub fn of_fault(fault: &FaultKind) -> &'static KindRow {
         KindRow::of(match fault {
             FaultKind::Partition(_)
@@ -178,7 +179,8 @@ impl KindRow {
             FaultKind::Stall(_) => NemesisKind::Stall,
             FaultKind::Aimed(aimed) if aimed.fault == Outage::Kill => NemesisKind::KillInSync,
             FaultKind::Aimed(_) => NemesisKind::CrashInSync,
-            FaultKind::PauseClients(_) | FaultKind::Busy(_) => NemesisKind::PauseClients,
+            FaultKind::PauseClients(_) => NemesisKind::PauseClients,
+            FaultKind::Busy(_) => NemesisKind::Busy,
             FaultKind::Action(_) => NemesisKind::Action,
             FaultKind::Reset(_) => NemesisKind::Reset,
             FaultKind::Split(_) => NemesisKind::Split,

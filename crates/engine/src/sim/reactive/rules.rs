@@ -43,7 +43,7 @@ impl Effect {
                 Some(Effect::Program(kind))
             }
             Wipe | Flaky | Slow | Skew | Churn | Disk | Swarm | SlowSync | Stall | PauseClients | Action
-            | Reactive | Split | LongOutage => None,
+            | Reactive | Split | LongOutage | Busy => None,
         }
     }
 

@@ -25,8 +25,9 @@ pub(super) fn describe_violation(
     rejected: &[&Entry<Request, Response>],
     run_context: &RunContext<'_>,
 ) -> Problem {
+    let cas = run_context.fault_log.name_cas();
     if !was_ever_written(&history.ops, failing_op) {
-        let (text, rejected_write) = describe_invention(history, failing_op, rejected);
+        let (text, rejected_write) = describe_invention(history, failing_op, rejected, cas);
         return run_context.cite(Problem::new(ProblemKind::Invented, text), || {
             let citation = proof::cite(history, failing_op, &[], rejected);
             citation.with_all(rejected_write.map(|write| write.invoked))
@@ -34,7 +35,7 @@ pub(super) fn describe_violation(
     }
 
     let conflict = minimal_conflict(&history.ops, failing_op);
-    let problem = Problem::new(ProblemKind::NoOrder, describe_conflict(history, failing_op, &conflict));
+    let problem = Problem::new(ProblemKind::NoOrder, describe_conflict(history, failing_op, &conflict, cas));
     run_context.cite(problem, || proof::cite(history, failing_op, &conflict, rejected))
 }
 
@@ -45,6 +46,7 @@ fn describe_invention<'a>(
     history: &KeyHistory<'_>,
     failing_op: usize,
     rejected: &[&'a Entry<Request, Response>],
+    cas: &str,
 ) -> (String, Option<&'a Entry<Request, Response>>) {
     let entry = history.entries[failing_op];
     let action = history.ops[failing_op].action;
@@ -54,7 +56,7 @@ fn describe_invention<'a>(
         .copied()
         .rfind(|write| write.invoked < entry.completed && written_value(&write.request) == Some(observed));
 
-    let response = describe_response(history, failing_op, &format_time(entry.completed.at));
+    let response = describe_response(history, failing_op, &format_time(entry.completed.at), cas);
     let value = observed.to_short_text();
     let text = match rejected_write {
         Some(write) => {
@@ -78,18 +80,23 @@ fn written_value(request: &Request) -> Option<&Value> {
 
 /// Describes the impossible response, and the operation that directly contradicts it.
 /// If there is none, lists the whole conflict.
-fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[usize]) -> String {
+fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[usize], cas: &str) -> String {
     let others: Vec<usize> = conflict.iter().copied().filter(|op| *op != failing_op).collect();
-    match describe_direct_conflict(history, failing_op, &others) {
+    match describe_direct_conflict(history, failing_op, &others, cas) {
         Some(text) => text,
-        None => list_conflict(history, failing_op, &others),
+        None => list_conflict(history, failing_op, &others, cas),
     }
 }
 
 /// Describes the response to `failing_op` as contradicting a single earlier operation, as in a stale read.
 /// That operation is the definite one among `others` that ended last. Returns `None` unless it ended before
 /// `failing_op` began, and left a value in the register with which the response is impossible.
-fn describe_direct_conflict(history: &KeyHistory<'_>, failing_op: usize, others: &[usize]) -> Option<String> {
+fn describe_direct_conflict(
+    history: &KeyHistory<'_>,
+    failing_op: usize,
+    others: &[usize],
+    cas: &str,
+) -> Option<String> {
     let ops = &history.ops;
     let definite = others.iter().copied().filter(|op| ops[*op].certainty == Certainty::Definite);
     let last_op = definite.max_by_key(|op| ops[*op].ended)?;
@@ -104,7 +111,7 @@ fn describe_direct_conflict(history: &KeyHistory<'_>, failing_op: usize, others:
     let last_entry = history.entries[last_op];
     let failing_end = history.entries[failing_op].completed.at;
     let times = TimeFormat::telling_apart([last_entry.completed.at, failing_end]);
-    let response = describe_response(history, failing_op, &times.format(failing_end));
+    let response = describe_response(history, failing_op, &times.format(failing_end), cas);
     let node = last_entry.node;
     let time = times.format(last_entry.completed.at);
     let value = history.value(value_left).to_short_text();
@@ -119,19 +126,19 @@ fn describe_direct_conflict(history: &KeyHistory<'_>, failing_op: usize, others:
 }
 
 /// Describes the impossible response, and lists the last few of the `others` that it conflicts with.
-fn list_conflict(history: &KeyHistory<'_>, failing_op: usize, others: &[usize]) -> String {
+fn list_conflict(history: &KeyHistory<'_>, failing_op: usize, others: &[usize], cas: &str) -> String {
     let listed = &others[others.len().saturating_sub(MAX_LISTED_OPS)..];
     let times =
         TimeFormat::telling_apart(listed.iter().chain([&failing_op]).map(|op| shown_time(history, *op)));
     let failing_end = history.entries[failing_op].completed.at;
-    let response = describe_response(history, failing_op, &times.format(failing_end));
+    let response = describe_response(history, failing_op, &times.format(failing_end), cas);
     if listed.is_empty() {
         return format!("{response}, but that fits no order of the operations");
     }
 
     let mut lines = Vec::new();
     for &op in listed {
-        lines.push(describe_op(history.entries[op], &times.format(shown_time(history, op))));
+        lines.push(describe_op(history.entries[op], &times.format(shown_time(history, op)), cas));
     }
     if others.len() > listed.len() {
         lines.push(format!("and {} more", others.len() - listed.len()));
@@ -148,7 +155,7 @@ fn shown_time(history: &KeyHistory<'_>, op: usize) -> Time {
 }
 
 /// Describes what the response to an operation says about the key.
-fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String {
+fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str, cas: &str) -> String {
     let entry = history.entries[op];
     let node = entry.node;
     let key = history.key.to_short_text();
@@ -165,7 +172,7 @@ fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String 
             format!("a read of key {key} via {node} returned {} at {time}", text(value))
         }
         RegisterAction::Cas(from, to) => {
-            format!("a cas of key {key} from {} to {} via {node} succeeded at {time}", text(from), text(to))
+            format!("{cas} of key {key} from {} to {} via {node} succeeded at {time}", text(from), text(to))
         }
         RegisterAction::Differs(from) => {
             format!(
@@ -180,12 +187,12 @@ fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String 
 }
 
 /// Describes an operation and its outcome, like "a write of 3 via n0 succeeded at 1.23 s".
-fn describe_op(entry: &Entry<Request, Response>, time: &str) -> String {
+fn describe_op(entry: &Entry<Request, Response>, time: &str, cas: &str) -> String {
     let text = Value::to_short_text;
     let request = match &entry.request {
         Request::Read { .. } => "a read".to_owned(),
         Request::Write { value, .. } => format!("a write of {}", text(value)),
-        Request::Cas { from, to, .. } => format!("a cas from {} to {}", text(from), text(to)),
+        Request::Cas { from, to, .. } => format!("{cas} from {} to {}", text(from), text(to)),
     };
 
     let outcome = match (&entry.request, &entry.outcome) {

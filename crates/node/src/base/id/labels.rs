@@ -4,7 +4,7 @@
 //! finds them by a weak reference, and only while their owner lives. Files, traces and digests have ids, as
 //! `Debug` and `Serialize` write them. In every host, handlers print and parse the names of roles.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::sync::{Arc, Weak};
 
 use super::NodeId;
@@ -12,6 +12,8 @@ use super::NodeId;
 thread_local! {
     /// The labels that this thread has been asked to show, the latest last.
     static SHOWN: RefCell<Vec<Weak<Labels>>> = const { RefCell::new(Vec::new()) };
+    /// Whether a [`NamedIds`] lives on this thread.
+    static NAMES_IDS: Cell<bool> = const { Cell::new(false) };
 }
 
 #[derive(Clone, Debug, Default)]
@@ -85,6 +87,32 @@ pub fn with_shown_labels<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
 /// Returns the label that the calling thread shows for a node, if any.
 pub fn label_of(node: NodeId) -> Option<String> {
     find_shown()?.names.get(node.index()).cloned()
+}
+
+/// A guard during which `Debug` and JSON also write labels in place of ids. Only text for people needs it.
+#[must_use = "ids are named only as long as this value lives"]
+pub struct NamedIds {
+    was_naming: bool,
+}
+
+impl NamedIds {
+    pub fn begin() -> NamedIds {
+        NamedIds { was_naming: NAMES_IDS.replace(true) }
+    }
+}
+
+impl Drop for NamedIds {
+    fn drop(&mut self) {
+        NAMES_IDS.set(self.was_naming);
+    }
+}
+
+/// Returns the label that replaces an id within data, if it says more than the id.
+pub(super) fn label_in_data(node: NodeId) -> Option<String> {
+    if !NAMES_IDS.get() {
+        return None;
+    }
+    label_of(node).filter(|label| node.with_name(|name| name != label))
 }
 
 /// Returns the node that a handler on the calling thread prints with this label.

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::{fmt, io};
 
 use super::calls::{Call, CallTiming, Edit, Work};
+use super::damage::{Damage, DamageKind, WriteLog};
 use super::faults::DiskFaults;
 use super::file::SyncScope;
 use super::memory::{SharedView, View};
@@ -22,8 +23,8 @@ use crate::node::file_operation::FileOperation;
 use crate::node::program_disks::{DataLoss, SyncOutcome};
 use crate::node::roles::layout::find_files;
 use crate::node::volume::{
-    Cache as _, EXPLORED_STATES, LostFile, NameChange, PAGE, ROOT, SizeChange, SyncTarget, Tearing, Volume,
-    WHOLE_FILE,
+    Cache as _, EXPLORED_STATES, Inode, LostFile, NameChange, PAGE, ROOT, SizeChange, SyncTarget, Tearing,
+    Volume, WHOLE_FILE,
 };
 
 /// The units in bytes of which each power loss draws one. Small ones tear short records, and large ones leave
@@ -45,6 +46,9 @@ pub struct FileDisk {
     queued: VecDeque<Call>,
     unfinished_syncs: VecDeque<Call>,
     change_count: u64,
+    /// `Some` while the disk may still be damaged, which happens at most once.
+    write_log: Option<WriteLog>,
+    damage: Option<Damage>,
 }
 
 impl fmt::Debug for FileDisk {
@@ -71,6 +75,8 @@ impl FileDisk {
             queued: VecDeque::new(),
             unfinished_syncs: VecDeque::new(),
             change_count: 0,
+            write_log: None,
+            damage: None,
         }
     }
 
@@ -110,6 +116,10 @@ impl FileDisk {
 
     /// Queues the calls of the handler that has just ended.
     pub fn queue_calls(&mut self) {
+        if self.damage.is_some() {
+            self.follow_mending();
+        }
+
         let calls = &mut self.view.lock().calls;
         if calls.is_empty() {
             return;
@@ -142,6 +152,9 @@ impl FileDisk {
                     SyncScope::Data => SyncTarget::Data(ranges),
                 };
                 self.volume.begin_sync(&target).expect(IN_MEMORY);
+                if let Some(log) = &mut self.write_log {
+                    log.begin_sync(inode);
+                }
                 self.unfinished_syncs.push_back(call);
             }
             Work::Barrier => self.unfinished_syncs.push_back(call),
@@ -158,6 +171,10 @@ impl FileDisk {
 
     fn apply(&mut self, edit: &Edit, call: &Call) -> io::Result<()> {
         let volume = &mut self.volume;
+        if let Some(log) = &mut self.write_log {
+            log.note_edit(edit, &volume.cache);
+        }
+
         match *edit {
             Edit::Write { file, offset, ref bytes } => {
                 volume.write(file, &(offset..offset + bytes.len() as u64), volume.cache.size_of(file))?;
@@ -192,11 +209,16 @@ impl FileDisk {
     /// Ends the oldest sync or barrier. If it fails, returns what observers see of that.
     pub fn end_sync(&mut self) -> Option<FileOperation> {
         let call = self.unfinished_syncs.pop_front()?;
-        let Work::Sync { outcome, .. } = call.work else { return None };
+        let Work::Sync { inode, outcome, .. } = call.work else { return None };
         self.volume.end_sync(outcome);
         self.view.lock().finished_syncs += 1;
         match outcome {
-            SyncOutcome::Durable => None,
+            SyncOutcome::Durable => {
+                if let Some(log) = &mut self.write_log {
+                    log.end_sync(inode);
+                }
+                None
+            }
             SyncOutcome::Failed => {
                 Some(FileOperation { error: Some("EIO".to_owned()), ..call.to_operation()? })
             }
@@ -245,11 +267,67 @@ impl FileDisk {
             }
         }
 
+        self.begin_view(unread_losses);
+        text
+    }
+
+    /// Creates the view of the next incarnation.
+    fn begin_view(&mut self, unread_losses: BTreeSet<String>) {
         let mut view = self.to_view();
         view.has_disk = true;
         view.unread_losses = unread_losses;
+        view.damage = self.damage.clone().filter(|damage| damage.is_in(&self.volume.cache));
         self.view = view.into_shared();
+    }
+
+    /// Begins to keep the writes that damage can hit, unless the disk has had its damage.
+    pub fn expect_damage(&mut self) {
+        if self.damage.is_none() {
+            self.write_log.get_or_insert_default();
+        }
+    }
+
+    /// Draws damage for a disk that has just lost power, if it can have any.
+    pub fn draw_damage(&self, kind: DamageKind, stream: &mut Stream) -> Option<Damage> {
+        self.write_log.as_ref()?.draw_damage(kind, &self.volume.cache, stream)
+    }
+
+    /// Applies that damage, and returns it in words that follow "n1 loses".
+    pub fn apply_damage(&mut self, damage: Damage) -> String {
+        self.overwrite(damage.file, damage.offset, damage.bad.clone());
+        let mut unread_losses = std::mem::take(&mut self.view.lock().unread_losses);
+        unread_losses.insert(damage.path.to_string());
+
+        let text = damage.describe();
+        self.write_log = None;
+        self.damage = Some(damage);
+        self.begin_view(unread_losses);
         text
+    }
+
+    /// Restores the damaged bytes of a node that is down, and returns a line that says so.
+    pub fn mend_damage(&mut self) -> Option<String> {
+        let text = self.view.lock().mend_damage();
+        self.follow_mending();
+        text
+    }
+
+    /// Writes to the volume what the view has mended.
+    fn follow_mending(&mut self) {
+        let mended = self.view.lock().mended.take();
+        if let Some(Damage { file, offset, good, .. }) = mended {
+            self.overwrite(file, offset, good);
+        }
+    }
+
+    /// Replaces durable bytes of a file.
+    fn overwrite(&mut self, file: Inode, offset: u64, bytes: Vec<u8>) {
+        let volume = &mut self.volume;
+        let range = offset..offset + bytes.len() as u64;
+        volume.write(file, &range, volume.cache.size_of(file)).expect(IN_MEMORY);
+        volume.cache.apply(&Edit::Write { file, offset, bytes });
+        volume.begin_sync(&SyncTarget::Data(vec![(file, range)])).expect(IN_MEMORY);
+        volume.end_sync(SyncOutcome::Durable);
     }
 
     /// Returns what a loss means for the volume, and makes durable what it is certain to keep.

@@ -100,7 +100,20 @@ pub fn may_stop() -> bool {
 
 /// Keeps the errors that the process has had from excusing its next panic.
 pub fn forbid_stop() {
-    with_view(|view| view.has_met_fault = false);
+    with_view(|view| {
+        view.has_met_fault = false;
+        view.damage = None;
+    });
+}
+
+/// Returns whether the files of the process still have the damage with which it began.
+pub fn has_damage() -> bool {
+    with_view(|view| view.has_damage()).unwrap_or(false)
+}
+
+/// Restores the damaged bytes before the next process begins, and returns a line that says so.
+pub fn mend_damage() -> Option<String> {
+    with_view(View::mend_damage)?
 }
 
 /// The files as a process has left them. Its threads and destructors work on this copy later, so they

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
 use super::calls::{Call, CallTiming, Edit, Finding, Work};
+use super::damage::Damage;
 use super::faults::{DiskFaults, Errno};
 use super::file::LockKind;
 use super::listing::Kind;
@@ -52,6 +53,10 @@ pub(super) struct View {
     pub(super) faults: DiskFaults,
     /// Whether a fault has made a call fail.
     pub(super) has_met_fault: bool,
+    /// The damage that the files had when this view began, until it is mended.
+    pub(super) damage: Option<Damage>,
+    /// The damage that this view has mended, and its disk has not.
+    pub(super) mended: Option<Damage>,
     pub(super) is_over_limit: bool,
 
     /// The timing of a sync that does not ask for the background itself.
@@ -101,6 +106,8 @@ impl View {
             unread_losses: BTreeSet::new(),
             faults: DiskFaults::default(),
             has_met_fault: false,
+            damage: None,
+            mended: None,
             is_over_limit: false,
             sync_timing: CallTiming::BlockingSync,
             begun_syncs: 0,
@@ -182,7 +189,24 @@ impl View {
     }
 
     pub(super) fn excuses_panic(&self) -> bool {
-        self.has_met_fault && !self.is_over_limit
+        (self.has_met_fault || self.has_damage()) && !self.is_over_limit
+    }
+
+    /// Returns whether its files still have the bad bytes with which it began.
+    pub(super) fn has_damage(&self) -> bool {
+        self.damage.as_ref().is_some_and(|damage| damage.is_in(&self.tree))
+    }
+
+    /// Restores the damaged bytes, as an operator would from a backup, unless the node has replaced them.
+    /// Returns a line that says so.
+    pub(super) fn mend_damage(&mut self) -> Option<String> {
+        let damage = self.damage.take().filter(|damage| damage.is_in(&self.tree))?;
+        self.tree.apply(&Edit::Write {
+            file: damage.file,
+            offset: damage.offset,
+            bytes: damage.good.clone(),
+        });
+        Some(format!("gets the damaged bytes of {} back from an operator", self.mended.insert(damage).path))
     }
 
     /// A folder that has a name is also linked by its `.`, and by the `..` of each folder in it.

@@ -2,7 +2,7 @@
 //! They are functions, because users could call any public method of [`Invariants`].
 
 use super::history::StateLoss;
-use super::{ChangedNodes, ClusterState, HostedNodes, Invariants, View, Violation};
+use super::{ChangedNodes, ClusterState, Holds, HostedNodes, Invariants, View, Violation};
 use crate::base::id::NodeId;
 
 /// Returns the view that invariants have of a cluster.
@@ -32,4 +32,20 @@ pub fn note_outage<N>(invariants: &mut Invariants<N>, id: NodeId, loss: StateLos
 /// Returns the name of the invariant whose check has not returned.
 pub fn find_unfinished_invariant<N>(invariants: &Invariants<N>) -> Option<&'static str> {
     invariants.unfinished
+}
+
+/// Returns the invariants of both lists.
+pub fn join_invariants<N>(mut first: Invariants<N>, second: Invariants<N>) -> Invariants<N> {
+    first.list.extend(second.list);
+    first
+}
+
+/// Returns the names of the invariants that never compare one version of an upgrade with the other.
+pub fn list_unshared<N>(invariants: &Invariants<N>) -> &[&'static str] {
+    &invariants.unshared
+}
+
+/// Returns what a condition has returned. An error says why it does not hold, and may be empty.
+pub fn to_result(holds: impl Holds) -> Result<(), String> {
+    holds.into_result()
 }

@@ -2,11 +2,13 @@
 //!
 //! Each looks only at the node whose handler has run, so its cost does not grow with the cluster.
 
+use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
+use crate::base::id::labels::NamedIds;
 use crate::base::rounded::format_time;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
@@ -53,6 +55,50 @@ pub(super) trait History<N> {
 
     /// Forgets what a node that goes down need not keep.
     fn note_outage(&mut self, id: NodeId, loss: StateLoss);
+
+    /// Returns whether it looks at this node.
+    fn applies_to(&self, _: &N) -> bool {
+        true
+    }
+
+    /// Returns all that it remembers.
+    fn memory(&mut self) -> &mut dyn Any;
+
+    /// Exchanges its memory with another of the same type.
+    fn swap_memory(&mut self, other: &mut dyn Any);
+}
+
+fn swap_with<T: 'static>(memory: &mut T, other: &mut dyn Any) {
+    std::mem::swap(memory, other.downcast_mut().expect("only memories of one type are shared"));
+}
+
+/// The histories of two versions of a node, which have one memory.
+pub(super) struct SharedHistory<N> {
+    /// The one that has the memory now.
+    pub(super) holder: Box<dyn History<N>>,
+    pub(super) other: Box<dyn History<N>>,
+}
+
+impl<N> History<N> for SharedHistory<N> {
+    fn observe(&mut self, node: &N, now: Observation) -> Result<(), String> {
+        if self.other.applies_to(node) {
+            self.holder.swap_memory(self.other.memory());
+            std::mem::swap(&mut self.holder, &mut self.other);
+        }
+        self.holder.observe(node, now)
+    }
+
+    fn note_outage(&mut self, id: NodeId, loss: StateLoss) {
+        self.holder.note_outage(id, loss);
+    }
+
+    fn memory(&mut self) -> &mut dyn Any {
+        self.holder.memory()
+    }
+
+    fn swap_memory(&mut self, other: &mut dyn Any) {
+        self.holder.swap_memory(other);
+    }
 }
 
 /// The history of the nodes of the role `R`, in a cluster of `N`.
@@ -71,6 +117,18 @@ impl<N, R> History<N> for RoleHistory<N, R> {
 
     fn note_outage(&mut self, id: NodeId, loss: StateLoss) {
         self.history.note_outage(id, loss);
+    }
+
+    fn applies_to(&self, node: &N) -> bool {
+        (self.as_role)(node).is_some_and(|role| self.history.applies_to(role))
+    }
+
+    fn memory(&mut self) -> &mut dyn Any {
+        self.history.memory()
+    }
+
+    fn swap_memory(&mut self, other: &mut dyn Any) {
+        self.history.swap_memory(other);
     }
 }
 
@@ -110,7 +168,7 @@ impl<V, F, O> Monotonic<V, F, O> {
     }
 }
 
-impl<N, V: Debug, F: Fn(&N) -> V, O: Fn(&V, &V) -> bool> History<N> for Monotonic<V, F, O> {
+impl<N, V: Debug + 'static, F: Fn(&N) -> V, O: Fn(&V, &V) -> bool> History<N> for Monotonic<V, F, O> {
     fn observe(&mut self, node: &N, now: Observation) -> Result<(), String> {
         let id = now.id;
         if self.nodes.len() <= id.index() {
@@ -148,11 +206,23 @@ impl<N, V: Debug, F: Fn(&N) -> V, O: Fn(&V, &V) -> bool> History<N> for Monotoni
             StateLoss::Everything => past.before_restarts.clear(),
         }
     }
+
+    fn memory(&mut self) -> &mut dyn Any {
+        &mut self.nodes
+    }
+
+    fn swap_memory(&mut self, other: &mut dyn Any) {
+        swap_with(&mut self.nodes, other);
+    }
 }
 
 /// Keys whose values are the same on all nodes and at all times.
 pub(super) struct Agreement<K, V, F> {
     list_facts: F,
+    known: KnownFacts<K, V>,
+}
+
+struct KnownFacts<K, V> {
     facts: IndexMap<K, Fact<V>>,
     /// For each node, the number of the last handler whose facts could have left it.
     exposed_handlers: IndexMap<NodeId, u64>,
@@ -168,23 +238,24 @@ struct Fact<V> {
 
 impl<K, V, F> Agreement<K, V, F> {
     pub(super) fn new(list_facts: F) -> Self {
-        Agreement { list_facts, facts: IndexMap::default(), exposed_handlers: IndexMap::default() }
+        let known = KnownFacts { facts: IndexMap::default(), exposed_handlers: IndexMap::default() };
+        Agreement { list_facts, known }
     }
 }
 
 impl<N, K, V, I, F> History<N> for Agreement<K, V, F>
 where
-    K: Debug + Eq + Hash,
-    V: Debug + PartialEq,
+    K: Debug + Eq + Hash + 'static,
+    V: Debug + PartialEq + 'static,
     I: IntoIterator<Item = (K, V)>,
     F: Fn(NodeId, &N) -> I,
 {
     fn observe(&mut self, node: &N, now: Observation) -> Result<(), String> {
-        let exposed_handler = self.exposed_handlers.entry(now.id).or_default();
+        let exposed_handler = self.known.exposed_handlers.entry(now.id).or_default();
         *exposed_handler = now.exposure.exposed_handler.max(*exposed_handler);
 
         for (key, value) in (self.list_facts)(now.id, node) {
-            let known = self.facts.get_mut(&key);
+            let known = self.known.facts.get_mut(&key);
             if let Some(fact) = &known
                 && fact.value != value
             {
@@ -196,9 +267,11 @@ where
 
             let fact = match known {
                 Some(fact) => fact,
-                None => {
-                    self.facts.entry(key).or_insert(Fact { value, source: now, holders: IndexMap::default() })
-                }
+                None => self.known.facts.entry(key).or_insert(Fact {
+                    value,
+                    source: now,
+                    holders: IndexMap::default(),
+                }),
             };
             fact.holders.entry(now.id).or_insert(now.exposure.handler);
         }
@@ -207,19 +280,28 @@ where
 
     /// Forgets the facts that cannot have left the node. Those on its disk are observed again at its start.
     fn note_outage(&mut self, id: NodeId, loss: StateLoss) {
-        let Some(&exposed_handler) = self.exposed_handlers.get(&id) else { return };
-        for fact in self.facts.values_mut() {
+        let Some(&exposed_handler) = self.known.exposed_handlers.get(&id) else { return };
+        for fact in self.known.facts.values_mut() {
             let is_private = fact.holders.get(&id).is_some_and(|handler| *handler > exposed_handler);
             if is_private || loss == StateLoss::Everything {
                 fact.holders.swap_remove(&id);
             }
         }
-        self.facts.retain(|_, fact| !fact.holders.is_empty());
+        self.known.facts.retain(|_, fact| !fact.holders.is_empty());
+    }
+
+    fn memory(&mut self) -> &mut dyn Any {
+        &mut self.known
+    }
+
+    fn swap_memory(&mut self, other: &mut dyn Any) {
+        swap_with(&mut self.known, other);
     }
 }
 
 /// Formats two values. If one is long, both are cut to the part around their first difference.
 pub fn format_difference(old: &dyn Debug, new: &dyn Debug) -> [String; 2] {
+    let _names = NamedIds::begin();
     let texts = [format!("{old:?}"), format!("{new:?}")];
     if texts.iter().all(|text| text.chars().count() <= MAX_VALUE_CHARS) {
         return texts;

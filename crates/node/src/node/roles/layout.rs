@@ -25,7 +25,8 @@ pub(super) struct RoleIds {
     files: Files,
     /// The range of the last role has no end.
     ids: Range<u32>,
-    disk: DiskPath,
+    /// One for each version of an upgrade, and none for a host or a client.
+    disks: Vec<DiskPath>,
     kind: RoleKind,
     /// `None` if any fault may hit its nodes.
     faults: Option<HostFaults>,
@@ -56,9 +57,15 @@ pub struct HostFaults {
     pub files: Files,
     /// Whether it may lose its disk.
     pub wipe: bool,
-    /// Whether it may do so although another host has lost its own, which could destroy all copies of a
+    /// Whether a power loss may flip a bit of a synced file, or zero a block.
+    pub damage: bool,
+    /// Whether it may undo a synced write.
+    pub lost_write: bool,
+    /// The most nodes of a run that lose their disks or have damage. More could destroy all copies of a
     /// value.
-    pub further_wipe: bool,
+    pub max_harmed_count: u32,
+    /// Whether it may be slow to handle its inputs.
+    pub busy: bool,
     /// Whether its clocks may have an offset and another rate.
     pub skew: bool,
     /// The lowest rate that a skew can give its clocks.
@@ -75,18 +82,24 @@ pub struct HostFaults {
     pub others: bool,
 }
 
+impl HostFaults {
+    /// Returns whether a power loss may change what it has synced.
+    pub fn allows_damage(&self) -> bool {
+        self.damage || self.lost_write
+    }
+}
+
 /// Returns a layout with one role for each host, so that the shrinker removes none of them.
 pub fn to_host_layout(hosts: impl Iterator<Item = (&'static str, HostFaults)>) -> RoleLayout {
     let mut roles = Vec::new();
     for (id, (name, faults)) in (0..).zip(hosts) {
-        let disk = DiskPath { role: TypeId::of::<()>(), steps: Vec::new() };
         roles.push(RoleIds {
             name,
             has_clients: true,
             has_disk: true,
             files: faults.files,
             ids: id..id + 1,
-            disk,
+            disks: Vec::new(),
             kind: RoleKind::Host,
             faults: Some(faults),
         });
@@ -102,7 +115,7 @@ pub fn to_test_layout<N: Node>(config: &N::Config, count: u32, faults: HostFault
         has_disk: size_of::<N::Durable>() > 0 || N::FILES != Files::NONE,
         files: N::FILES,
         ids: 0..u32::MAX,
-        disk: DiskPath { role: TypeId::of::<N>(), steps: Vec::new() },
+        disks: vec![DiskPath { role: TypeId::of::<N>(), steps: Vec::new() }],
         kind: RoleKind::Plain,
         faults: None,
     };
@@ -115,9 +128,9 @@ pub fn to_test_layout<N: Node>(config: &N::Config, count: u32, faults: HostFault
     layout
 }
 
-/// Returns whether a type is the durable state of [`Roles`](super::Roles).
+/// Returns whether a type is the durable state of [`Roles`](super::Roles), or that of their upgrade.
 pub fn is_disk_of_roles<D>() -> bool {
-    std::any::type_name::<D>().starts_with("rumormill_node::node::roles::disk::RoleDisks<")
+    std::any::type_name::<D>().contains("rumormill_node::node::roles::disk::RoleDisks<")
 }
 
 /// Returns the faults that may hit a node, or `None` if all may.
@@ -126,7 +139,7 @@ pub fn find_host_faults(layout: &RoleLayout, node: NodeId) -> Option<HostFaults>
 }
 
 /// A function from the durable state of a list of roles to that of its first role, or of the others.
-pub(super) type ToPart = fn(&dyn Any) -> Option<&dyn Any>;
+pub(crate) type ToPart = fn(&dyn Any) -> Option<&dyn Any>;
 
 /// The way from the durable state of all roles to that of one.
 #[derive(Clone, Debug)]
@@ -155,7 +168,7 @@ impl RoleIds {
             has_disk,
             files: R::FILES,
             ids,
-            disk,
+            disks: vec![disk],
             kind: RoleKind::Named,
             faults: None,
         }
@@ -163,7 +176,13 @@ impl RoleIds {
 
     /// Records that the durable state of this role is within a part of a larger one.
     pub(super) fn nest_disk(&mut self, to_part: ToPart) {
-        self.disk.steps.push(to_part);
+        for disk in &mut self.disks {
+            disk.steps.push(to_part);
+        }
+    }
+
+    fn find_disk(&self, role: TypeId) -> Option<&DiskPath> {
+        self.disks.iter().find(|disk| disk.role == role)
     }
 
     fn nodes(&self, id_count: u32) -> impl Iterator<Item = NodeId> {
@@ -188,7 +207,7 @@ impl RoleIds {
 /// Returns the members that have the role `R`, or `None` if that is not a role of `N`.
 pub fn list_nodes_of_role<N: Node, R: Role>(config: &N::Config, members: &Members) -> Option<Vec<NodeId>> {
     let RoleLayout(roles) = N::LIST_ROLES?(config);
-    let role = roles.iter().find(|role| role.disk.role == TypeId::of::<R>())?;
+    let role = roles.iter().find(|role| role.find_disk(TypeId::of::<R>()).is_some())?;
     Some(role.nodes(members.id_count()).filter(|id| members.contains(*id)).collect())
 }
 
@@ -222,7 +241,7 @@ pub fn find_role_disk<'a>(
     role: TypeId,
     disks: &'a dyn Any,
 ) -> Option<&'a dyn Any> {
-    let path = &layout.0.iter().find(|own| own.ids.contains(&node.0) && own.disk.role == role)?.disk;
+    let path = layout.0.iter().find(|own| own.ids.contains(&node.0))?.find_disk(role)?;
     path.steps.iter().rev().try_fold(disks, |whole, to_part| to_part(whole))
 }
 
@@ -230,6 +249,50 @@ impl RoleLayout {
     /// Returns the roles of a protocol, or `None` if all its nodes are alike.
     pub fn of<N: Node>(config: &N::Config) -> Option<RoleLayout> {
         N::LIST_ROLES.map(|list| list(config))
+    }
+
+    /// Returns the same roles, whose durable state is within a part of a larger one.
+    pub(crate) fn nest_disks(mut self, to_part: ToPart) -> RoleLayout {
+        for role in &mut self.0 {
+            role.nest_disk(to_part);
+        }
+        self
+    }
+
+    /// Returns the roles of nodes that may have either of two versions.
+    ///
+    /// # Panics
+    /// If a node would change its role with its version.
+    pub(crate) fn with_other_version(mut self, other: RoleLayout) -> RoleLayout {
+        let to_shape = |role: &RoleIds| (role.name, role.ids.clone());
+        assert!(
+            self.0.iter().map(to_shape).eq(other.0.iter().map(to_shape)),
+            "the two versions have other roles; give them the same names, in the same order and numbers"
+        );
+
+        for (role, other) in self.0.iter_mut().zip(other.0) {
+            role.has_clients |= other.has_clients;
+            role.has_disk |= other.has_disk;
+            role.files = role.files.or(other.files);
+            role.disks.extend(other.disks);
+        }
+        self
+    }
+
+    pub(crate) fn has_role(&self, role: TypeId) -> bool {
+        self.0.iter().any(|own| own.find_disk(role).is_some())
+    }
+
+    /// Iterates over the names of the roles.
+    pub fn list_names(&self) -> impl Iterator<Item = &'static str> {
+        self.0.iter().map(|role| role.name)
+    }
+
+    /// Sets the faults that may hit the nodes of the role with this name.
+    pub fn set_faults(&mut self, name: &str, faults: HostFaults) {
+        for role in self.0.iter_mut().filter(|role| role.name == name) {
+            role.faults = Some(faults);
+        }
     }
 
     /// Lets the roles without clients get requests, too. A test with steps sends each node its final request.
@@ -248,7 +311,7 @@ impl RoleLayout {
             has_disk: false,
             files: Files::NONE,
             ids: first_id..first_id + count,
-            disk: DiskPath { role: TypeId::of::<()>(), steps: Vec::new() },
+            disks: Vec::new(),
             kind: RoleKind::Clients,
             faults: Some(faults),
         });

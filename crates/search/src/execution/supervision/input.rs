@@ -115,7 +115,7 @@ impl Drawing {
 struct InputFinder {
     call: HandlerCall,
     events: u64,
-    /// The requests to the node, by the index of their operation.
+    /// The requests to the node that have no response yet, by the index of their operation.
     requests: BTreeMap<usize, String>,
     drawing: Option<Drawing>,
     sender: Sender<Finding>,
@@ -143,7 +143,7 @@ impl InputFinder {
             }
             _ => return None,
         };
-        if node == self.call.node { Some(text) } else { None }
+        (node == self.call.node).then_some(text)
     }
 }
 
@@ -174,6 +174,9 @@ impl Observer for InputFinder {
             && node == self.call.node
         {
             self.requests.insert(operation, describe_payload(request, MAX_CHARS));
+        }
+        if let TraceEvent::Response(operation, ..) = *event {
+            self.requests.remove(&operation);
         }
 
         // The call is identified by the number of events up to it, or else by its time and its input.

@@ -86,6 +86,10 @@ impl StuckCallReporter for NodeRun {
         };
 
         let input = input.as_deref().unwrap_or(call.input.describe());
+        let input = &match stuck.find_step() {
+            Some(step) => format!("the step `{step}`, after {input}"),
+            None => input.to_owned(),
+        };
         let message = describe_after_panic(symptom, &panics, call, input);
         let handler = StuckHandler {
             title,

@@ -13,7 +13,7 @@ use rumormill_engine::workload::{Evidence, Problem, Verdict};
 use super::{Backlog, DEFAULT_PATIENCE, Limit, Retries, describe_delay, find_chosen_settle, is_only_late};
 use crate::execution::run_to_end::to_problem;
 use crate::judging::Summary;
-use crate::judging::late_power_loss::LatePowerLoss;
+use crate::judging::late_restarts::LateRestarts;
 use crate::judging::pipeline::{Entries, SettledCluster};
 use crate::judging::recovery::{PastFaults, Recovery};
 use crate::judging::warnings::{WarningKind, add_warnings};
@@ -166,9 +166,10 @@ impl Wait<'_> {
         }
     }
 
-    /// Cuts the power, and judges the run again with the same patience. Returns a failed check if it fails.
-    pub(crate) fn judge_power_loss(&mut self, loss: &LatePowerLoss) -> Recovery {
-        let settled = match self.cluster.lose_power(loss) {
+    /// Makes the restarts, and judges the run again with the same patience. Returns a failed check if it
+    /// fails.
+    pub(crate) fn judge_late_restarts(&mut self, restarts: &LateRestarts) -> Recovery {
+        let settled = match self.cluster.restart_late(restarts) {
             Ok(settled) => settled,
             Err(WaitError::Failed(recovery)) => return *recovery,
             Err(WaitError::OutOfEvents) => return Recovery::default(),

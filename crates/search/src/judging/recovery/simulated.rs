@@ -10,6 +10,7 @@ use rumormill_engine::sim::outcomes::LateAnswers;
 use rumormill_engine::sim::{Digest, Programs, RunOutcome, Sim};
 use rumormill_engine::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 use rumormill_harness::panics::catch_node_panic;
+use rumormill_node::node::upgrade::rollout::find_rollout;
 
 use super::{ClusterAction, EndedCluster, Question, Recovery};
 use crate::execution::panics::RunEnd;
@@ -94,15 +95,32 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>, P: Programs<N>> EndedSi
     }
 
     /// Waits for the end of the faults, and makes all operations so far a part of the load.
-    /// Then these nodes lose power and start again, and the cluster settles.
-    pub(crate) fn interrupt_power(&mut self, victims: &[NodeId], settle: Span) -> Option<()> {
+    /// Then some nodes lose power together, and others are upgraded one by one. The cluster settles each
+    /// time.
+    pub(crate) fn restart_late(
+        &mut self,
+        power_losses: &[NodeId],
+        upgrades: &[NodeId],
+        settle: Span,
+    ) -> Option<()> {
         self.await_nodes()?;
         self.sim.extend_load();
-        self.advance_after(self.now() + settle, &mut |sim| {
-            for victim in victims {
-                sim.interrupt_power(*victim);
-            }
-        })
+        if let Some(rollout) = find_rollout::<N>(self.sim.config()) {
+            rollout.begin_finishing();
+        }
+
+        if !power_losses.is_empty() {
+            self.advance_after(self.now() + settle, &mut |sim| {
+                for node in power_losses {
+                    sim.interrupt_power(*node);
+                }
+            })?;
+        }
+        for node in upgrades.iter().filter(|node| !power_losses.contains(node)) {
+            self.sim.extend_load();
+            self.advance_after(self.now() + settle, &mut |sim| sim.restart_process(*node))?;
+        }
+        Some(())
     }
 
     /// Runs on until the exchanges of messages that are under way have ended, or have proved endless, which

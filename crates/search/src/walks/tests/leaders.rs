@@ -47,3 +47,52 @@ fn a_last_failover_outlasts_the_interval_and_has_clients_on_both_sides() {
     // A walk that has skipped the first requests may have none left by then.
     assert!(served_count >= 2, "{served_count}");
 }
+
+/// Serves only while it has heard from each peer within the last second.
+struct Dependant(std::collections::BTreeMap<NodeId, Time>);
+
+impl Node for Dependant {
+    type Workload = Echo;
+    type Config = ();
+    type Message = super::Message;
+    type Timer = ();
+    type Durable = ();
+
+    fn start((): &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
+        ctx.set_timer((), Span::ZERO);
+        Dependant(ctx.peers().map(|peer| (peer, ctx.now())).collect())
+    }
+
+    fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        if self.0.values().all(|heard| ctx.now().since(*heard) < Span::from_secs(1)) {
+            ctx.reply(call, Response::EchoOk { echo });
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, _: super::Message, ctx: &mut Context<'_, Self>) {
+        self.0.insert(from, ctx.now());
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        ctx.send_to_peers(usize::MAX, None, super::Message::Pong);
+        ctx.set_timer((), Span::from_millis(300));
+    }
+}
+
+#[test]
+fn a_walk_loses_its_last_node_for_good_if_that_is_tolerated() {
+    let search = |tolerates: u32| {
+        let file = json!({
+            "name": "x", "nodes": 3, "tolerates": tolerates, "protocol": { "x": {} }, "settle": "2s",
+            "workload": { "echo": { "rate": 10.0, "time_limit": "4s" } },
+            "nemesis": { "kinds": ["partition", "pause"], "interval": "500ms" }
+        });
+        let scenario = read(of::<Dependant>(), "x", &file.to_string()).unwrap();
+        Walks::new(&scenario, OpenSettings::default(), 0).unwrap().search(of::<Dependant>()).unwrap()
+    };
+
+    assert!(search(0).summary.is_none());
+    let chosen = search(1);
+    assert_eq!(chosen.summary.unwrap().verdict, Verdict::Fail);
+    assert_eq!(chosen.scenario.list_gone_nodes().len(), 1);
+}

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use rumormill_node::node::adapters::DetachedContext;
+use rumormill_node::node::upgrade::rollout::Rollout;
 use rumormill_node::time::{Span, Time};
 use rumormill_node::{Context, Node, NodeId};
 
@@ -24,24 +25,24 @@ use crate::process::{Activity, Process, StepEffect, Targets};
 use crate::step::Attempt;
 
 /// A client with its tasks.
-pub(super) struct RunningClient<N: Node> {
-    pub(super) process: Rc<ClientProcess<N>>,
+pub(in crate::nodes) struct RunningClient<N: Node> {
+    pub(in crate::nodes) process: Rc<ClientProcess<N>>,
     /// It is not in the process, because its tasks own the process, which would be a cycle.
-    pub(super) executor: Rc<Executor>,
+    pub(in crate::nodes) executor: Rc<Executor>,
     /// When [`Timer::Wake`] fires, on the monotonic clock.
     pub(super) deadline: Option<Time>,
 }
 
-pub(super) struct ClientProcess<N: Node> {
+pub(in crate::nodes) struct ClientProcess<N: Node> {
     run: Rc<Run<N>>,
     me: NodeId,
     activity: Activity,
     state: Lock<Option<State>>,
-    effects: RefCell<Vec<StepEffect>>,
+    pub(in crate::nodes) effects: RefCell<Vec<StepEffect>>,
 }
 
 impl<N: Node> RunningClient<N> {
-    pub(super) fn new(run: Rc<Run<N>>, me: NodeId) -> RunningClient<N> {
+    pub(in crate::nodes) fn new(run: Rc<Run<N>>, me: NodeId) -> RunningClient<N> {
         let activity = Activity::default();
         let process =
             ClientProcess { run, me, activity, state: Lock::default(), effects: RefCell::default() };
@@ -159,6 +160,14 @@ impl<N: Node> Process for ClientProcess<N> {
             progress.causes.borrow().faulted_at()
         };
         SeenCauses { faulted_at, ..SeenCauses::default() }
+    }
+
+    fn rollout(&self) -> Option<&Rollout> {
+        self.run.rollout()
+    }
+
+    fn count_waiting(&self) -> u64 {
+        self.run.sim.mailbox.unanswered_count.get()
     }
 
     fn begin_step(&self, attempt: Attempt) {

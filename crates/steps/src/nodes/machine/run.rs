@@ -10,6 +10,7 @@ use rumormill_node::base::topology::{Adjacency, Topology};
 use rumormill_node::node::ambient::AmbientKind;
 use rumormill_node::node::hosted::Surroundings;
 use rumormill_node::node::roles::layout::RoleLayout;
+use rumormill_node::node::upgrade::rollout::{Rollout, find_rollout};
 use rumormill_node::{Members, Node, NodeId};
 
 use crate::error::to_error;
@@ -23,8 +24,8 @@ use crate::process::progress::{Duty, Progress};
 
 pub(in crate::nodes) struct Run<N: Node> {
     pub(super) session: Arc<NodeSession>,
-    pub(super) sim: Sim<N>,
-    pub(super) progress: Progress,
+    pub(in crate::nodes) sim: Sim<N>,
+    pub(in crate::nodes) progress: Progress,
     /// Whether the network is that of a scenario file, which may lose or delay a message at any time.
     pub(super) has_unreliable_network: bool,
     is_uncounted: bool,
@@ -47,7 +48,11 @@ pub(in crate::nodes) struct Run<N: Node> {
 
 impl<N: Node> Run<N> {
     /// Begins a run with these members, which include the clients.
-    pub(super) fn new(tested: &TestedNodes<N>, settings: &RunSettings, members: &Members) -> Run<N> {
+    pub(in crate::nodes) fn new(
+        tested: &TestedNodes<N>,
+        settings: &RunSettings,
+        members: &Members,
+    ) -> Run<N> {
         let session = Arc::clone(&tested.session);
         let sim = tested.to_sim(settings);
         let node_count = sim.node_count().min(members.id_count());
@@ -60,13 +65,14 @@ impl<N: Node> Run<N> {
         sim.mailbox.servers.replace(Members::all(node_count).without(&inner_nodes).iter().collect());
         sim.mailbox.absent.replace(absent);
 
-        let duties = list_duties(&sim, members, &nodes);
+        let mut progress = Progress::new(list_duties(&sim, members, &nodes));
+        progress.has_steady_load = settings.has_steady_load;
         Run {
             has_unreliable_network: session.file.has_key("network") && !settings.is_calm,
             is_uncounted: settings.is_uncounted,
             session,
             sim,
-            progress: Progress::new(duties),
+            progress,
             adjacency: Adjacency::new(Topology::Total, &nodes),
             clients: members.iter().filter(|id| !nodes.contains(*id)).collect(),
             nodes,
@@ -80,6 +86,10 @@ impl<N: Node> Run<N> {
 
     pub(super) fn surroundings(&self) -> Surroundings<'_, N> {
         Surroundings { config: self.sim.config(), members: &self.nodes, adjacency: &self.adjacency }
+    }
+
+    pub(super) fn rollout(&self) -> Option<&Rollout> {
+        find_rollout::<N>(self.sim.config())
     }
 
     pub(super) fn note_busy_node(&self) {
@@ -132,7 +142,9 @@ impl<N: Node> Run<N> {
         }
 
         let values = self.values.borrow();
-        let Some(Divergence { node, text, place }) = values.find_divergence(&self.sim.convergences) else {
+        let is_excused = self.rollout().is_some_and(Rollout::excuses_missing_data);
+        let divergence = values.find_divergence(&self.sim.convergences).filter(|_| !is_excused);
+        let Some(Divergence { node, text, place }) = divergence else {
             for id in self.nodes.iter() {
                 self.progress.duties[id.index()].set(Duty::Nothing);
             }

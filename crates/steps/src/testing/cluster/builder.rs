@@ -8,8 +8,8 @@ use rumormill_engine::base::distribution::Distribution;
 use rumormill_engine::base::ratio::Chance;
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::base::topology::Topology;
-use rumormill_engine::node::Node;
 use rumormill_engine::node::log::LogQueue;
+use rumormill_engine::node::{Invariants, Node};
 use rumormill_engine::scenario::document::{Document, Raw};
 use rumormill_engine::scenario::groups::NodeGroup;
 use rumormill_engine::scenario::variation::to_rare_path_switch;
@@ -31,7 +31,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::journal::Journal;
-use super::{Cluster, Simulation, or_panic};
+use super::{Cluster, RunClients, Simulation, or_panic};
 use crate::testing::durable::assert_durable;
 
 /// What errors have in place of a position in a file.
@@ -249,6 +249,21 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If a setting is invalid, or if the new nodes break an invariant. The message names it.
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
+        self.start_with(None)
+    }
+
+    /// Starts the nodes of a script, with the invariants and the clients of its test.
+    #[track_caller]
+    pub(crate) fn start_with_clients(self, invariants: Invariants<N>, clients: RunClients<N>) -> Cluster<N> {
+        let mut cluster = self.start_with(Some(invariants));
+        cluster.clients = Some(clients);
+        cluster.script_senders.get_or_insert_default();
+        cluster
+    }
+
+    /// Starts the nodes with these invariants, or else with those of their source.
+    #[track_caller]
+    fn start_with(self, invariants: Option<Invariants<N>>) -> Cluster<N> {
         let subject = self.subject;
         let validated = or_panic(check(&subject, NAME_IN_ERRORS, &self.scenario));
         let missing_durable = assert_durable(&subject, &validated);
@@ -269,7 +284,9 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         }
 
         sim.report_handlers_to(supervision.status());
-        sim.attach_invariants(N::invariants());
+        sim.attach_invariants(
+            invariants.unwrap_or_else(|| subject.source().begin_run(&scenario, &mut setup.clone())),
+        );
         sim.start_nodes();
 
         let cluster = Cluster {
@@ -282,7 +299,10 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             active_faults: Vec::new(),
             fates: None,
             triggers: Vec::new(),
+            clients: None,
+            clients_due: None,
             run_failed: Cell::new(false),
+            script_senders: None,
             log,
             _names: names,
             supervision,
@@ -293,7 +313,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     }
 }
 
-/// Returns a builder for the nodes of a subject, which must start with the invariants of their type.
+/// Returns a builder for the nodes of a subject.
 pub fn to_cluster_builder<N: Node<Workload: Workload>>(
     subject: NodeSubject<N>,
     scenario: Scenario,

@@ -1,5 +1,7 @@
 //! Converts a manually driven run into a scenario, which is printed if the test fails.
 
+use std::collections::BTreeMap;
+
 use rumormill_engine::base::time::{Span, Time};
 use rumormill_engine::node::{LogLine, Node};
 use rumormill_engine::scenario::document::Raw;
@@ -80,12 +82,16 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
         let now = self.now;
         let run_failed = self.run_failed.get() || self.has_stopped();
         let checks_determinism = self.journal.checks_determinism;
+        let senders = &self.script_senders;
         let protocol = &self.subject;
         let build_report = || {
             if checks_determinism
                 && let Err(difference) = check_scenario(protocol, AmbientKind::of::<N>(), &scenario)
             {
                 return format!("There is no scenario to replay: {difference}");
+            }
+            if let Some(senders) = senders {
+                return draw_until(protocol, &scenario, now, senders.clone());
             }
             if run_failed
                 && let Some(report) =
@@ -133,7 +139,7 @@ fn plain_report(protocol: &dyn Protocol, scenario: &Scenario, now: Time) -> Stri
     format!(
         "This scenario repeats the run, without the assertions of the test. Save it as a file for `view` or `replay`:\n{}\n{}",
         scenario.to_concise_json(),
-        draw_until(protocol, scenario, now)
+        draw_until(protocol, scenario, now, BTreeMap::new())
     )
 }
 

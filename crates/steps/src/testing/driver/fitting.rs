@@ -18,6 +18,7 @@ use serde::Deserialize;
 use crate::fault::FaultSet as _;
 use crate::outline::Outline;
 use crate::plan::END_OF_RUN;
+use crate::session::Session;
 use crate::testing::saved_failures::Outcome;
 use crate::testing::search::Search;
 use crate::{Fault, NetworkFault};
@@ -43,6 +44,13 @@ pub(super) fn fit_to_test(
         && let Some(step) = find_missing_step(outline, saved)
     {
         return Err(format!("the test no longer has the step {step:?}"));
+    }
+
+    for setting in saved.protocol.list_varied(saved.seed) {
+        let mut today = given.protocol.list_varied(saved.seed).into_iter();
+        if today.any(|other| other.path == setting.path && !other.values.contains(&setting.drawn)) {
+            return Err(format!("the test no longer chooses {}", setting.describe()));
+        }
     }
 
     // The test may have been renamed together with its folder.
@@ -164,7 +172,7 @@ pub(super) fn judge_forbidden_run(outline: &Outline, given: &Scenario, saved: &S
 /// With `without_faults`, the test says that such a run is harmless. A fault that is merely missing from
 /// `with_faults` may be an oversight.
 pub(super) fn judge_ruled_out_fault(
-    outline: &Outline,
+    session: &dyn Session,
     protocol: &dyn Protocol,
     saved: &Scenario,
     outcome: Outcome,
@@ -179,7 +187,7 @@ pub(super) fn judge_ruled_out_fault(
     let reason = describe_forbidden(fault.fault.name());
     match outcome {
         Outcome::Fails(_) | Outcome::FailsNearby(..) => outcome,
-        _ if has_ruled_out(outline, &fault.fault) => Outcome::Untested(reason),
+        _ if has_ruled_out(session, &fault.fault) => Outcome::Untested(reason),
         Outcome::Fixed | Outcome::Untested(_) | Outcome::Outdated(_) => Outcome::Outdated(reason),
     }
 }
@@ -189,7 +197,7 @@ fn describe_forbidden(fault_name: &str) -> String {
 }
 
 /// Returns whether a role has ruled out a fault that it would have by default.
-fn has_ruled_out(outline: &Outline, kind: &FaultKind) -> bool {
+fn has_ruled_out(session: &dyn Session, kind: &FaultKind) -> bool {
     let fault = match kind {
         FaultKind::Pause(_) => Fault::Pause,
         FaultKind::Kill(_) => Fault::Kill,
@@ -197,7 +205,7 @@ fn has_ruled_out(outline: &Outline, kind: &FaultKind) -> bool {
         FaultKind::Skew(_) => Fault::ClockSkew,
         _ => return false,
     };
-    outline.roles.iter().any(|role| role.ruled_out_faults.contains(&fault))
+    session.rules_out(fault)
 }
 
 /// Returns a fault of the network that a saved run needs, and that its test no longer allows.

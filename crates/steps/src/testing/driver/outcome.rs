@@ -28,6 +28,8 @@ pub struct Pass {
     pub untried: Option<String>,
     /// Further clauses of the first line. Each begins with a semicolon.
     pub remarks: String,
+    /// What the upgrades of its runs have done, if it has two versions.
+    pub upgrades: Option<String>,
     pub warnings: Vec<String>,
     /// The last lines. Each begins with a line break.
     pub ending: String,
@@ -54,11 +56,19 @@ pub(crate) fn describe_pass(search: &Search<'_>, pass: &Pass, retests: Retests) 
     text += &pass.remarks;
 
     let cases = lock(&search.cases);
+    if cases.totals.max_request_count > 0 {
+        let noun = if search.given.traits.has_steps { "step" } else { "request" };
+        text += &format!("; its longest run had {}", format_count(cases.totals.max_request_count, noun));
+    }
+
     // The first line has the outcomes of steps.
     if !search.given.traits.has_steps {
         text += &cases.totals.describe_requests();
     }
     text += &cases.totals.describe_faults();
+    if let Some(upgrades) = &pass.upgrades {
+        text += &format!("\nversions: {upgrades}");
+    }
     text += &cases.totals.describe_unseen();
     text += &cases.describe_caveats(&pass.warnings);
     text + &cases.warn_of_low_coverage(&search.given) + &pass.ending

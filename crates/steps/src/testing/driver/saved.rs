@@ -174,10 +174,10 @@ fn retest_file<T: TestKind>(
         Ok(file) => file,
         Err(lack) => return Ok(Retest::Impossible(lack)),
     };
-    let outline = test.session().expect("the file was read for a session").outline();
+    let session = test.session().expect("the file was read for a session");
     let scenario = &file.scenario;
 
-    let outcome = match judge_forbidden_run(outline, &search.given, scenario) {
+    let outcome = match judge_forbidden_run(session.outline(), &search.given, scenario) {
         Some(outcome) => outcome,
         None => {
             let limit = test.limit_shrinking(allowance);
@@ -186,7 +186,7 @@ fn retest_file<T: TestKind>(
             }
             let outcome =
                 SavedFailure::of_test(search.protocol, file.clone(), &search.given).retest(keep_going);
-            judge_ruled_out_fault(outline, search.protocol, scenario, outcome)
+            judge_ruled_out_fault(session, search.protocol, scenario, outcome)
         }
     };
 

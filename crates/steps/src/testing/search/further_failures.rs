@@ -6,7 +6,7 @@ use rumormill_engine::base::rng::Key;
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::batch::Batch;
 use rumormill_harness::panics::QuietThread;
-use rumormill_harness::thread_pool::core_count;
+use rumormill_harness::thread_pool::{core_count, lock};
 use rumormill_harness::variables::draw_first_seed;
 use rumormill_search::known_failures::{KnownFailure, isolate_further_failure};
 use rumormill_search::reduction::FailingRun;
@@ -15,6 +15,9 @@ use super::Search;
 
 /// Maximum number of cases in the search for one further failure, unless the user asks for more.
 const MAX_FURTHER_CASES: u64 = 20;
+
+/// The number of cases that cost about as much as the shrinking of a failure.
+const CASES_PER_SHRINKING: u64 = 4;
 
 /// The number of cases with a known failure that count as one. Such a case ends at its first failing walk.
 const KNOWN_CASES_PER_CASE: u32 = 5;
@@ -27,13 +30,18 @@ enum FurtherCase {
 }
 
 impl Search<'_> {
+    /// Returns the number of cases that take about as long as this search and the shrinking of its failure.
+    pub(crate) fn count_further_cases(&self) -> u64 {
+        MAX_FURTHER_CASES.min(lock(&self.cases).count + CASES_PER_SHRINKING)
+    }
+
     /// Searches for a run that no `known` failure explains, within this `part` of the budget.
     /// It applies no rule for a pass, because the test has already failed.
     pub(crate) fn search_further(
         &self,
         known: &[KnownFailure],
         part: Allowance,
-        keeps_going: bool,
+        max_case_count: u64,
     ) -> Option<FailingRun> {
         let key = Key::new(known.last()?.seed, "further").with(known.len() as u64);
         let mut batch = Batch::new(draw_first_seed(Some(key.stream().next_word() as u32)), core_count());
@@ -41,6 +49,7 @@ impl Search<'_> {
         // The batch must allow all cases to be known ones, so `count` usually ends it sooner.
         let limit = part.multiply_cases(KNOWN_CASES_PER_CASE);
         let mut spent_shares = 0;
+        let mut ended_count = 0;
         let count = |_seed, case| {
             spent_shares += match case {
                 FurtherCase::NoFailure => KNOWN_CASES_PER_CASE,
@@ -48,8 +57,9 @@ impl Search<'_> {
                 FurtherCase::Further(run) => return ControlFlow::Break(Some(*run)),
             };
 
+            ended_count += 1;
             let case_count = u64::from(spent_shares / KNOWN_CASES_PER_CASE);
-            let may_go_on = (keeps_going || case_count < MAX_FURTHER_CASES) && part.allows_case(case_count);
+            let may_go_on = ended_count < max_case_count && part.allows_case(case_count);
             if may_go_on { ControlFlow::Continue(()) } else { ControlFlow::Break(None) }
         };
 

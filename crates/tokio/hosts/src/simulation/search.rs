@@ -2,8 +2,6 @@
 //! replaces its result, and it begins again if it has learned something about its hosts.
 
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
 
 use rumormill_engine::scenario::Scenario;
 use rumormill_engine::workload::problem_kind::ProblemKind;
@@ -11,12 +9,12 @@ use rumormill_engine::workload::{Problem, Verdict};
 use rumormill_harness::allowance::Allowance;
 use rumormill_harness::panics::QuietThread;
 use rumormill_harness::replay_request::release_file;
-use rumormill_harness::secret_variables::print_masked_note;
 use rumormill_harness::thread_pool::lock;
 use rumormill_harness::variables::choose_test_seed;
-use rumormill_node::base::text::format_count;
 use rumormill_node::rng::Key;
+use rumormill_node::time::Span;
 use rumormill_steps::fault::FaultSet as _;
+use rumormill_steps::judge::overload::draw_overload;
 use rumormill_steps::search::determinism::{Repetition, find_differing_event, repeat_run};
 use rumormill_steps::search::protocol::role_names::show_role_names;
 use rumormill_steps::search::reduction::{FailingRun, ReductionStage, StageLimit};
@@ -53,8 +51,6 @@ use report::{Lack, Report, TestError, take_hint_rows};
 
 const CALM_RUN_COUNT: u64 = 4;
 
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
-
 /// Runs a test, and returns the note of its pass. That is empty if the replay of another test has skipped it.
 ///
 /// # Errors
@@ -77,22 +73,20 @@ pub fn check(test: Test, budget: Budget) -> Result<String, Report> {
 
 fn check_session(session: &Session, budget: Budget) -> Result<Option<String>, TestError> {
     let has_checks = session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty());
-    if !has_checks && session.outline.channels.is_empty() {
+    if !has_checks && session.outline.channels.is_empty() && session.machines.invariant_names.is_empty() {
         return Err(TestError::Lack(Lack::Checks));
     }
 
     let search = new_search(session);
-    std::thread::scope(|scope| {
-        // The thread that reports progress ends when this sender is dropped.
-        let (_running, ended) = mpsc::channel();
-        scope.spawn(|| report_progress(session, &search, ended));
-        run_uncaptured(|| run_quietly(|| driver::check(session, &search, budget)))
-    })
+    run_uncaptured(|| run_quietly(|| driver::check(session, &search, budget)))
 }
 
 fn new_search(session: &Session) -> Search<'_> {
     let mut search = Search::new(session.protocol(), scenarios::to_usual(session), scenarios::OPEN_SETTINGS);
     search.add_further_runs(|seed| scenarios::to_faultless(session, seed));
+    search.add_further_runs(|seed| {
+        draw_overload(session, || scenarios::to_idle(session, Span::from_secs(1)), seed)
+    });
     search
 }
 
@@ -109,6 +103,14 @@ impl TestKind for Session {
 
     fn to_title(&self, failing: &Scenario) -> String {
         format!("`{}` with the seed {}", failing.name, self.seed())
+    }
+
+    fn find_seed(&self) -> Option<u64> {
+        Some(self.seed())
+    }
+
+    fn describe_slowness(&self) -> String {
+        describe_slowness(self)
     }
 
     fn keeps_going(&self) -> bool {
@@ -252,19 +254,6 @@ fn revise_test<T>(session: &Session, result: &Result<T, TestError>) -> Option<Te
         Fault::ALL.into_iter().any(|it| role.allows(it, &test.syncing_roles) != role.allows(it, planned))
     });
     (has_new_faults && result.is_ok() && session.stop.get().is_none()).then_some(test)
-}
-
-/// Prints a line now and then, from which a test that is stopped can be repeated.
-fn report_progress(session: &Session, search: &Search<'_>, ended: mpsc::Receiver<()>) {
-    while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-        let runs = format_count(search.count_runs(), "run");
-        let slowness = describe_slowness(session);
-        print_masked_note(&format!(
-            "`{}` with the seed {} is still running, after {runs}{slowness}",
-            session.test.name,
-            session.seed()
-        ));
-    }
 }
 
 /// Returns the cycle of seeds with which the search of a test begins.

@@ -15,6 +15,7 @@ use rumormill_engine::scenario::Date;
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_steps::outline::Outline;
+use rumormill_steps::plan::Chosen;
 use rumormill_steps::search::Protocol;
 use rumormill_steps::search::walks::IdleCost;
 use rumormill_steps::session::Findings;
@@ -65,7 +66,7 @@ pub(crate) struct Session {
     pub(crate) has_failed_reopening: AtomicBool,
 }
 
-/// What a [`Sim`] says about the machines of its hosts.
+/// What a [`Sim`] says about its hosts, besides their steps and faults.
 #[derive(PartialEq)]
 pub(crate) struct Machines {
     /// One for each host.
@@ -74,6 +75,7 @@ pub(crate) struct Machines {
     pub(crate) real_paths: Vec<PathBuf>,
     /// The ports of `localhost` that lead to one host from all others.
     pub(crate) port_owners: BTreeMap<u16, NodeId>,
+    pub(crate) invariant_names: Vec<&'static str>,
 }
 
 impl Machines {
@@ -83,6 +85,7 @@ impl Machines {
             files: sim.files,
             real_paths: sim.real_paths.clone(),
             port_owners: list_port_owners(sim),
+            invariant_names: sim.invariants.iter().map(|(name, _)| *name).collect(),
         }
     }
 }
@@ -105,7 +108,7 @@ fn list_port_owners(sim: &Sim) -> BTreeMap<u16, NodeId> {
 impl Session {
     /// Begins a session. `to_subject` returns what runs its hosts.
     pub(crate) fn new(test: Test, to_subject: fn(Weak<Session>) -> Box<dyn Protocol>) -> Arc<Session> {
-        let sim = test.to_sim();
+        let sim = test.to_sim(Chosen::new());
         let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         Arc::new_cyclic(|session| Session {
             subject: to_subject(Weak::clone(session)),

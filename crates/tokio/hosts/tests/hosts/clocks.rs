@@ -83,7 +83,7 @@ fn a_pass_lists_the_faults_that_it_has_not_tried() {
         sim.host("db", echo).with_faults([Fault::Kill, Fault::Crash]);
         sim.host("app", async || Ok(())).step("idle", async |(), _| Ok(()));
     });
-    let list = "Fault::Kill, Crash of `app`, Fault::ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe of `db` or `app`";
+    let list = "Fault::Kill, Crash of `app`, Fault::ClockSkew, ClockStep, FailingDisk, FullDisk, Wipe, Damage, LostWrite, Busy of `db` or `app`";
     assert_says(probes::check(test, Budget::Cases(1)).ok().as_deref(), &[list]);
 }
 

@@ -7,6 +7,7 @@ mod advice;
 mod allocators;
 mod behaviours;
 mod causes;
+mod claims;
 mod clocks;
 mod closed_connections;
 mod costs;

@@ -16,13 +16,20 @@ fn a_failure_is_drawn_and_saved_and_fails_the_test_until_it_is_fixed() {
     let message = check(broken.clone(), 30).unwrap();
     assert_says(
         Some(&message),
-        &["FAIL", " db ", "store.rs", "saved   ", "host-failures/saved/run_", "run this test again"],
+        &[
+            "FAIL",
+            " db ",
+            "store.rs",
+            "saved   ",
+            "host-failures/saved/not-linearizable-",
+            "run this test again",
+        ],
     );
     for foreign in ["cargo run", "assert_fixed", "Machine", "`settle`", "nemesis", "read {}"] {
         assert!(!message.contains(foreign), "{message}");
     }
 
-    assert_says(check(broken, 1).as_deref(), &["FAIL", "file    ", "host-failures/saved/run_"]);
+    assert_says(check(broken, 1).as_deref(), &["FAIL", "file    ", "host-failures/saved/not-linearizable-"]);
     assert_eq!(check(Test::new("saved", |sim| _ = add_store(sim, Bug::None)), 1), None);
 
     std::fs::write("host-failures/saved/other.json", "[]").unwrap();
@@ -49,7 +56,7 @@ fn ruling_out_a_fault_keeps_the_saved_failures_that_lack_it() {
     let test = Test::new("kept-file", |sim| {
         add_store(sim.without_faults([NetworkFault::Slow, NetworkFault::LongOutage]), Bug::NeverReconnects);
     });
-    assert_says(check(test, 1).as_deref(), &["file    ", "host-failures/kept-file/run_"]);
+    assert_says(check(test, 1).as_deref(), &["file    ", "host-failures/kept-file/no-recovery-"]);
 }
 
 #[test]

@@ -72,6 +72,23 @@ fn a_hold_keeps_the_packets_of_one_direction_and_a_partition_loses_them() {
 }
 
 #[test]
+fn a_script_can_act_at_a_chosen_packet() {
+    Test::new("chosen-packet", add_hosts).assert_script(async |script| {
+        let mut stream = TcpStream::connect("echo:7").await?;
+        let answer = script.await_packet("echo", "script", |data| data == [8]);
+        assert_eq!(ask(&mut stream).await?, 7);
+
+        stream.write_u8(8).await?;
+        answer.await;
+        script.hold("echo", "script");
+        assert!(timeout(SECOND, stream.read_u8()).await.is_err());
+        script.release("echo", "script");
+        assert_eq!(stream.read_u8().await?, 8);
+        Ok(())
+    });
+}
+
+#[test]
 fn a_kill_closes_connections_and_a_crash_tells_no_peer() {
     Test::new("kill", add_hosts).assert_script(async |script| {
         let mut stream = TcpStream::connect("echo:7").await?;

@@ -37,5 +37,5 @@ fn an_update_that_is_not_atomic_is_found() {
             step.register("k").update(replace).await.map(drop)
         });
     };
-    assert_says(check(new_test("lost-update", describe), 30).as_deref(), &["a cas of key"]);
+    assert_says(check(new_test("lost-update", describe), 30).as_deref(), &["an update of key"]);
 }

@@ -8,14 +8,15 @@ use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
 use rumormill_node::base::text::printable;
 use rumormill_node::node::adapters::log_queue;
-use rumormill_node::node::file_support::note_after_calls;
 use rumormill_node::node::file_support::order::{offer_sync_timer, pin_calls};
+use rumormill_node::node::file_support::{mend_damage, note_after_calls};
 use rumormill_node::node::program_disks::DataLoss;
 use rumormill_node::node::roles::layout::{HostFaults, RoleLayout, to_host_layout};
 use rumormill_node::node::streams::{
     Disturbance, KernelFinder, Output, Segment, SharedStack, ShortReads, Stack, StreamKernel,
     to_kernel_finder, with_release_observer,
 };
+use rumormill_node::node::upgrade::rollout::FindRollout;
 use rumormill_node::node::{Ambient, Call, Context, Files, Node};
 use rumormill_node::time::{Span, Time};
 use rumormill_steps::channel::Record;
@@ -347,7 +348,10 @@ fn list_roles(config: &Config) -> RoleLayout {
             crash: allows(Fault::Crash).then_some(loss),
             files: machines.files.unwrap_or(usual_files).max_size(MAX_FILE_SIZE),
             wipe: allows(Fault::Wipe),
-            further_wipe: is_script,
+            damage: allows(Fault::Damage),
+            lost_write: allows(Fault::LostWrite),
+            max_harmed_count: if is_script { u32::MAX } else { 1 },
+            busy: allows(Fault::Busy),
             skew: allows(Fault::ClockSkew),
             min_rate: *role.clock_rates.start(),
             max_rate: *role.clock_rates.end(),
@@ -370,6 +374,7 @@ impl Node for Machine {
         to_kernel_finder::<Self>(Self::find_kernel, |packet| Some(&mut packet.0), Packet::new),
         Self::note_sent,
     ));
+    const FIND_ROLLOUT: Option<FindRollout<Config>> = Some(|config| Some(&config.run.0.get()?.rollout));
 
     type Workload = Steps;
     type Config = Config;
@@ -393,11 +398,9 @@ impl Node for Machine {
         if !machine.run.sim.plan.faults.contains(&NetworkFault::LostReset) {
             machine.stack.lock().repeat_resets();
         }
-        machine.run.progress.has_late_power_loss.set(machine.run.progress.is_ending.get());
+        machine.run.progress.has_late_restart.set(machine.run.progress.is_ending.get());
         machine.run.progress.awaited.borrow_mut().forget_host(ctx.me());
-        if let Some(version) = machine.run.count_boot(ctx.me()) {
-            ctx.note(format_args!("starts as {version}"));
-        }
+        machine.run.choose_version(ctx);
         machine.start_program(ctx);
         machine
     }
@@ -456,6 +459,9 @@ impl Node for Machine {
             }
             Timer::Files => self.run_tasks(ctx, drop),
             Timer::Restart => {
+                if let Some(text) = mend_damage() {
+                    ctx.note(format_args!("{text}"));
+                }
                 self.start_program(ctx);
                 self.begin_ending(ctx);
             }

@@ -12,6 +12,10 @@ impl Packet {
     pub(super) fn new(segment: Segment) -> Packet {
         Packet(Box::new(segment))
     }
+
+    pub(crate) fn data(&self) -> &[u8] {
+        &self.0.as_packet().data
+    }
 }
 
 impl Serialize for Packet {

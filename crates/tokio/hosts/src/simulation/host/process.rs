@@ -11,9 +11,10 @@ use std::time::Duration;
 
 use rumormill_harness::thread_pool::lock;
 use rumormill_node::NodeId;
-use rumormill_node::node::file_support::{count_calls, has_synced, may_stop};
+use rumormill_node::node::file_support::{count_calls, has_damage, has_synced, may_stop};
+use rumormill_node::node::upgrade::rollout::Rollout;
 use rumormill_node::time::{Span, Time};
-use rumormill_steps::error::to_unknown;
+use rumormill_steps::error::{is_halt, to_unknown};
 use rumormill_steps::judge::causes::SeenCauses;
 use rumormill_steps::judge::workload::{Failure, FailureKind};
 use rumormill_steps::plan::{Plan, RoleKind, State};
@@ -60,6 +61,8 @@ pub(super) struct Process {
     pub(super) received_at: Cell<Time>,
     read_failed_at: Cell<Option<Time>>,
     has_synced: Cell<bool>,
+    /// Whether it has halted because its version is too old, and its host has been upgraded.
+    is_replaced: Cell<bool>,
 }
 
 impl Process {
@@ -76,6 +79,7 @@ impl Process {
             received_at: Cell::new(Time::ZERO),
             read_failed_at: Cell::new(None),
             has_synced: Cell::new(false),
+            is_replaced: Cell::new(false),
         }
     }
 
@@ -85,7 +89,7 @@ impl Process {
 
     /// Returns whether the process is started again if it ends now.
     pub(super) fn may_exit(&self) -> bool {
-        self.program().restarts || self.may_stop()
+        self.program().restarts || self.is_replaced.get() || self.may_stop()
     }
 
     /// Returns whether the disk has given the process an error lately. Stopping is a correct response to
@@ -104,6 +108,10 @@ impl Process {
         }
         if self.may_stop() {
             self.run.system_causes.borrow_mut().impaired_hosts.insert(self.me);
+        }
+        // It may refuse requests until an operator has mended its files.
+        if has_damage() {
+            self.run.progress.causes.borrow_mut().note_fault(self.run.progress.now.get());
         }
     }
 
@@ -163,6 +171,7 @@ impl Process {
             }
             Err(error) => {
                 self.note_failed_start();
+                self.is_replaced.set(is_halt(&error) && self.run.rollout.upgrade_halted(self.me));
                 if !self.may_exit() {
                     fail(&*self, Failure::new(FailureKind::Exit, "main", &error));
                 }
@@ -257,6 +266,10 @@ impl rumormill_steps::process::Process for Process {
 
     fn find_causes(&self, began: Time) -> SeenCauses {
         self.run.system_causes.borrow().find_for_step(&self.run.progress, self.me, began)
+    }
+
+    fn rollout(&self) -> Option<&Rollout> {
+        self.run.sim.plan.has_upgrade.then_some(&self.run.rollout)
     }
 
     fn is_waiting_for_main(&self) -> bool {

@@ -10,13 +10,13 @@ use rumormill_ambient::scope::libc_functions::route_system_calls_with;
 use rumormill_ambient::scope::randomize_generators;
 use rumormill_harness::abandonment::{has_abandoned_run, spare_work};
 use rumormill_harness::thread_pool::lock;
-use rumormill_node::NodeId;
 use rumormill_node::node::file_support::count_calls;
-use rumormill_node::node::upgrade::Version;
+use rumormill_node::node::upgrade::rollout::{Rollout, Version};
 use rumormill_node::time::{Span, Time};
+use rumormill_node::{Context, NodeId};
 use rumormill_steps::judge::workload::Event;
 use rumormill_steps::outline::Outline;
-use rumormill_steps::plan::{RoleKind, Start};
+use rumormill_steps::plan::{Chosen, RoleKind, Start};
 use rumormill_steps::process::progress::{Duty, Progress};
 use rumormill_steps::session::link::{Link, RunSlot};
 use rumormill_steps::session::remedy::Remedy;
@@ -25,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use super::causes::SystemCauses;
 use super::deadlocks::Deadlocks;
 use super::idle_meter::IdleMeter;
+use super::machine::Machine;
 use super::time_meter::TimeMeter;
 use crate::Sim;
 use crate::simulation::os::clocks::end_clock_loop;
@@ -70,6 +71,10 @@ pub(crate) struct Config {
     /// Whether all hosts behave as with `drop_at_kill`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) drops_at_kill: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_steady_load: bool,
+    #[serde(default, skip_serializing_if = "Chosen::is_empty")]
+    choices: Chosen,
     /// The faults that the test allowed. Only a retest reads them.
     pub(crate) network_faults: Vec<String>,
     #[serde(skip)]
@@ -100,8 +105,7 @@ pub(crate) struct Run {
     pub(super) hosts_with_left_files: RefCell<BTreeSet<NodeId>>,
     /// One for each host.
     pub(crate) file_attributes: Vec<Arc<Mutex<Attributes>>>,
-    /// How often each host has booted. A `main` that fails and is started again does not count.
-    boot_counts: Vec<Cell<u32>>,
+    pub(super) rollout: Rollout,
     /// The processes that all hosts have started.
     pub(super) process_count: Cell<u32>,
     /// What hosts have recorded on channels, if this is the run of a script.
@@ -124,7 +128,7 @@ impl Run {
 
         let session = config.session.to_arc();
         let _muted = Muted::begin();
-        let mut sim = session.test.to_sim();
+        let mut sim = session.test.to_sim(config.choices.clone());
         if Outline::of(&sim.plan) != session.outline || Machines::of(&sim) != session.machines {
             panic!("{}", session.stop.get_or_init(|| Stop::ChangingTest));
         }
@@ -136,9 +140,13 @@ impl Run {
         let mut progress = Progress::new(Duty::list_whole(&sim.plan));
         progress.is_calm = config.is_calm;
         progress.is_crowded = config.is_crowded;
+        progress.has_steady_load = config.has_steady_load;
+
+        let rollout = Rollout::default();
+        rollout.report_to(&session.findings.upgrades);
         Run {
             file_attributes: sim.plan.hosts.iter().map(|_| Arc::default()).collect(),
-            boot_counts: vec![Cell::new(0); sim.plan.hosts.len()],
+            rollout,
             process_count: Cell::new(0),
             session,
             sim,
@@ -161,28 +169,25 @@ impl Run {
         }
     }
 
-    /// Counts a boot of a host. Returns its version if it has been restarted, and takes part in an upgrade.
-    pub(super) fn count_boot(&self, host: NodeId) -> Option<Version> {
-        let boot_count = &self.boot_counts[host.index()];
-        boot_count.update(|count| count + 1);
-        if boot_count.get() == 1 || self.sim.program_of(host).upgrade.is_none() {
-            return None;
+    /// Decides with which version a host boots, if it has two. A `main` that is started again keeps its
+    /// version.
+    pub(super) fn choose_version(&self, ctx: &Context<'_, Machine>) {
+        let program = self.sim.program_of(ctx.me());
+        if program.upgrade.is_none() {
+            return;
         }
 
-        let version = self.find_version(host);
-        self.progress.counts.borrow_mut().upgrade_count += u64::from(version == Version::New);
-        Some(version)
-    }
-
-    fn find_version(&self, host: NodeId) -> Version {
-        self.sim.program_of(host).rollout.find_version(self.boot_counts[host.index()].get() - 1)
+        if program.rollback_limit.as_ref().is_some_and(|holds| holds()) {
+            self.rollout.end_rollbacks();
+        }
+        self.rollout.start(ctx, program.rollbacks);
     }
 
     /// Returns the `main` of the version that a host has now.
     pub(super) fn find_main(&self, host: NodeId) -> &Start {
-        match (&self.sim.program_of(host).upgrade, self.find_version(host)) {
-            (Some(main), Version::New) => main,
-            (Some(_), Version::Old) | (None, _) => &self.sim.plan.role_of(host).start,
+        match (&self.sim.program_of(host).upgrade, self.rollout.find_version(host)) {
+            (Some(main), Some(Version::New)) => main,
+            (Some(_), Some(Version::Old) | None) | (None, _) => &self.sim.plan.role_of(host).start,
         }
     }
 

@@ -11,13 +11,14 @@ use rumormill_node::node::Call;
 use rumormill_node::time::Time;
 use rumormill_steps::error::text_of;
 use rumormill_steps::judge::workload::{Failure, FailureKind, Request, Response, Success};
+use rumormill_steps::plan::SCRIPT;
 use rumormill_steps::process::{Process as _, StepEffect, fail, perform};
 use rumormill_steps::step::Attempt;
 use rumormill_tokio::host_runtime::HostRuntime;
 use tokio::time::{Instant, sleep};
 
 use super::process::Process;
-use crate::script::{CallEnd, HostCall, SCRIPT, Script, ScriptState};
+use crate::script::{CallEnd, HostCall, Script, ScriptState};
 use crate::{Error, Result};
 
 /// The request that starts the script.
@@ -29,6 +30,8 @@ pub(crate) const CANCEL: &str = "cancel";
 /// The requests that tell the script how a call has ended.
 pub(crate) const RETURN: &str = "return";
 pub(crate) const ABORT: &str = "abort";
+/// The request that tells the script of a packet. It has the id of the wait.
+pub(crate) const SEEN: &str = "packet-seen";
 
 /// Returns what a process does for a request. A host that has no process drops the result instead.
 pub(super) fn to_handler(
@@ -51,6 +54,10 @@ pub(super) fn to_handler(
             (CANCEL, Some(call)) => call.cancellation.notify_one(),
             (RETURN, Some(call)) => _ = call.end.set(CallEnd::Returned),
             (ABORT, Some(call)) => _ = call.end.set(CallEnd::HostIsDown),
+            (SEEN, _) => {
+                let wait = state.waits.borrow().get(request.id as usize - 1).cloned();
+                _ = wait.map(|wait| wait.end.set(()));
+            }
             (step, _) if step == START.step => HostRuntime::spawn(SCRIPT, run_script(process, state)),
             (_, _) => {}
         }

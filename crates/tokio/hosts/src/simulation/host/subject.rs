@@ -6,6 +6,8 @@ use rumormill_engine::scenario::Scenario;
 use rumormill_engine::scenario::document::{Item, Raw, ScenarioError};
 use rumormill_engine::scenario::source::NodeSource;
 use rumormill_engine::scenario::traits::{Patience, RarePathOwner, Traits, Wording};
+use rumormill_engine::sim::Setup;
+use rumormill_node::node::Invariants;
 use rumormill_node::node::roles::layout::RoleLayout;
 use rumormill_steps::judge::workload::Settings;
 use rumormill_steps::search::execution::build::NodeSubject;
@@ -69,5 +71,17 @@ impl NodeSource<Machine> for Hosts {
 
     fn to_load(&self, scenario: &Scenario) -> Settings {
         Settings::of_run(scenario, self.session())
+    }
+
+    /// The first host creates the conditions of its run, so each is found through a host.
+    fn begin_run(&self, _: &Scenario, _: &mut Setup<Machine>) -> Invariants<Machine> {
+        let mut invariants = Invariants::<Machine>::new();
+        for (index, name) in self.session().machines.invariant_names.iter().enumerate() {
+            invariants = invariants.always(name, move |view| match view.nodes().next() {
+                Some((_, machine)) => machine.run.sim.invariants[index].1.borrow_mut()(),
+                None => Ok(()),
+            });
+        }
+        invariants
     }
 }

@@ -103,6 +103,7 @@ fn to_scenario(session: &Session, load: &Settings) -> Scenario {
     let mut scenario =
         Scenario::with_defaults(&test.name, outline.hosts.len() as u32, HOST_PROTOCOL, Steps::NAME);
     scenario.protocol.config = Raw::of_config(&config);
+    outline.write_choices(&mut scenario.protocol);
     scenario.workload.config = Raw::of_config(load);
     scenario.network.latency = LATENCY;
     scenario.warmup = outline.warmup.into();
@@ -181,13 +182,17 @@ fn to_crowded(session: &Session, size: usize, seed: u64) -> Scenario {
 
 /// Returns the run of a script before its first command. No packet is faster than a command.
 pub(super) fn to_script(session: &Session) -> Scenario {
-    Scenario {
+    let mut scenario = Scenario {
         seed: session.seed(),
         operations: Some(Vec::new()),
         warmup: Span::ZERO,
         timeout: MAX_TIME_LIMIT.into(),
         ..to_scenario(session, &Settings::with_load(0.0, Span::from_millis(1)))
+    };
+    for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
+        scenario.protocol.fix_varied(index, &setting.values[0]);
     }
+    scenario
 }
 
 /// Returns a run in which steps begin together, and tasks stop midway until several more have arrived.
@@ -301,8 +306,13 @@ fn list_nemesis_kinds(session: &Session, interval_millis: u64) -> Vec<NemesisKin
 /// Returns the same runs without the disturbances of tasks and streams, which leaves more time for faults.
 fn to_plain(session: &Session, scenario: &Scenario) -> Scenario {
     let plain = without_short_reads(&with_flag(scenario, "has_plain_order"));
-    // The other rare paths are those of a disk that fails.
-    if session.allows(Fault::FailingDisk) { plain } else { with_rare_paths(plain, &[]) }
+    // The other rare paths are those of a disk that fails, and of a restart that is no upgrade.
+    let faults = [Fault::FailingDisk, Fault::Damage, Fault::LostWrite];
+    if faults.into_iter().any(|fault| session.allows(fault)) || session.outline.has_upgrade {
+        plain
+    } else {
+        with_rare_paths(plain, &[])
+    }
 }
 
 /// Returns what the runs with one kind of fault are made from. No flood or lag excuses their errors.

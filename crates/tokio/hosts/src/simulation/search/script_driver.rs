@@ -14,23 +14,24 @@ use rumormill_harness::thread_pool::lock;
 use rumormill_node::base::rounded::{format_span, format_time};
 use rumormill_node::base::text::printable;
 use rumormill_node::node::Node as _;
-use rumormill_node::time::Span;
+use rumormill_node::time::{Span, Time};
 use rumormill_steps::judge::delivery::find_broken_promise;
 use rumormill_steps::judge::workload::Request;
-use rumormill_steps::plan::RoleKind;
+use rumormill_steps::plan::{Chosen, RoleKind};
 use rumormill_steps::testing::cluster::{Cluster, Sent};
+use rumormill_steps::testing::driver::PROGRESS_INTERVAL;
 use rumormill_steps::testing::search::run_quietly;
 use rumormill_steps::testing::test_failure::explain;
 use rumormill_steps::testing::to_cluster_builder;
 
 use super::own_causes::{describe_revision, find_own_cause};
 use super::report::{Report, TestError};
+use super::revise_test;
 use super::scenarios::{MAX_EVENTS, to_script};
-use super::{PROGRESS_INTERVAL, revise_test};
-use crate::script::{Command, HostCall, ScriptPlan, ScriptState};
+use crate::script::{Command, HostCall, PacketWait, ScriptPlan, ScriptState};
 use crate::simulation::host::machine::Machine;
 use crate::simulation::host::run::Run;
-use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, START};
+use crate::simulation::host::script_tasks::{ABORT, CALL, CANCEL, RETURN, SEEN, START};
 use crate::simulation::host::subject::{open_session, to_subject};
 use crate::simulation::os::clocks::describe_counter_clock;
 use crate::simulation::os::libc_functions::plain_thread::run_uncaptured;
@@ -92,7 +93,7 @@ fn check_plan(test: Test, plan: ScriptPlan) -> Result<Vec<String>, Report> {
 
 /// Returns the notes that are known before a script runs: what it leaves unchecked, and a warning of clocks.
 fn describe_setup(test: &Test) -> Vec<String> {
-    let sim = test.to_sim();
+    let sim = test.to_sim(Chosen::new());
     let has_checks = sim.plan.roles.iter().any(|role| !role.checks.is_empty());
     let has_promises = sim.plan.channels.values().any(|promises| promises.contains(&Promise::AtLeastOnce));
 
@@ -189,13 +190,15 @@ struct Driver {
     state: Rc<ScriptState>,
     /// The calls of whose end the script has not been told, each with its request.
     open_calls: Vec<(Rc<HostCall>, Sent)>,
+    /// The waits for packets that have not ended, each with the time at which it has begun.
+    open_waits: Vec<(Rc<PacketWait>, Time)>,
 }
 
 impl Driver {
     fn new(cluster: Cluster<Machine>) -> Driver {
         let run = Rc::clone(&cluster.node(0).run);
         let state = run.sim.script.clone().expect("the test has a script");
-        Driver { cluster, run, state, open_calls: Vec::new() }
+        Driver { cluster, run, state, open_calls: Vec::new(), open_waits: Vec::new() }
     }
 
     fn run_script(&mut self) -> End {
@@ -214,7 +217,7 @@ impl Driver {
             if self.run.progress.has_failed.get() {
                 return End::Failure;
             }
-            if self.end_a_call() {
+            if self.end_a_call() || self.end_a_wait() {
                 continue;
             }
 
@@ -259,6 +262,7 @@ impl Driver {
                 self.open_calls.push((call, sent));
             }
             Command::Call(call) => self.tell_script(ABORT, &call),
+            Command::Await(wait) => self.open_waits.push((wait, self.run.progress.now.get())),
             Command::Cancel(call) => {
                 if let Some(position) = self.open_calls.iter().position(|(open, _)| open.id == call.id) {
                     self.open_calls.remove(position);
@@ -284,6 +288,24 @@ impl Driver {
             return true;
         }
         false
+    }
+
+    /// Tells the script of the first wait whose packet is in flight. Returns whether there was one.
+    fn end_a_wait(&mut self) -> bool {
+        let has_packet = |(wait, began): &(Rc<PacketWait>, Time)| {
+            self.cluster.in_flight().iter().any(|packet| {
+                let data = packet.message.data();
+                (packet.from, packet.to) == (wait.from, wait.to)
+                    && packet.sent >= *began
+                    && !data.is_empty()
+                    && (wait.matches)(data)
+            })
+        };
+        let Some(position) = self.open_waits.iter().position(has_packet) else { return false };
+
+        let (wait, _) = self.open_waits.remove(position);
+        self.cluster.send(self.state.own_host(), Request { step: SEEN, id: wait.id });
+        true
     }
 
     fn tell_script(&mut self, step: &'static str, call: &HostCall) {
