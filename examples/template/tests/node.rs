@@ -1,4 +1,4 @@
-//! The first test searches for bugs. The others control a cluster, test a single node, and test storm.json.
+//! The first test searches for bugs. The others control a cluster, and test a single node.
 
 use my_node::{Config, Message, MyNode};
 use rumormill::cluster::{Cluster, ms, secs};
@@ -6,7 +6,6 @@ use rumormill::node::Effect;
 use rumormill::prelude::*;
 use rumormill::run::assert_all_fixed;
 use rumormill::solo::Solo;
-use rumormill::strategy::storms;
 use rumormill::workload::broadcast::Request;
 
 /// Makes many short runs on all cores, with random requests and faults, and with new seeds each time.
@@ -58,13 +57,7 @@ fn a_value_survives_a_crash() {
     assert!(has(node.node()));
 }
 
-/// Tests the network and the faults of a scenario file. A run that fails is saved in failures/.
-#[test]
-fn the_scenario_passes() {
-    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Cases(10));
-}
-
-/// Repeats each failure in failures/, where hunts save theirs, too. Commit the files.
+/// Repeats each failure that a hunt has saved in failures/. Commit the files.
 #[test]
 fn saved_failures_are_fixed() {
     assert_all_fixed::<MyNode>("failures");

@@ -1,13 +1,23 @@
-//! Two ways to test an async node: a cluster that the test controls, and a search with the faults of
-//! storm.json. `rumormill::Test` cannot run an async node.
+//! The first test searches for bugs. The others control a cluster.
 //! The tests are not async, because the simulator gives each node a runtime of its own.
 
-use my_node::MyNode;
+use my_node::{Config, MyNode};
 use rumormill::cluster::{Cluster, ms, secs};
+use rumormill::prelude::*;
 use rumormill::run::assert_all_fixed;
-use rumormill::strategy::{Budget, storms};
 use rumormill::workload::lin_kv::{Request, Response};
 use rumormill_tokio::Async;
+
+/// Makes many short runs on all cores, with random requests and faults, and with new seeds each time.
+/// A run that fails is shrunk, and saved in node-failures/. Commit the file: this test begins with it.
+#[test]
+fn all_responses_are_linearizable() {
+    Test::<Async<MyNode>>::new("linearizable", |sim| {
+        sim.nodes(3, Config::default()).tolerates(1);
+        sim.workload().scenario(r#"{ "timeout": "2s" }"#);
+    })
+    .assert_pass_within(Budget::Seconds(12));
+}
 
 /// A test that fails with this cluster prints a scenario that repeats the run.
 fn three_nodes() -> Cluster<Async<MyNode>> {
@@ -51,14 +61,7 @@ fn a_write_survives_a_crash_of_all_nodes() {
     assert_eq!(cluster.call(1, read()), Ok(Response::ReadOk { value: 1.into() }));
 }
 
-/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
-/// storm.json lists. A run that fails is shrunk, and saved in failures/.
-#[test]
-fn any_storm_passes() {
-    storms::<Async<MyNode>>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(12));
-}
-
-/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+/// Repeats each failure that a hunt has saved in failures/. Commit the files.
 #[test]
 fn saved_failures_are_fixed() {
     assert_all_fixed::<Async<MyNode>>("failures");
