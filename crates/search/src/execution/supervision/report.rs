@@ -78,7 +78,8 @@ impl StuckCallReporter for NodeRun {
         let reporter = *lock(&REPORTER);
         let is_urgent = matches!(symptom, Symptom::Memory | Symptom::StackOverflow | Symptom::Crash(_));
         let needs_diagram = reporter.is_none() && !is_urgent;
-        let focus = Focus::new(Some(&Evidence::at(call.at, vec![call.node])), &[]).with_kind(title);
+        let mut focus = Focus::new(Some(&Evidence::at(call.at, vec![call.node])), &[]).with_kind(title);
+        focus.has_client_nodes = recipe.as_ref().is_some_and(|recipe| recipe.scenario.traits.has_steps);
 
         let Prelude { input, diagram } = match recipe.clone() {
             Some(recipe) => repeat_until(spare_thread, recipe, call, needs_diagram.then_some(focus), timeout),
