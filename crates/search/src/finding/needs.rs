@@ -105,9 +105,10 @@ impl Finding<'_> {
         keep_going: &dyn Fn() -> bool,
     ) -> bool {
         let original = self.original;
-        let Some(length) = find_time_limit(original).filter(|_| !original.traits.is_costly()) else {
+        if original.traits.is_costly() {
             return false;
-        };
+        }
+        let Some(length) = find_time_limit(original) else { return false };
 
         let mut kinds: Vec<_> = original.faults.iter().map(|it| KindRow::of_fault(&it.fault).kind).collect();
         kinds.sort_by_key(|kind| kind.name());

@@ -208,7 +208,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
         let sim = &run.stepped.cluster.sim;
         let awaits_power_loss = const { has_files::<N>() } && !sim.list_postponed_power_losses().is_empty();
-        let paths = sim.rare_paths().filter(|_| const { has_files::<N>() });
+        let paths = if const { has_files::<N>() } { sim.rare_paths() } else { None };
         let damage_count = paths.map_or(0, |paths| count_damage(&paths.list_uses()));
         run.forgiven.add(Forgivable::Exit, sim.count_exits());
 

@@ -115,7 +115,10 @@ impl<'a> SteadyState<'a> {
         let measure = |step: &&StepId| {
             let text = text_of(step)?;
             let count = recent.iter().filter_map(text_of).filter(|other| other.hash == text.hash).count();
-            let first = text.numbers.first().filter(|_| count > 1)?;
+            if count < 2 {
+                return None;
+            }
+            let first = text.numbers.first()?;
             let place = named.iter().position(|number| number.value == first.value)?;
             Some((count_common(&text.numbers, &named), Reverse(place)))
         };

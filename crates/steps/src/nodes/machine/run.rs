@@ -143,7 +143,7 @@ impl<N: Node> Run<N> {
 
         let values = self.values.borrow();
         let is_excused = self.rollout().is_some_and(Rollout::excuses_missing_data);
-        let divergence = values.find_divergence(&self.sim.convergences).filter(|_| !is_excused);
+        let divergence = if is_excused { None } else { values.find_divergence(&self.sim.convergences) };
         let Some(Divergence { node, text, place }) = divergence else {
             for id in self.nodes.iter() {
                 self.progress.duties[id.index()].set(Duty::Nothing);
